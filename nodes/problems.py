@@ -5,6 +5,7 @@
 """
 
 from dataclasses import fields
+from functools import cache
 from typing import Any
 
 import orjson
@@ -95,8 +96,13 @@ def problem(
 
 def refusal_answer(refusal: Refusal, witness: Witness | None) -> Answer:
     """Return the response to a refusal, whose fields become members of the problem."""
-    members = {field.name: getattr(refusal, field.name) for field in fields(refusal)}
+    members = {name: getattr(refusal, name) for name in _field_names(type(refusal))}
     return problem(type_of(type(refusal)), str(refusal), witness=witness, **members)
+
+
+@cache
+def _field_names(kind: type) -> tuple[str, ...]:
+    return tuple(field.name for field in fields(kind))
 
 
 def is_refusal(answer: Answer, *kinds: type[Refusal]) -> bool:

@@ -131,7 +131,9 @@ def point_json(point: Point, now_ms: int) -> Json:
 def availability_json(point: Point, now_ms: int, windows_max: int) -> Json:
     """Return a point as JSON data for gossip: its state at ``now_ms`` and its next reserved windows."""
     busy = windows_json(point, now_ms, None, windows_max)
-    return point_json(point, now_ms) | {"busy": busy["busy"], "known_until_ms": busy["known_until_ms"]}
+    json = point_json(point, now_ms)
+    json["busy"], json["known_until_ms"] = busy["busy"], busy["known_until_ms"]
+    return json
 
 
 def windows_json(point: Point, from_ms: int, until_ms: int | None, limit: int) -> Json:

@@ -30,6 +30,7 @@ never invokes again; the vehicle continues under a new process number.
 ==================  ================================================================================================
 """
 
+import re
 from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 from typing import Any, BinaryIO
@@ -114,11 +115,11 @@ def select_history(path: Path, functions: Collection[str]) -> Iterator[Json]:
 
     Raises ``HistoryError`` like ``read_history``, but doesn't notice what is wrong with the others.
     """
-    wanted = [f'"f":"{name}"'.encode() for name in functions]
+    wanted = re.compile(f'"f":"(?:{"|".join(map(re.escape, functions))})"'.encode()).search
     try:
         with path.open("rb") as file:
             for number, text in enumerate(file, 1):
-                if any(each in text for each in wanted) and (text.endswith(b"\n") or _is_json(text)):
+                if wanted(text) and (text.endswith(b"\n") or _is_json(text)):
                     line = _line(path, number, text)
                     if line["f"] in functions:
                         yield line

@@ -28,15 +28,17 @@ class Refusal:
 def _utc(ms: int) -> str:
     """Return a time as RFC 3339. The domain does without ``datetime``, because its clock must not be read here.
 
-    Refusals name times of a few days, so their dates are cached.
+    Refusals name times of a few hours, so their minutes are cached.
     """
-    days, day_ms = divmod(ms, 86_400_000)
-    seconds, rest_ms = divmod(day_ms, 1_000)
-    fraction = f".{rest_ms:03}" if rest_ms else ""
-    return f"{_date(days)}T{seconds // 3_600:02}:{seconds // 60 % 60:02}:{seconds % 60:02}{fraction}Z"
+    fraction = f".{ms % 1_000:03}" if ms % 1_000 else ""
+    return f"{_minute(ms // 60_000)}:{ms // 1_000 % 60:02}{fraction}Z"
 
 
-@lru_cache(maxsize=256)
+@lru_cache(maxsize=1_024)
+def _minute(minutes: int) -> str:
+    return f"{_date(minutes // 1_440)}T{minutes // 60 % 24:02}:{minutes % 60:02}"
+
+
 def _date(days: int) -> str:
     """Return a date, given in days since 1970.
 

@@ -91,7 +91,7 @@ class Places:
         # Drivers who find nothing free look again from the same place.
         known = self._recent.get(near)
         if known is None:
-            if self._count(near, near.radius_m) > _RECENT_POINTS:
+            if len(self._places) > _RECENT_POINTS and self._count(near, near.radius_m) > _RECENT_POINTS:
                 return self._search(near, after)
             if len(self._recent) >= _RECENT_MAX:
                 del self._recent[next(iter(self._recent))]

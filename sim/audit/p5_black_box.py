@@ -38,7 +38,7 @@ class Group:
         return self.changed if len(acting) <= count else min(self.changed, acting[count].first_index)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class _Extent:
     """The largest extent of a window, and its reservation."""
 

@@ -70,6 +70,7 @@ _MALFORMED = frozenset(
     }
 )
 """Refusals before the request reached a point. They aren't cached under the key."""
+_UNDECIDED = PASSING | _MALFORMED
 
 
 def is_decision(operation: Operation) -> bool:
@@ -77,7 +78,7 @@ def is_decision(operation: Operation) -> bool:
     if operation.outcome == "ok":
         return True
     status, error = operation.status or 0, operation.error
-    return operation.outcome == "fail" and 400 <= status < 500 and status != 429 and error not in PASSING | _MALFORMED
+    return operation.outcome == "fail" and 400 <= status < 500 and status != 429 and error not in _UNDECIDED
 
 
 @dataclass(slots=True)
@@ -95,7 +96,7 @@ class Request:
 
     def __post_init__(self) -> None:
         decided = [attempt for attempt in self.attempts if is_decision(attempt)]
-        self.decisions = sorted(decided, key=lambda attempt: attempt.end_index or 0)
+        self.decisions = sorted(decided, key=lambda attempt: attempt.end_index or 0) if len(decided) > 1 else decided
 
     @property
     def first_index(self) -> int:
@@ -118,7 +119,7 @@ def requests_of(operations: Iterable[Operation], copied: Container[str] = ()) ->
     found: list[tuple[str | None, list[Operation], bool]] = []
     for operation in operations:
         known = [] if operation.key is None else groups[operation.key]
-        same = next((attempts for attempts in known if _asks_the_same(attempts[0], operation)), None)
+        same = next((attempts for attempts in known if _asks_the_same(attempts[0], operation)), None) if known else None
         if same is not None:
             same.append(operation)
             continue

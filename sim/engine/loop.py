@@ -28,6 +28,9 @@ from sim.engine.simulated_process import CURRENT_PROCESS, SimulatedProcess
 from sim.engine.trace import Trace
 from sim.errors import LaboratoryError
 
+_new = object.__new__
+"""Creates handles. Calling their class would enter the interpreter anew for ``__init__`` (before Python 3.13)."""
+
 
 class LightHandle(asyncio.Handle):
     """A ready callback. One is created per callback, so it omits what ``asyncio.Handle`` does for debug mode."""
@@ -162,7 +165,8 @@ class VirtualLoop(RealIOGuard):
         self, callback: Callable[[Unpack[Ts]], object], *args: *Ts, context: Context | None = None
     ) -> asyncio.Handle:
         """See ``asyncio``."""
-        handle = LightHandle(callback, args, self, context)
+        handle = _new(LightHandle)
+        LightHandle.__init__(handle, callback, args, self, context)
         self._ready.append(handle)
         return handle
 
@@ -191,12 +195,13 @@ class VirtualLoop(RealIOGuard):
     ) -> asyncio.TimerHandle:
         environment = self.environment
         now: float = environment._now
+        timer = _new(LightTimerHandle)
         if when <= now:  # already due: queue it behind the ready callbacks, as the standard loop does
-            timer = LightTimerHandle(now, callback, args, self, context)
+            LightTimerHandle.__init__(timer, now, callback, args, self, context)
             self._ready.append(timer)
-            return timer
-        timer = LightTimerHandle(when, callback, args, self, context)
-        heappush(environment._queue, (when, NORMAL, next(environment._eid), timer))  # type: ignore[misc] # SimPy's own event heap
+        else:
+            LightTimerHandle.__init__(timer, when, callback, args, self, context)
+            heappush(environment._queue, (when, NORMAL, next(environment._eid), timer))  # type: ignore[misc] # SimPy's own event heap
         return timer
 
     def schedule(self, delay_s: float, function: Callable[[Unpack[Ts]], object], *arguments: *Ts) -> None:
@@ -206,7 +211,8 @@ class VirtualLoop(RealIOGuard):
         delivers.
         """
         environment = self.environment
-        call: Any = ScheduledCall(function, arguments)
+        call: Any = _new(ScheduledCall)
+        call.function, call.arguments = function, arguments
         heappush(environment._queue, (environment._now + delay_s, NORMAL, next(environment._eid), call))
 
     def create_future(self) -> "asyncio.Future[Any]":

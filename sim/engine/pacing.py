@@ -58,11 +58,12 @@ class VirtualBridge:
 
     def elapsed_ns(self) -> int:
         """Return the virtual time since the scenario's start."""
-        return self.due_ns(self._loop.environment._now)  # hot path: the property is slower
+        now_s: float = self._loop.environment._now  # hot path: the property is slower
+        return round(now_s * 1e9) if now_s > 0 else 0
 
     def due_ns(self, simulated_s: float) -> int:
         """Convert a simulated time to nanoseconds since the scenario's start."""
-        return max(0, round(simulated_s * 1e9))
+        return round(simulated_s * 1e9) if simulated_s > 0 else 0
 
 
 _STEPS_PER_TURN = 50

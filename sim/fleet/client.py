@@ -23,6 +23,7 @@ from sim.scenario.schema import Scenario
 
 _BUSY_STATUSES = (429, 503)
 """HTTP statuses whose ``Retry-After`` the history keeps."""
+_OF_TRIPS = (PlanTrip, CancelTrip, ReadTrip)
 LONG_TIMEOUT_MS = 10_000
 """Timeout of requests in the liveness phase: long enough for slow disks and links."""
 
@@ -152,7 +153,7 @@ class FleetClient:
 
     def civil_ms(self) -> int:
         """Return the scenario's civil time."""
-        return self.start_ms + int(self.environment.now * 1000)
+        return self.start_ms + int(self.environment._now * 1000)  # noqa: SLF001 - hot path: the property is slower
 
     def pause(self, duration_s: float) -> Generator[Event, Any, None]:
         """Wait that long, at most until the run closes.
@@ -240,9 +241,8 @@ class FleetClient:
         """
         timed = replaced(request, is_timed=True)
         answering = self.target.ask(node_id, timed, timeout_ms or self.scenario.client.timeout_ms)
-        invoke = {"value": value} | _subject_members(request) | {"key": request.key, "seen": seen}
-        changed = _changed_point(request)
-        if changed is not None:
+        invoke = _invoke_members(request, value, seen)
+        if self._change_waiters and (changed := _changed_point(request)) is not None:
             self._notify_change_waiters(changed)
         intended_ns = self.bridge.due_ns(self.environment.now) if is_scheduled else None
         return self._send_and_record(caller, f, node_id, answering, intended_ns, invoke, request)
@@ -273,12 +273,20 @@ class FleetClient:
             intended_ns = sent_ns
         else:
             self.lateness.add(sent_ns - intended_ns)
-        process, who = caller.process, {"vehicle": caller.vehicle, "class": caller.class_name, "node": node_id}
-        civil_ms = self.civil_ms()
-        self.history.write(
-            sent_ns, process, "invoke", f, **invoke, **who, intended_ns=min(intended_ns, sent_ns), civil_ms=civil_ms
-        )
-        answer, outcome = await _await_answer(answering)
+        # The records are built here, member by member: ``HistoryWriter.write`` would take twice as long.
+        process = caller.process
+        line: Json = {"index": 0, "time_ns": sent_ns, "process": process, "type": "invoke", "f": f, **invoke}
+        line["vehicle"], line["class"], line["node"] = caller.vehicle, caller.class_name, node_id
+        line["intended_ns"], line["civil_ms"] = min(intended_ns, sent_ns), self.civil_ms()
+        self.history.append(line)
+        try:
+            answer = await answering
+        except NotSentError:
+            answer, outcome = None, RequestOutcome("fail", error="unreachable", retry_after_s=1.0)
+        except NoAnswerError as error:
+            answer, outcome = None, RequestOutcome("info", error=error.reason, retry_after_s=0.2)
+        else:
+            outcome = read_answer(answer)
         if request is not None and request.key is not None:
             self._track_unknown(caller, f, request, invoke["value"], outcome)
         if outcome.kind == "info":
@@ -286,22 +294,10 @@ class FleetClient:
         self.counts[f"{f}.{outcome.kind}"] += 1
         if outcome.error:
             self.counts[f"error.{outcome.error}"] += 1
-        self.history.write(
-            self.bridge.elapsed_ns(),
-            process,
-            outcome.kind,
-            f,
-            value=recorded_answer(f, outcome.kind, outcome.body, invoke["value"]),
-            error=outcome.error or None,
-            status=outcome.status or None,
-            witness=None if answer is None else answer.witness,
-            point=invoke.get("point"),
-            trip=invoke.get("trip") or trip_of(f, outcome.body),
-            key=invoke.get("key"),
-            retry_after_s=None if answer is None or answer.status not in _BUSY_STATUSES else answer.retry_after_s,
-            way_us=None if answer is None or answer.timing is None else [round(s * 1e6) for s in answer.timing],
-            **who,
-        )
+        line = {"index": 0, "time_ns": self.bridge.elapsed_ns(), "process": process, "type": outcome.kind, "f": f}
+        _add_completion(line, invoke, outcome, answer)
+        line["vehicle"], line["class"], line["node"] = caller.vehicle, caller.class_name, node_id
+        self.history.append(line)
         return outcome
 
     def _notify_change_waiters(self, point_id: str) -> None:
@@ -318,26 +314,42 @@ class FleetClient:
             self.unknown.pop(request.key, None)
 
 
-async def _await_answer(answering: Coroutine[Any, Any, Answer]) -> tuple[Answer | None, RequestOutcome]:
-    """Return the answer, if there is one, and the outcome."""
-    try:
-        answer = await answering
-    except NotSentError:
-        return None, RequestOutcome("fail", error="unreachable", retry_after_s=1.0)
-    except NoAnswerError as error:
-        return None, RequestOutcome("info", error=error.reason, retry_after_s=0.2)
-    return answer, read_answer(answer)
+def _invoke_members(request: Request, value: Json, seen: ObservedVersion | None) -> Json:
+    """Return what the history says of a request. Its subject is a point or an existing trip."""
+    members: Json = {"value": value}
+    action = request.action
+    if not isinstance(action, _OF_TRIPS):
+        members["point"] = request.point_id
+    elif not isinstance(action, PlanTrip):
+        members["trip"] = action.trip_id
+    if request.key is not None:
+        members["key"] = request.key
+    if seen is not None:
+        members["seen"] = seen
+    return members
 
 
-def _subject_members(request: Request) -> Json:
-    """Return the history's members for a request's subject: a point or an existing trip."""
-    match request.action:
-        case PlanTrip():
-            return {}
-        case CancelTrip() | ReadTrip():
-            return {"trip": request.action.trip_id}
-        case _:
-            return {"point": request.point_id}
+def _add_completion(line: Json, invoke: Json, outcome: RequestOutcome, answer: Answer | None) -> None:
+    """Add to a completion's record what is known of its outcome."""
+    f = line["f"]
+    if (value := recorded_answer(f, outcome.kind, outcome.body, invoke["value"])) is not None:
+        line["value"] = value
+    if outcome.error:
+        line["error"] = outcome.error
+    if answer is not None:
+        line["status"] = answer.status
+        if answer.witness is not None:
+            line["witness"] = answer.witness
+    if "point" in invoke:
+        line["point"] = invoke["point"]
+    if (trip := invoke.get("trip") or trip_of(f, outcome.body)) is not None:
+        line["trip"] = trip
+    if "key" in invoke:
+        line["key"] = invoke["key"]
+    if answer is not None and answer.retry_after_s is not None and answer.status in _BUSY_STATUSES:
+        line["retry_after_s"] = answer.retry_after_s
+    if answer is not None and answer.timing is not None:
+        line["way_us"] = [round(s * 1e6) if s else 0 for s in answer.timing]
 
 
 def _changed_point(request: Request) -> str | None:

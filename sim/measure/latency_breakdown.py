@@ -16,6 +16,7 @@ from sim.measure.run_metadata import Gauge
 from sim.statistics.samples import percentile
 
 SLOWEST_MAX = 10
+_PARTS = 6
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,15 +72,14 @@ class SlowRequest:
 def latency_breakdown(operations: Operations) -> list[WaySpread]:
     """Return the breakdown by kind of request, without kinds that have no ``Server-Timing``."""
     names = list(operations.functions)
-    parts: defaultdict[int, list[array[float]]] = defaultdict(lambda: [array("d") for _ in range(6)])
+    parts: defaultdict[int, array[float]] = defaultdict(lambda: array("d"))  # the parts of one request after the other
     for row in range(len(operations)):
         if operations.queue_us[row] >= 0 and operations.done_ns[row] >= 0:
-            for column, value in zip(parts[operations.function[row]], _parts_ms(operations, row), strict=True):
-                column.append(value)
+            parts[operations.function[row]].extend(_parts_ms(operations, row))
     order = {number: place for place, number in enumerate(operations.kinds.values())}
     return [
-        WaySpread(names[number], len(columns[0]), *(_spread(column) for column in columns))
-        for number, columns in sorted(parts.items(), key=lambda item: order[item[0]])
+        WaySpread(names[number], len(values) // _PARTS, *(_spread(values[at::_PARTS]) for at in range(_PARTS)))
+        for number, values in sorted(parts.items(), key=lambda item: order[item[0]])
     ]
 
 
@@ -116,15 +116,11 @@ def _slow_request(operations: Operations, row: int, kind: str, node: str, point:
 def _parts_ms(operations: Operations, row: int) -> tuple[float, float, float, float, float, float]:
     """Return the delay before sending, the four parts of ``Server-Timing``, and the rest."""
     sent_ns = operations.sent_ns[row]
-    timing_us = (
-        operations.queue_us[row],
-        operations.decide_us[row],
-        operations.write_us[row],
-        operations.forward_us[row],
-    )
-    rest_ms = max(0.0, (operations.done_ns[row] - sent_ns) / 1e6 - sum(timing_us) / 1000)
-    queue_ms, decide_ms, write_ms, forward_ms = (us / 1000 for us in timing_us)
-    return (sent_ns - operations.intended_ns[row]) / 1e6, queue_ms, decide_ms, write_ms, forward_ms, rest_ms
+    queue_us, decide_us = operations.queue_us[row], operations.decide_us[row]
+    write_us, forward_us = operations.write_us[row], operations.forward_us[row]
+    late_ms = (sent_ns - operations.intended_ns[row]) / 1e6
+    rest_ms = max(0.0, (operations.done_ns[row] - sent_ns) / 1e6 - (queue_us + decide_us + write_us + forward_us) / 1000)
+    return late_ms, queue_us / 1000, decide_us / 1000, write_us / 1000, forward_us / 1000, rest_ms
 
 
 def _spread(values: "array[float]") -> Spread:

@@ -34,7 +34,7 @@ PointId = Annotated[str, Field(pattern=POINT_ID_PATTERN)]
 class Strict(BaseModel):
     """Base of the models: no conversion between numbers and text; unknown members are ignored."""
 
-    model_config = ConfigDict(strict=True, extra="ignore", frozen=True)
+    model_config = ConfigDict(strict=True, extra="ignore", frozen=True, defer_build=True)
 
 
 class Taken(Strict):
@@ -53,8 +53,9 @@ class Span(Strict):
 
 
 def _windows(value: list[tuple[int, int]]) -> list[tuple[int, int]]:
-    if any(not 0 <= start < end <= _COUNT_MAX for start, end in value):
-        raise ValueError("expected windows that end after they start")
+    for start, end in value:
+        if not 0 <= start < end <= _COUNT_MAX:
+            raise ValueError("expected windows that end after they start")
     return value
 
 
@@ -228,7 +229,7 @@ def encode_event(
             "source": f"/nodes/{node}",
             "type": f"recarga.{type_}",
             "subject": subject,
-            "time": datetime.fromtimestamp(now_ms / 1000, UTC).isoformat(timespec="milliseconds"),
+            "time": _rfc_3339(now_ms),
             "datacontenttype": "application/json",
             "node": node,
             "epoch": epoch,
@@ -237,6 +238,17 @@ def encode_event(
             "data": data,
         }
     )
+
+
+@lru_cache(maxsize=1)
+def _rfc_3339(ms: int) -> str:
+    """Return a time as text. The messages of one flush have the same."""
+    return f"{_minute(ms // 60_000)}:{ms // 1000 % 60:02}.{ms % 1000:03}+00:00"
+
+
+@lru_cache(maxsize=4)
+def _minute(minutes: int) -> str:
+    return datetime.fromtimestamp(60 * minutes, UTC).isoformat(timespec="minutes").removesuffix("+00:00")
 
 
 _MODELS: dict[Kind, type[Event[Any]]] = {
@@ -271,10 +283,10 @@ def read_message(topic_text: str, cluster: str, payload: bytes) -> tuple[Topic, 
 
 def _is_consistent(topic: Topic, event: Event[Any]) -> bool:
     """Whether the event is about its topic, and sent by the node that owns it."""
-    data: BaseModel = event.data
-    if isinstance(data, Availability) and data.id != topic.subject:
+    data = event.data
+    if topic.kind is Kind.AVAILABILITY and data.id != topic.subject:
         return False
-    if isinstance(data, ChangedPoints) and any(owner_of(point.id) != event.node for point in data.points):
+    if topic.kind is Kind.POINTS and any(owner_of(point.id) != event.node for point in data.points):
         return False
     return (
         event.subject == topic.subject

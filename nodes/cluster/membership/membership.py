@@ -116,16 +116,14 @@ class Membership:
         node = self._view.nodes.get(event.node)
         if node is None:
             return
-        now = self._now()
         match topic.kind:
-            case Kind.DEATH if event.data.reason == FAREWELL:
-                self.members.leave(event.node, event.epoch, now)
             case Kind.DEATH:
-                self.members.lose(event.node, event.epoch, now)
+                end = self.members.leave if event.data.reason == FAREWELL else self.members.lose
+                end(event.node, event.epoch, self._now())
             case Kind.BIRTH if event.epoch > node.epoch or node.state is not NodeState.ALIVE:
                 self.prober.doubt(event.node)
             case _ if event.epoch >= node.epoch:
-                self.members.watch(event.node).heard_s = now.s
+                self.members.watch(event.node).heard_s = self._clock.monotonic_s()
 
     def check_sender(self, node_id: str, request: Request) -> None:
         """Check the sender of a forwarded request.

@@ -10,6 +10,7 @@ from nodes.cluster.peers.http_encoding import TIMING_HEADER, HttpRequest, answer
 from nodes.domain.calendar import Window
 from nodes.domain.frozen import replaced
 from nodes.domain.refusals import UnknownPoint
+from nodes.errors import RecargaError
 from nodes.node import Node
 from nodes.node_list import known_nodes
 from nodes.points.index import Filters, Near
@@ -50,7 +51,10 @@ class DirectAdapter:
         """See ``NodeAdapter.ask``."""
         self._on_request(request.point_id)
         timed = replaced(request, timeout_ms=timeout_ms)
-        answer = await self._node.settle(self._node.handle(timed, forwarded_by=forwarded_by))
+        try:
+            answer = await self._node.handle(timed, forwarded_by=forwarded_by)
+        except RecargaError as error:
+            answer = self._node.dispatcher.error_answer(error)
         return answer if forwarded_by is None else replaced(answer, epoch=self._node.server.epoch)
 
     async def search_points(self, search: PointSearch) -> Answer:
@@ -59,7 +63,7 @@ class DirectAdapter:
         if search.free_from_ms is not None and search.free_until_ms is not None:
             free = Window(search.free_from_ms, search.free_until_ms)
         filters = Filters(connector=search.connector, near=Near(search.lat, search.lon, search.radius_m), free=free)
-        return await self._node.settle(self._node.list_points(filters, "", search.limit, is_timed=True))
+        return await self._node.dispatcher.settle(self._node.list_points(filters, "", search.limit, is_timed=True))
 
     async def read_view(self, point_id: str) -> Answer:
         """See ``NodeAdapter.read_view``."""
