@@ -46,8 +46,9 @@ class LivenessPhase:
         await self._run_limited([self._reserve_and_cancel(owner) for owner in self._client.city.owners])
 
     async def read_all_points(self) -> None:
-        """Read every point from every node; in a large network only from its owner."""
-        nodes, points = self._client.city.node_ids, self._client.city.points
+        """Read every point, also those of stations, from every node; in a large network only from its owner."""
+        city = self._client.city
+        nodes, points = city.node_ids, [*city.points, *city.station_points]
         is_small = len(nodes) * len(points) <= _READS_MAX
         await self._run_limited(
             [

@@ -7,6 +7,7 @@ import orjson
 import pytest
 
 from sim.audit import Verdict, audit
+from sim.history import read_history
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
@@ -48,3 +49,11 @@ def test_stations_are_offline_and_restart(tmp_path: Path) -> None:
     transactions, _ = play(tmp_path / "run", *(f"network.stations.{each}" for each in faults))
     assert "Reboot" in {each["reason"] for each in transactions}
     assert any(each["is_forgotten"] for each in transactions)
+
+
+def test_points_of_stations_are_read_from_every_node_in_the_end(tmp_path: Path) -> None:
+    """Otherwise the audit would judge their liveness by requests with the drivers' short timeouts alone."""
+    play(tmp_path, "network.nodes=2")
+    lines = [line for line in read_history(tmp_path / "history.jsonl") if line.get("class") == "aftermath"]
+    asked = {line["node"] for line in lines if line["type"] == "ok" and line["point"] == "server2.cp1-1"}
+    assert asked == {"server1", "server2"}
