@@ -65,7 +65,7 @@ class PointIndex:
         now_ms = self._clock.now_ms()
         found: list[Json] = []
         candidates = self._by_id(filters, after) if filters.near is None else self._places.nearest(filters.near, after)
-        for point_id in candidates:
+        for point_id in candidates if filters.free is None else self._free(candidates, filters.free):
             item = self._match(point_id, filters, now_ms)
             if item is not None:
                 if filters.near is not None:
@@ -100,6 +100,21 @@ class PointIndex:
             "witness": view.witness,
         }
 
+    def _free(self, point_ids: Iterator[str], window: Window) -> Iterator[str]:
+        """Yield the points that are in service and free then. It is the first filter, because it rejects the most."""
+        start_ms, end_ms = window.start_ms, window.end_ms
+        for point_id in point_ids:
+            known = self._known[point_id]
+            if isinstance(known, PointView):
+                if known.busy is not None:
+                    for busy_from_ms, busy_until_ms in known.busy:
+                        if busy_from_ms < end_ms and start_ms < busy_until_ms:
+                            break
+                    else:
+                        yield point_id
+            elif not known.maintenance and known.fault is None and known.calendar.conflict(start_ms, end_ms) is None:
+                yield point_id
+
     def _match(self, point_id: str, filters: Filters, now_ms: int) -> Json | None:
         if filters.node is not None and owner_of(point_id) != filters.node:
             return None
@@ -110,13 +125,6 @@ class PointIndex:
 
     def _foreign_match(self, view: PointView, filters: Filters) -> Json | None:
         data = view.data
-        if filters.free is not None:  # first, because many points are taken when many drivers search
-            if data.maintenance or data.fault is not None:
-                return None
-            start_ms, end_ms = filters.free.start_ms, filters.free.end_ms
-            for busy_from_ms, busy_until_ms in data.busy:
-                if busy_from_ms < end_ms and start_ms < busy_until_ms:
-                    return None
         if not _fits(filters, data.name, data.connector, data.max_power_w, data.maintenance):
             return None
         item = self._foreign_json(view)
@@ -179,11 +187,6 @@ _GONE = (NodeState.DEAD, NodeState.FORKED, NodeState.LEFT)
 
 
 def _own_match(point: Point, filters: Filters, now_ms: int) -> Json | None:
-    if filters.free is not None:
-        if point.maintenance or point.fault is not None:
-            return None
-        if point.calendar.conflict(filters.free.start_ms, filters.free.end_ms) is not None:
-            return None
     spec = point.spec
     if not _fits(filters, spec.name, spec.connector, spec.max_power_w, point.maintenance):
         return None

@@ -22,11 +22,13 @@ Reply = asyncio.Future[Answer]
 
 
 class _Segment:
-    __slots__ = ("batch", "number", "replies")
+    __slots__ = ("batch", "number", "replies", "size")
 
     def __init__(self, number: int) -> None:
         self.number = number
         self.batch = Batch()
+        self.size = 0
+        """``len(batch)``, which is read several times per request."""
         self.replies: list[tuple[Reply, Answer]] = []
 
 
@@ -67,17 +69,17 @@ class Journal:
     @property
     def has_room(self) -> bool:
         """Whether the open segment takes more records."""
-        return len(self._open.batch) < self._segment_records and self.failure is None
+        return self._open.size < self._segment_records and self.failure is None
 
     @property
     def depth(self) -> int:
         """Records that are not yet durable."""
-        return len(self._open.batch) + (len(self._writing.batch) if self._writing else 0)
+        return self._open.size + (self._writing.size if self._writing else 0)
 
     @property
     def head(self) -> int:
         """The number of the newest segment that holds anything: when it is durable, all is."""
-        return self._open.number if len(self._open.batch) else self._open.number - 1
+        return self._open.number if self._open.size else self._open.number - 1
 
     def when_room(self, callback: Callable[[], None]) -> None:
         """Call back once, when the open segment takes records again."""
@@ -96,6 +98,7 @@ class Journal:
             self.ver += 1
             point_seq += 1
             segment.batch.events.append(JournalEvent(self.ver, self.epoch, point_id, point_seq, at_ms, event, key))
+            segment.size += 1
         self._wake()
         return segment.number
 
@@ -107,6 +110,7 @@ class Journal:
         """
         assert self.failure is None, "the store has failed"
         self._open.batch.answers.append(kept)
+        self._open.size += 1
         self._wake()
         return self._open.number
 
@@ -117,6 +121,7 @@ class Journal:
         """
         if self.failure is None:
             self._open.batch.register(record)
+            self._open.size = len(self._open.batch)
             self._wake()
         return self._open.number
 
@@ -167,7 +172,7 @@ class Journal:
 
         While the store writes, which takes about an fsync, requests go on and fill the next segment.
         """
-        while len(self._open.batch):
+        while self._open.size:
             if self._buggify is not None and self._buggify("journal.late"):
                 await asyncio.sleep(0)
             # 1. Close the open segment. Records from here on belong to the next one.
@@ -195,7 +200,7 @@ class Journal:
     def _complete_segment(self, segment: _Segment) -> None:
         events = segment.batch.events
         self.commits += 1
-        self.records += len(segment.batch)
+        self.records += segment.size
         if events:
             self.durable_ver = events[-1].ver
         for reply, answer in segment.replies:

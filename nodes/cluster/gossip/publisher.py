@@ -286,8 +286,11 @@ class GossipPublisher:
         self._wake.set()
 
     async def _run(self) -> None:
+        next_flush_s = self._clock.monotonic_s()
         while not self._is_silent:
             await self._wake.wait()
+            if (pause_s := next_flush_s - self._clock.monotonic_s()) > 0:
+                await self._clock.sleep_s(pause_s)
             self._cancel_waking()
             if self._is_silent:
                 break
@@ -309,7 +312,7 @@ class GossipPublisher:
             self._wake.clear()
             if (due_s := self._next_due_s()) is not None:
                 self._waking = self._clock.call_later_s(due_s - self._clock.monotonic_s(), self._wake.set)
-            await self._clock.sleep_s(self._limits.gossip_flush_ms / 1000)
+            next_flush_s = self._clock.monotonic_s() + self._limits.gossip_flush_ms / 1000
         if self.connected:
             with suppress(BusError):
                 await self._publish(*self._farewell("its database is an outdated copy"))

@@ -98,6 +98,11 @@ class PointView:
     heard: int = 0
     """When it arrived, as ``View.serial``."""
     _description: Json | None = field(default=None, init=False, repr=False, compare=False)
+    busy: list[tuple[int, int]] | None = field(init=False, repr=False, compare=False)
+    """The point's windows; None if it is out of service. Searches read this of many points, and a model's members are slow."""
+
+    def __post_init__(self) -> None:
+        self.busy = None if self.data.maintenance or self.data.fault is not None else self.data.busy
 
     @property
     def description(self) -> Json:

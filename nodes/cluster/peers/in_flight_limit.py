@@ -1,7 +1,6 @@
 """A limit of the requests to each peer, which every adapter of ``Peers`` keeps."""
 
-from collections.abc import Generator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 
 from nodes.errors import NodeBusy
 
@@ -11,16 +10,28 @@ class InFlightLimit:
 
     def __init__(self, requests_max: int) -> None:
         self._requests_max = requests_max
-        self._counts: dict[str, int] = {}
+        self._counts: dict[str, _Count] = {}
 
-    @contextmanager
-    def one_to(self, node_id: str) -> Generator[None, None, None]:
+    def one_to(self, node_id: str) -> AbstractContextManager[None, None]:
         """Count one request to that peer within the context. Raises ``NodeBusy`` at the limit."""
-        in_flight = self._counts.get(node_id, 0)
-        if in_flight >= self._requests_max:
-            raise NodeBusy(f"{in_flight} requests to {node_id} are in flight, the limit")
-        self._counts[node_id] = in_flight + 1
-        try:
-            yield
-        finally:
-            self._counts[node_id] -= 1
+        count = self._counts.get(node_id)
+        if count is None:
+            count = self._counts[node_id] = _Count(node_id, self._requests_max)
+        return count
+
+
+class _Count:
+    """The requests in flight to one peer."""
+
+    def __init__(self, node_id: str, requests_max: int) -> None:
+        self._node_id = node_id
+        self._requests_max = requests_max
+        self._in_flight = 0
+
+    def __enter__(self) -> None:
+        if self._in_flight >= self._requests_max:
+            raise NodeBusy(f"{self._in_flight} requests to {self._node_id} are in flight, the limit")
+        self._in_flight += 1
+
+    def __exit__(self, *_: object) -> None:
+        self._in_flight -= 1
