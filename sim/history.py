@@ -85,13 +85,43 @@ class HistoryWriter:
             line["time_ns"] = self._last_ns
         else:
             self._last_ns = line["time_ns"]
-        text = orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE)
-        self._file.write(text)
+        self._store(line)
         self._index += 1
-        if self._on_line is not None and line["f"] not in ("begin", "end"):
-            self._on_line(text)
         if self._on_record is not None:
             self._on_record(line)
+
+    def _store(self, line: Json) -> None:
+        text = orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE)
+        self._file.write(text)
+        if self._on_line is not None and line["f"] not in ("begin", "end"):
+            self._on_line(text)
+
+
+class BufferedHistoryWriter(HistoryWriter):
+    """Encodes records some at a time, which takes half as long. They must not be changed afterwards.
+
+    For runs in virtual time, whose history nobody reads before their end. ``on_record`` is called at once.
+    """
+
+    def __init__(
+        self,
+        file: BinaryIO,
+        on_line: Callable[[bytes], None] | None = None,
+        on_record: Callable[[Json], None] | None = None,
+    ) -> None:
+        super().__init__(file, on_line, on_record)
+        self._buffer: list[Json] = []
+
+    def flush(self) -> None:
+        """Write the buffered records."""
+        lines, self._buffer = self._buffer, []
+        for line in lines:
+            HistoryWriter._store(self, line)
+
+    def _store(self, line: Json) -> None:
+        self._buffer.append(line)
+        if len(self._buffer) >= 64:
+            self.flush()
 
 
 def read_history(path: Path) -> Iterator[Json]:

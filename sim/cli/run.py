@@ -1,6 +1,7 @@
 """The command ``recarga run``."""
 
 import asyncio
+import gc
 import os
 import shlex
 from collections.abc import Coroutine, Iterator, Sequence
@@ -229,6 +230,7 @@ def _play_virtual(
     try:
         virtual_run = VirtualRun(loaded, folder, command, display.show)
         warn(virtual_run.warnings, json=json)
+        gc.freeze()  # modules: collections during the run skip them, which spares 0.1 s
         virtual_run.play()
     except (UnhandledError, Deadlock, Livelock, RealIOError) as error:
         from sim.explore.one_seed import write_mistake

@@ -210,6 +210,10 @@ class VirtualLoop(RealIOGuard):
         The call cannot be cancelled. It costs a third of ``call_later`` and is meant for messages that a network
         delivers.
         """
+        self.schedule_call(delay_s, function, arguments)
+
+    def schedule_call(self, delay_s: float, function: Callable[[Unpack[Ts]], object], arguments: tuple[*Ts]) -> None:
+        """Do the same with arguments that the caller has as a tuple: unpacking them takes as long as the rest."""
         environment = self.environment
         call: Any = _new(ScheduledCall)
         call.function, call.arguments = function, arguments
@@ -409,9 +413,15 @@ class VirtualLoop(RealIOGuard):
                 continue
             # 3. Run it in its context. Exceptions go to the exception handler, as on the standard loop.
             done += 1
-            trace.callback(handle._callback, choice)
+            callback, args = handle._callback, handle._args
+            trace.callback(callback, choice)
             try:
-                handle._context.run(handle._callback, *handle._args)
+                if not args:
+                    handle._context.run(callback)
+                elif len(args) == 1:  # a future's callback; unpacking would build a list and a tuple
+                    handle._context.run(callback, args[0])
+                else:
+                    handle._context.run(callback, *args)
             except (SystemExit, KeyboardInterrupt):
                 raise
             except BaseException as error:  # noqa: BLE001 - as the standard loop does

@@ -66,6 +66,38 @@ class VirtualBridge:
         return round(simulated_s * 1e9) if simulated_s > 0 else 0
 
 
+class TasklessBridge(VirtualBridge):
+    """Bridge in virtual time for the fleet's requests, which only await futures: it runs them without a task each.
+
+    So they can't be cancelled, or use ``asyncio.timeout``. Node code always runs in tasks.
+    """
+
+    def event_of(self, coroutine: Coroutine[Any, Any, Any]) -> Event:
+        """Run a coroutine, up to its first wait now; return a SimPy event that gets its result."""
+        event = _CoroutineEvent(self._loop.environment)
+        event.coroutine = coroutine
+        event.resume(None)
+        return event
+
+
+class _CoroutineEvent(Event):
+    """The result or exception of a coroutine."""
+
+    coroutine: Coroutine[Any, Any, Any]
+
+    def resume(self, _: object) -> None:
+        """Run the coroutine up to its next wait."""
+        try:
+            future = self.coroutine.send(None)
+        except StopIteration as end:
+            self.succeed(end.value)
+        except Exception as error:  # noqa: BLE001 - the SimPy process gets it
+            self.fail(error)
+        else:
+            future._asyncio_future_blocking = False  # as a task does, so that others can await it too
+            future.add_done_callback(self.resume)
+
+
 _STEPS_PER_TURN = 50
 """Overdue SimPy events processed before asyncio runs again: a few milliseconds of work."""
 

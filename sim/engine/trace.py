@@ -21,7 +21,7 @@ _CALLBACK_BASE = 1e12
 """Offset of callbacks' numbers. No virtual time reaches it, so that the two cannot be confused."""
 _CHOICE_FACTOR = 1e6
 """Factor of a scheduling choice, above the highest number of a name."""
-_FUNCTIONS = (FunctionType, MethodType)
+_FUNCTIONS = frozenset({FunctionType, MethodType})
 
 
 class Trace:

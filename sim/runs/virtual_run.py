@@ -17,7 +17,7 @@ from simpy.events import Event
 from nodes.domain.ids import owner_of
 from nodes.util.infrequent_gc import infrequent_gc
 from sim.engine.loop import VirtualLoop
-from sim.engine.pacing import VirtualBridge
+from sim.engine.pacing import TasklessBridge, VirtualBridge
 from sim.engine.randomness import Randomness
 from sim.engine.simulated_process import CURRENT_PROCESS
 from sim.engine.trace import Trace
@@ -27,7 +27,7 @@ from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
 from sim.fleet.misbehaving_client import MisbehavingClient
 from sim.fleet.operator import Operator, Watcher
-from sim.history import HistoryWriter
+from sim.history import BufferedHistoryWriter, HistoryWriter
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.liveness_phase import LivenessPhase
 from sim.runs.progress import OnProgress, Progress
@@ -134,14 +134,15 @@ class VirtualRun:
         self._on_progress(Progress("starting the network", vehicles=self._fleet.size))
         log = node_log(self._folder.nodes / "nodes.log", self._loop)
         with self._folder.history.open("wb") as file, log, infrequent_gc():
-            history = HistoryWriter(file, on_line=self._trace.note, on_record=self._limits.on_record)
+            history = BufferedHistoryWriter(file, on_line=self._trace.note, on_record=self._limits.on_record)
             playing = self._play(history, planted)
             try:
                 return self._loop.run_until_complete(playing)
             finally:
                 playing.close()  # an error of the loop does not reach the coroutine: closing it runs its cleanup
+                history.flush()
 
-    async def _play(self, history: HistoryWriter, planted: str | None) -> VirtualResult:
+    async def _play(self, history: BufferedHistoryWriter, planted: str | None) -> VirtualResult:
         record: RunRecord | None = None
 
         def on_gauges(node_id: str, gauges: list[dict[str, Any]]) -> None:
@@ -171,6 +172,7 @@ class VirtualRun:
             await world.stop()
             if self._fleet.city.stations:
                 self._folder.stations.write_bytes(orjson.dumps(world.stations.record(), option=orjson.OPT_INDENT_2))
+            history.flush()  # the trace hash covers all lines
             return self._result(world, client, record)
         except BaseException:
             world.abort()
@@ -183,7 +185,8 @@ class VirtualRun:
         return FleetClient(
             scenario=self._scenario,
             environment=self._environment,
-            bridge=VirtualBridge(self._loop),
+            # in random order, requests shall also start late, as tasks do
+            bridge=(VirtualBridge if self._scenario.virtual.shuffle else TasklessBridge)(self._loop),
             target=world.target,
             history=history,
             randomness=self._randomness,

@@ -7,7 +7,7 @@ from pathlib import Path
 import orjson
 import pytest
 
-from sim.history import HistoryError, HistoryWriter, read_history
+from sim.history import BufferedHistoryWriter, HistoryError, HistoryWriter, read_history
 
 
 def written(path: Path) -> HistoryWriter:
@@ -82,3 +82,18 @@ def test_what_cannot_be_read_is_named(tmp_path: Path, name: str) -> None:
     """The caller prints one kind of error."""
     with pytest.raises(HistoryError, match="cannot be read"):
         list(read_history(tmp_path / name))
+
+
+def test_a_buffered_history_is_the_same_after_its_flush() -> None:
+    found = []
+    for kind in (HistoryWriter, BufferedHistoryWriter):
+        file, texts, records = io.BytesIO(), [], []
+        writer = kind(file, texts.append, records.append)
+        for number in range(150):
+            writer.write(number % 100, number, "invoke", "read", value={"what": "points"})
+        assert len(records) == len(writer) == 150
+        if isinstance(writer, BufferedHistoryWriter):
+            assert 0 < len(texts) < 150
+            writer.flush()
+        found.append((file.getvalue(), texts))
+    assert found[0] == found[1]

@@ -47,7 +47,7 @@ class Stream:
             return
         network = self._network
         now_s: float = network.loop.environment._now  # noqa: SLF001 - hot path: the property is slower
-        if self._held_back or (not network.is_undisturbed and self.is_cut):
+        if self._held_back or ((network.faults or network.cuts) and self.is_cut):
             self._held_back.append((label, arrive, arguments))
         elif self._segment_s == now_s:
             self._segment.append((arrive, arguments))
@@ -87,7 +87,10 @@ class Stream:
             for arrive, arguments in following:
                 if self.is_closed:
                     return
-                arrive(*arguments)
+                if len(arguments) == 1:  # most are messages of the broker, and unpacking takes longer
+                    arrive(arguments[0])
+                else:
+                    arrive(*arguments)
             following = self._arrived.pop(self._next, None) if self._arrived else None
 
 
@@ -315,22 +318,22 @@ class _Call:
             self._network.loop.call_exception_handler({"message": f"{self._host.machine} failed", "exception": error})
             return
         self._active_calls.pop(self, None)
-        self._reply("answer", self._complete, answer)
-        self._connections.on_answer(self._host.machine)
+        network, caller, machine = self._network, self._caller, self._host.machine
+        if network.is_undisturbed and caller != machine:
+            number = number_of(" answer", self._number)
+            network.carry_undisturbed(network.pair(machine, caller), number, self._complete, answer)
+        else:
+            network.carry(machine, caller, f"{self._label} answer", self._complete, answer)
+        self._connections.on_answer(machine)
 
     def _complete(self, answer: Answer) -> None:
         if not self.answer.done():
             self.answer.set_result(answer)
             self.end()
 
-    def _reply(self, what: str, arrive: Callable[[Unpack[Ts]], None], *arguments: *Ts) -> None:
-        network, caller, machine = self._network, self._caller, self._host.machine
-        if network.is_undisturbed and caller != machine:
-            number = number_of(f" {what}", self._number)
-            network.carry_undisturbed(network.pair(machine, caller), number, arrive, *arguments)
-        else:
-            label, reliable = f"{self._label} {what}", what != "answer"
-            network.carry(machine, caller, label, arrive, *arguments, reliable=reliable)
+    def _reply(self, what: str, arrive: Callable[[], None]) -> None:
+        """Send a message of TCP itself to the caller."""
+        self._network.carry(self._host.machine, self._caller, f"{self._label} {what}", arrive, reliable=True)
 
     def _fail(self, error: Exception) -> None:
         if not self.answer.done():

@@ -49,7 +49,8 @@ class Gauges:
             "gossip_backlog": limits.gossip_backlog_points,
             "trips_under_way": limits.trips_max,
         }
-        self._highest = dict.fromkeys(self._bounds, 0)
+        self._highest = [0] * len(self._bounds)
+        """In the order of ``_bounds``."""
 
     def update(self, point_id: str | None = None) -> None:
         """Read all values, with the mailbox of ``point_id``."""
@@ -68,14 +69,17 @@ class Gauges:
             0 if node.gossiper is None else node.gossiper.backlog,
             len(node.trips.coordinator),
         )
-        for name, value in zip(highest, now, strict=True):
-            if value > highest[name]:
-                highest[name] = value
+        for at, value in enumerate(now):
+            if value > highest[at]:
+                highest[at] = value
 
     def values(self) -> list[Json]:
         """Return ``{name, value, bound}`` of each gauge."""
         self.update()
-        return [{"name": name, "value": value, "bound": self._bounds[name]} for name, value in self._highest.items()]
+        return [
+            {"name": name, "value": value, "bound": bound}
+            for (name, bound), value in zip(self._bounds.items(), self._highest, strict=True)
+        ]
 
 
 _SEGMENT_SLACK = 8

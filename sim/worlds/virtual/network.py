@@ -2,6 +2,7 @@
 its name resolution.
 """
 
+from array import array
 from collections import Counter
 from collections.abc import Callable, Sequence
 from contextvars import Context, copy_context
@@ -80,6 +81,7 @@ Disturbance = Partition | OneWay | Loss | Delay | Duplicate | Reorder
 _RETRANSMIT_S = (0.2, 3.0)
 """Range of TCP's retransmission timeout."""
 _TABLE_BITS = 11
+_TABLE_SHIFT, _TABLE_MASK = 64 - _TABLE_BITS, (1 << _TABLE_BITS) - 1
 _LOOPBACK_S = 0.00005
 """Latency between processes on the same host."""
 _pack_time_and_number = Struct("<dI").pack
@@ -106,7 +108,7 @@ class Network:
         """Set after the safety phase: links keep their latency, but lose and duplicate nothing."""
         self._latency = virtual.latency_ms
         drawing = chance.of("usual latencies")
-        self._latencies_s = [max(0.0, virtual.latency_ms.draw(drawing)) / 1000 for _ in range(1 << _TABLE_BITS)]
+        self._latencies_s = array("d", [max(0.0, self._latency.draw(drawing)) / 1000 for _ in range(1 << _TABLE_BITS)])
         """Latencies drawn in advance. Picking one per message is four times as fast as drawing."""
         self._pairs: dict[tuple[str, str], int] = {}
         self._links: dict[tuple[str, str], Link] = {
@@ -146,7 +148,7 @@ class Network:
     def carry_undisturbed(self, pair: int, which: int, arrive: Callable[[Unpack[Ts]], None], *arguments: *Ts) -> None:
         """Do the same between two hosts while the network ``is_undisturbed``. See ``latency_s`` for the numbers."""
         self.messages += 1
-        self.loop.schedule(self.latency_s(pair, which), arrive, *arguments)
+        self.loop.schedule_call(self.latency_s(pair, which), arrive, arguments)
 
     @property
     def is_undisturbed(self) -> bool:
@@ -167,7 +169,7 @@ class Network:
         """
         now_s: float = self.loop.environment._now  # noqa: SLF001 - hot path: the property is slower
         mixed = crc32(_pack_time_and_number(now_s, which), pair) * _MIXING
-        return self._latencies_s[mixed >> (64 - _TABLE_BITS) & (1 << _TABLE_BITS) - 1]
+        return self._latencies_s[mixed >> _TABLE_SHIFT & _TABLE_MASK]
 
     def is_cut(self, sender: str, receiver: str) -> bool:
         """Whether a partition blocks messages from one machine to the other."""

@@ -13,7 +13,8 @@ import pytest
 from simpy import Environment
 from simpy.events import Event
 
-from sim.engine.pacing import Pacer
+from sim.engine.loop import VirtualLoop
+from sim.engine.pacing import Pacer, TasklessBridge, VirtualBridge
 
 SCALE = 100.0
 Steps = Generator[Event, Any, Any]
@@ -189,3 +190,21 @@ async def test_closing_cancels_running_coroutines() -> None:
         await asyncio.sleep(0)
         pacer.close()
         await cancelled.wait()
+
+
+@pytest.mark.parametrize("kind", [VirtualBridge, TasklessBridge])
+def test_results_and_errors_reach_the_process_in_virtual_time(kind: type[VirtualBridge]) -> None:
+    loop = VirtualLoop(Environment())
+    bridge = kind(loop)
+
+    async def divide(by: int) -> float:
+        await asyncio.sleep(1)
+        await asyncio.sleep(2)
+        return 6 / by
+
+    def process() -> Steps:
+        with pytest.raises(ZeroDivisionError):
+            yield bridge.event_of(divide(0))
+        return (yield bridge.event_of(divide(3))), bridge.elapsed_ns()
+
+    assert loop.run_until_complete(loop.future_of(loop.environment.process(process()))) == (2, 6_000_000_000)
