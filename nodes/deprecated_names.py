@@ -415,7 +415,6 @@ _MOVED: dict[str, str] = {
     "sim.files": "sim.whole_file",
     "sim.fleet.charging_stay": "sim.fleet.battery sim.fleet.stay",
     "sim.fleet.client": "sim.fleet.desk",
-    "sim.fleet.driver": "sim.fleet.plan",
     "sim.fleet.journey": "sim.fleet.itinerary",
     "sim.fleet.misbehaving_client": "sim.fleet.nuisance",
     "sim.fleet.operator": "sim.fleet.watcher",
@@ -508,7 +507,7 @@ NAMES: dict[str, dict[str, str]] = {
     "nodes.api.visit": {"Visit": "CallerIdentity", "visit_of": "identity_of"},
     "nodes.auth.permissions": {"SeedContract": "LegacyApi"},
     "nodes.auth.rates": {"Rate": "RateLimit", "Rates": "RateLimiter"},
-    "nodes.buggify": {"PLACES": "FAULT_POINTS"},
+    "nodes.buggify": {"PLACES": "nodes.fault_points:FAULT_POINTS"},
     "nodes.catalogue": {"Catalogue": "PointIndex"},
     "nodes.clients.amounts": {
         "currency_from": "parse_currency",

@@ -59,3 +59,15 @@ with suppress(SystemExit):
     main()
 """
     assert _imported(program, *needless) == set()
+
+
+def test_checking_a_scenario_imports_neither_requests_nor_readers_of_points():
+    program = f"""
+import sys
+from contextlib import suppress
+from sim.cli import main
+sys.argv = ["recarga", "validate", "{ROOT}/scenarios/rush_hour.yaml"]
+with suppress(SystemExit):
+    main()
+"""
+    assert _imported(program, "nodes.request", "nodes.points.points_file", "rich.console", "sqlalchemy") == set()

@@ -10,8 +10,8 @@ from typing import Any
 from bench.simulators.adapter import Task
 from sim.engine.randomness import Randomness
 from sim.fleet.arrivals import arrival_times
-from sim.fleet.driver import draw_plan
 from sim.fleet.fleet import Fleet
+from sim.fleet.plan import draw_plan
 from sim.scenario.load import scenario_from_data
 
 START = "2026-05-04T00:00:00+00:00"

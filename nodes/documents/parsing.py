@@ -32,7 +32,7 @@ CHARS_PER_VALUE = 64  # long text counts as that many values, or repeating it wo
 MAX_DEPTH = 64  # what people write stays under 10; far below Python's recursion limit
 INTEGER_LIMITS = (-(2**63), 2**64 - 1)  # what SQLite, orjson and other JSON readers can hold
 
-_UNPRINTABLE = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+_UNPRINTABLE = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x84\x86-\x9f\ud800-\udfff\ufffe\uffff]")
 _JSON_TOKEN = re.compile(r'"[^"\\]*(?:\\.[^"\\]*)*"|[{}\[\]]|[^\s{}\[\]:,"]+', re.DOTALL)
 _JSON_SPACE = " \t\r\n"
 _LINE_END = re.compile(r"\r\n|\r|\n")

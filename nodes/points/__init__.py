@@ -22,21 +22,23 @@
 =====================  ============================================================================
 """
 
-from nodes.points.points_file import (
-    MAX_POINTS,
-    USUAL_POWER_W_MIN,
-    PointEntry,
-    PointsFile,
-    points_of,
-    power_warning,
-    read_points,
-    read_points_file,
-)
-from nodes.points.source import files_of
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from nodes.points.points_file import (
+        MAX_POINTS,
+        PointEntry,
+        PointsFile,
+        points_of,
+        power_warning,
+        read_points,
+        read_points_file,
+    )
+    from nodes.points.source import files_of
 
 __all__ = [
     "MAX_POINTS",
-    "USUAL_POWER_W_MIN",
     "PointEntry",
     "PointsFile",
     "files_of",
@@ -45,3 +47,10 @@ __all__ = [
     "read_points",
     "read_points_file",
 ]
+
+
+def __getattr__(name: str) -> object:
+    """Import the readers of all formats only for who reads a file."""
+    if name not in __all__:
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    return getattr(import_module(".source" if name == "files_of" else ".points_file", __name__), name)

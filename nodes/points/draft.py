@@ -16,6 +16,9 @@ from nodes.domain.tariff import minor_digits
 from nodes.points.context import Notes
 from nodes.util.time_zones import is_time_zone
 
+USUAL_POWER_W_MIN = 1_000
+"""Less than a household socket gives: the power was probably meant in kilowatts."""
+
 
 def watts(power_kw: float) -> int:
     """Convert kilowatts to watts. Raises ``ValueError`` if the result isn't a whole number."""

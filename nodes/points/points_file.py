@@ -14,7 +14,7 @@ from nodes.documents.problems import found, suggestion
 from nodes.documents.validation import split_field
 from nodes.domain.point import Connector, PointSpec
 from nodes.points.context import Context, named
-from nodes.points.draft import Draft, connector_from, defaults_of
+from nodes.points.draft import USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
 from nodes.points.geojson import FEATURES_KEY, read_geojson
 from nodes.points.native import POINTS_KEY, EntryModel, read_native
 from nodes.points.ocpi import LOCATION_KEYS, is_location, read_ocpi
@@ -165,10 +165,6 @@ def _lacking_problems(lacking: dict[str, list[Draft]]) -> Iterable[Problem]:
         document = drafts[0].document
         advice = DEFAULTS_ADVICE.format(file=FilePath(document.path).name, key=name)
         yield document.problem(drafts[0].at, f"{name} is missing ({names}); {advice}")
-
-
-USUAL_POWER_W_MIN = 1_000
-"""Less than a household socket gives: the power was probably meant in kilowatts."""
 
 
 def power_warning(powers_w: Mapping[str, int]) -> str | None:

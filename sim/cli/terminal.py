@@ -7,14 +7,16 @@ import threading
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from enum import IntEnum
-from typing import Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any
 
 import orjson
 import typer
-from rich.console import Console
 
 from nodes.errors import RecargaError
 from sim.errors import LaboratoryError
+
+if TYPE_CHECKING:
+    from rich.console import Console
 
 JsonOption = Annotated[bool, typer.Option("--json", help="Print only JSON, one object per line.")]
 
@@ -54,10 +56,12 @@ _PLAIN_WIDTH = 1_000
 """Columns of output that is no terminal. Rich would assume 80, and cut the cells of tables."""
 
 
-def console() -> Console:
+def console() -> "Console":
     """Return the console for people: plain text without line breaks if the output is no terminal. Markup is off, because
     paths contain brackets.
     """
+    from rich.console import Console
+
     is_terminal = sys.stdout.isatty()
     return Console(
         highlight=False, markup=False, soft_wrap=not is_terminal, width=None if is_terminal else _PLAIN_WIDTH

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from sim.cli.terminal import JsonOption, console, foreseen, say, warn
+from sim.cli.terminal import JsonOption, foreseen, say, warn
 
 
 def validate(
@@ -43,10 +43,10 @@ def _validate(path: Path, changes: list[str], *, json: bool) -> None:
         say(event="valid", path=str(path), name=scenario.name, hash=loaded.hash, **more)
         return
     points = f"{count(len(fleet.city.points), 'point')} on {count(len(fleet.city.node_ids), 'node')}"
-    console().print(f"{path}: valid ({count(fleet.size, 'vehicle')}, {points})")
+    typer.echo(f"{path}: valid ({count(fleet.size, 'vehicle')}, {points})")
     if left_out:
         ignored = f"{left_out} of {count(len(scenario.faults), 'fault')}"
-        console().print(f"{path}: virtual runs ignore {ignored}, planned for time.duration_s or later")
+        typer.echo(f"{path}: virtual runs ignore {ignored}, planned for time.duration_s or later")
 
 
 def version(json: JsonOption = False) -> None:
@@ -56,4 +56,4 @@ def version(json: JsonOption = False) -> None:
     if json:
         say(event="version", recarga=VERSION, python=platform.python_version())
     else:
-        console().print(f"recarga {VERSION} (Python {platform.python_version()})")
+        typer.echo(f"recarga {VERSION} (Python {platform.python_version()})")

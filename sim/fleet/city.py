@@ -10,10 +10,9 @@ from random import Random
 
 from nodes.documents import DocumentError
 from nodes.domain.ids import owner_of, point_id, slug_from
-from nodes.points import read_points_file
-from nodes.representation import Json, spec_json
 from sim.engine.randomness import Randomness
 from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_points
+from sim.history import Json
 from sim.scenario.schema import Area, Network
 
 
@@ -115,6 +114,9 @@ def build_city(
     for node_id in network.node_ids:
         if node_id in network.points_files:
             file = network.points_files[node_id]
+            from nodes.points import read_points_file  # the readers of all formats take long to import
+            from nodes.representation import spec_json
+
             read = read_points_file(Path(file), at=at, assumes=True)
             warnings += (f"{file}: {warning}" for warning in read.warnings)
             files[node_id] = {

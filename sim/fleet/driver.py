@@ -1,200 +1,19 @@
-"""A driver's plan, drawn in advance, and the actions that all drivers share: request with retries, search, wait."""
+"""The actions that all drivers share: request with retries, search, wait."""
 
-import math
-from bisect import bisect_right
-from collections.abc import Generator, Iterable, Sequence
-from datetime import timedelta
-from itertools import accumulate
+from collections.abc import Generator, Iterable
+from functools import cached_property
 from random import Random
 from typing import Any, cast
 
 from simpy.events import Event
 
-from nodes.domain.frozen import replaced, statically_frozen
-from nodes.domain.point import Connector
 from nodes.request import Request
-from sim.engine.randomness import Randomness
-from sim.fleet.city import City
 from sim.fleet.client import FleetClient, Identity, ObservedVersion
-from sim.fleet.generated_points import CitySite, Place, place_in
+from sim.fleet.plan import Plan
 from sim.fleet.request_outcome import RequestOutcome
-from sim.fleet.site_visitors import SiteVisitors
 from sim.fleet.target import PointSearch
 from sim.history import Json
-from sim.scenario.distribution import TRIP_STOPS_MAX
-from sim.scenario.schema import Fleet, Time
 from sim.scenario.vehicle_class import VehicleClass
-from sim.scenario.week import next_clock_time
-
-_SHORTEST_STAY_S = 600.0
-"""Of a driver who needs the vehicle at a time of the day: who could charge only later leaves that much later."""
-_LEAST_SOC_WANTED = 0.05
-"""Nobody charges for less, as a share of the battery."""
-
-
-@statically_frozen
-class Plan:
-    """What one vehicle intends to do. Times are civil seconds; ``arrival_s`` counts from the scenario's start."""
-
-    vehicle: int
-    class_name: str
-    arrival_s: float
-    """When the driver decides to charge and sends the first request."""
-    home: int
-    """Index of the node to which the driver's app sends its first request."""
-    place: Place
-    lead_s: float
-    stay_s: float
-    patience_s: float
-    attempts_max: int
-    walks_up: bool
-    shows_up: bool
-    cancels: bool
-    insists: bool
-    """Accepts only one point, drawn by popularity."""
-    lateness_s: float
-    overstay_s: float
-    """How long the vehicle stays plugged in after the window's end."""
-    capacity_wh: float
-    power_w: float
-    soc: float
-    taper_from: float
-    wanted_wh: float = math.inf
-    station: str | None = None
-    """The point to use, for a recorded session."""
-    trip_stops: int = 0
-    """Number of stops of the trip that the driver plans; 0 for a single charge."""
-    queues: bool = False
-    """Whether a driver without a reservation waits in the queue when all points are occupied."""
-    names_end: bool = True
-    """Whether a driver without a reservation says for how long."""
-    site: CitySite | None = None
-    """The site where the driver charges."""
-    looks_elsewhere: bool = False
-    """Whether the driver leaves a site whose chargers are taken for a free one nearby."""
-    stream: str | None = None
-    """Identity of the vehicle's random streams; None: its number."""
-    leaves_s: float | None = None
-    """When the driver needs the vehicle, instead of after ``stay_s``; counts as ``arrival_s`` does."""
-    leaves_when_full: bool = True
-    connectors: frozenset[Connector] | None = None
-    """Connectors that the vehicle can use; None: all."""
-    ac_power_w: float = math.inf
-    """Highest power at connectors for alternating current; ``power_w`` applies, too."""
-    priority: int = 0
-    """Position in the queue, before drivers with a lower one."""
-
-    def end_of_stay_s(self, start_s: float) -> float:
-        """Return when a stay ends that starts then."""
-        return start_s + self.stay_s if self.leaves_s is None else max(self.leaves_s, start_s + _SHORTEST_STAY_S)
-
-    @property
-    def wished_s(self) -> float:
-        """When the driver would like to plug in: at once without a reservation."""
-        return self.arrival_s + (0.0 if self.walks_up and not self.trip_stops else self.lead_s)
-
-
-def draw_plan(
-    fleet: Fleet,
-    city: City,
-    randomness: Randomness,
-    vehicle: int,
-    arrival_s: float,
-    visitors: SiteVisitors | None = None,
-    time: Time | None = None,
-) -> Plan:
-    """Draw a vehicle's plan from its own random stream.
-
-    ``visitors``: those of a site to which the vehicle belongs. ``time``: the scenario's, for drivers who need their vehicle
-    at a time of the day.
-    """
-    site = None if visitors is None else visitors.site
-    stream = vehicle if visitors is None else visitors.stream_of(vehicle)
-    rng = randomness.stream("plan", stream)
-    kind = _choose_class(fleet.classes if visitors is None else visitors.classes, rng)
-    stay_s = max(1.0, kind.stay_s.draw(rng))
-    plan = Plan(
-        vehicle=vehicle,
-        class_name=kind.name,
-        arrival_s=arrival_s,
-        home=rng.randrange(len(city.node_ids)) if site is None else city.node_ids.index(site.node_id),
-        place=place_in(city.area, rng) if site is None else site.place,
-        lead_s=max(0.0, kind.lead_s.draw(rng)),
-        stay_s=stay_s,
-        patience_s=max(0.0, kind.patience_s.draw(rng)),
-        attempts_max=kind.attempts_max,
-        walks_up=rng.random() < kind.walk_up_share,
-        shows_up=rng.random() >= kind.no_show_share,
-        cancels=rng.random() < kind.cancel_share,
-        insists=rng.random() < kind.insists_share,
-        lateness_s=kind.lateness_s.draw(rng),
-        overstay_s=rng.uniform(0, stay_s) if rng.random() < kind.overstay_share else 0.0,
-        capacity_wh=max(1_000.0, kind.battery.capacity_wh.draw(rng)),
-        power_w=max(1_000.0, kind.battery.max_power_w.draw(rng)),
-        soc=min(0.99, max(0.0, kind.battery.soc_at_arrival.draw(rng))),
-        taper_from=kind.battery.taper_from,
-        trip_stops=_trip_stops(kind, randomness, stream),
-        names_end=not _is_drawn(kind.open_ended_share, randomness, "open_ended", stream),
-        queues=_is_drawn(kind.queue_share, randomness, "queue", stream),
-        site=site,
-        looks_elsewhere=site is not None and _is_drawn(kind.elsewhere_share, randomness, "elsewhere", stream),
-        stream=None if visitors is None else visitors.stream_of(vehicle),
-        leaves_when_full=kind.ready_by is None if kind.leaves_when_full is None else kind.leaves_when_full,
-        connectors=None if kind.connectors is None else frozenset(kind.connectors),
-        priority=kind.priority,
-    )
-    if site is not None and plan.walks_up:  # without a reservation there is no window to overstay
-        plan = replaced(plan, overstay_s=0.0)
-    wishes = (kind.battery.max_ac_power_w, kind.wanted_soc, kind.wanted_wh, kind.ready_by)
-    return plan if wishes == _NO_WISHES else _with_wishes(plan, kind, randomness.stream("wishes", stream), time)
-
-
-_NO_WISHES = (None,) * 4
-
-
-def _with_wishes(plan: Plan, kind: VehicleClass, rng: Random, time: Time | None) -> Plan:
-    """Add what some drivers want besides a full battery, from a stream of its own: it changes no other part of the plan."""
-    changes: dict[str, Any] = {}
-    if kind.battery.max_ac_power_w is not None:
-        changes["ac_power_w"] = max(1_000.0, kind.battery.max_ac_power_w.draw(rng))
-    if kind.wanted_soc is not None:
-        wanted_soc = min(1.0, max(_LEAST_SOC_WANTED, kind.wanted_soc.draw(rng)))
-        changes["soc"] = min(plan.soc, wanted_soc - _LEAST_SOC_WANTED)
-        changes["wanted_wh"] = plan.capacity_wh * (wanted_soc - changes["soc"])
-    if kind.wanted_wh is not None:
-        changes["wanted_wh"] = min(changes.get("wanted_wh", math.inf), kind.wanted_wh.draw(rng))
-    if kind.ready_by is not None:
-        assert time is not None, "a time of the day needs the scenario's start"
-        wished = time.start + timedelta(seconds=plan.wished_s)
-        stay_s = (next_clock_time(kind.ready_by, wished, time.zone) - wished).total_seconds()
-        changes |= {"leaves_s": plan.wished_s + stay_s, "stay_s": max(stay_s, _SHORTEST_STAY_S), "overstay_s": 0.0}
-        changes["patience_s"] = min(plan.patience_s, stay_s)
-    return replaced(plan, **changes)
-
-
-def _choose_class(classes: Sequence[VehicleClass], rng: Random) -> VehicleClass:
-    """Draw a class by its share: the same one as ``Random.choices``, in less time."""
-    drawn = rng.random()
-    if len(classes) == 1:
-        return classes[0]
-    ends = list(accumulate([each.share for each in classes]))
-    return classes[bisect_right(ends, drawn * ends[-1], 0, len(ends) - 1)]
-
-
-def _is_drawn(share: float, randomness: Randomness, stream: str, vehicle: int | str) -> bool:
-    """Whether the vehicle belongs to a share that has its own stream: classes without it keep their plans."""
-    return share > 0 and randomness.stream(stream, vehicle).random() < share
-
-
-def _trip_stops(kind: VehicleClass, randomness: Randomness, vehicle: int | str) -> int:
-    """Draw the number of stops, from a separate stream: classes without trips are not affected by the setting."""
-    if kind.trip_share == 0:
-        return 0
-    rng = randomness.stream("trip", vehicle)
-    if rng.random() >= kind.trip_share:
-        return 0
-    return min(TRIP_STOPS_MAX, max(1, round(kind.trip_stops.draw(rng))))
-
 
 _RETRY_S = 0.2
 """First pause before a retry, in wall-clock seconds; exponential backoff with jitter."""
@@ -210,6 +29,7 @@ class Driver:
     def __init__(self, plan: Plan, client: FleetClient) -> None:
         self.plan = plan
         self.client = client
+        self.id = f"driver-{plan.vehicle}"
         self.rng: Random = client.randomness.stream("act", plan.vehicle if plan.stream is None else plan.stream)
         self.attempts = 0
         """Number of reservations, trips or points tried."""
@@ -218,12 +38,7 @@ class Driver:
         self._observed: dict[str, ObservedVersion] = {}
         """Versions of the points in the driver's last search result."""
 
-    @property
-    def id(self) -> str:
-        """The driver's id."""
-        return f"driver-{self.plan.vehicle}"
-
-    @property
+    @cached_property
     def kind(self) -> VehicleClass:
         """The settings of the driver's vehicle class."""
         return next(each for each in self.client.scenario.fleet.classes if each.name == self.plan.class_name)
@@ -231,7 +46,7 @@ class Driver:
     @property
     def now_s(self) -> float:
         """The civil time, in seconds since the scenario's start."""
-        return self.client.environment.now
+        return self.client.environment._now  # noqa: SLF001 - hot path: the property is slower
 
     def new_key(self) -> str:
         """Return a new idempotency key."""
@@ -247,7 +62,6 @@ class Driver:
         decision.
         """
         client = self.client
-        outcome = RequestOutcome("fail", error="unreachable")
         for attempt in range(client.scenario.client.retries_max + 1):
             seen = self._observed.get(request.point_id) if f == "reserve" else None
             answered = client.request(self._identity, f, self._node_id, request, value, seen)

@@ -9,8 +9,8 @@ from nodes.documents import DocumentError
 from nodes.documents.problems import suggestion
 from nodes.domain.ids import point_id, slug_from
 from nodes.points.places import Near
-from nodes.representation import Json
 from sim.engine.randomness import Randomness
+from sim.history import Json
 from sim.scenario.schema import Area, Network, PointKind
 from sim.scenario.sites import ChargerKind, Site
 

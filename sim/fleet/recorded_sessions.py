@@ -10,7 +10,7 @@ from nodes.documents import DocumentError
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Terms
 from sim.fleet.city import City
-from sim.fleet.driver import Plan
+from sim.fleet.plan import Plan
 from sim.fleet.session_file import RecordedSession, read_session_file
 from sim.scenario.schema import Network, PointKind, Replay, Time
 

@@ -9,8 +9,9 @@ from nodes.domain.commands import Cancel, Reserve
 from nodes.request import Request
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.client import FleetClient
-from sim.fleet.driver import Driver, Plan
+from sim.fleet.driver import Driver
 from sim.fleet.journey import Journey
+from sim.fleet.plan import Plan
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.walk_in import WalkIn
 from sim.history import Json

@@ -119,7 +119,9 @@ def _parts_ms(operations: Operations, row: int) -> tuple[float, float, float, fl
     queue_us, decide_us = operations.queue_us[row], operations.decide_us[row]
     write_us, forward_us = operations.write_us[row], operations.forward_us[row]
     late_ms = (sent_ns - operations.intended_ns[row]) / 1e6
-    rest_ms = max(0.0, (operations.done_ns[row] - sent_ns) / 1e6 - (queue_us + decide_us + write_us + forward_us) / 1000)
+    rest_ms = max(
+        0.0, (operations.done_ns[row] - sent_ns) / 1e6 - (queue_us + decide_us + write_us + forward_us) / 1000
+    )
     return late_ms, queue_us / 1000, decide_us / 1000, write_us / 1000, forward_us / 1000, rest_ms
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from nodes.documents import Path
-from nodes.points import USUAL_POWER_W_MIN
+from nodes.points.draft import USUAL_POWER_W_MIN
 from sim.scenario.limits import Comparison, Figure, Number
 from sim.scenario.schema import Scenario
 

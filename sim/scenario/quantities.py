@@ -10,7 +10,7 @@ from nodes.domain.ids import NODE_ID_PATTERN
 class ScenarioModel(BaseModel):
     """Base of all scenario models: strict types, immutable, and unknown keys are errors, so that no typo is ignored."""
 
-    model_config = ConfigDict(extra="forbid", frozen=True, strict=True)
+    model_config = ConfigDict(extra="forbid", frozen=True, strict=True, defer_build=True)
 
     @model_validator(mode="before")
     @classmethod

@@ -15,8 +15,9 @@ from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import Cancel, CreatePoint, Reserve
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import DeadlineExceeded, NodeBusy, PeerTimeout, PointBusy
+from nodes.fault_points import FAULT_POINTS
 from nodes.node import Node
-from nodes.ports import FAULT_POINTS, Buggify, never
+from nodes.ports import Buggify, never
 from nodes.records import Answer, JournalEvent
 from nodes.request import ReadPoint, Request
 from tests.nodes.gated_store import GatedStore

@@ -17,7 +17,7 @@ from nodes.records import Answer
 from nodes.request import CancelTrip, PlanTrip, ReadTrip, Request
 from sim.engine.randomness import Randomness
 from sim.fleet.client import FleetClient
-from sim.fleet.driver import Plan, draw_plan
+from sim.fleet.plan import Plan, draw_plan
 from sim.fleet.target import PointSearch
 from sim.fleet.vehicle import Vehicle
 from sim.history import HistoryWriter

@@ -6,7 +6,7 @@ import pytest
 
 from nodes.api.schemas.requests import STOPS_MAX
 from sim.engine.randomness import Randomness
-from sim.fleet.driver import Plan, draw_plan
+from sim.fleet.plan import Plan, draw_plan
 from sim.scenario.distribution import TRIP_STOPS_MAX
 from tests.sim.fleet.examples import city_of, scenario
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from nodes.documents import DocumentError
-from sim.fleet.driver import Plan
 from sim.fleet.fleet import Fleet
+from sim.fleet.plan import Plan
 from sim.fleet.recorded_sessions import read_sessions, replay_plans
 from sim.history import read_history
 from sim.runs.model_run import ModelRun

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from nodes.documents import DocumentError
-from sim.fleet.driver import Plan
 from sim.fleet.fleet import Fleet
+from sim.fleet.plan import Plan
 from sim.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder

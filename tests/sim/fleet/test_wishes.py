@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from nodes.domain.point import Connector
-from sim.fleet.driver import Plan
 from sim.fleet.fleet import Fleet
+from sim.fleet.plan import Plan
 from sim.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
