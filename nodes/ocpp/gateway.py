@@ -80,6 +80,8 @@ class StationGateway:
         self._told: dict[str, _Told] = {}
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._again: set[str] = set()
+        self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
+        """Stations that have reported the states of their connectors to an earlier process of this node."""
         self._calls = 0
         self._is_closed = False
 
@@ -103,8 +105,27 @@ class StationGateway:
         now_ms = self._clock.now_ms()
         self.registry.note(replace(station, protocol=version.value, last_seen_ms=now_ms))
         if station.registration is Registration.ACCEPTED:
-            self._clock.call_at_ms(now_ms + QUIET_MS, lambda: actor.be_ready(connection))
+            self._clock.call_at_ms(now_ms + QUIET_MS, lambda: self._after_quiet(actor, connection))
         return connection
+
+    def _after_quiet(self, actor: StationActor, connection: Connection) -> None:
+        """A station has had the time to boot and to report by itself."""
+        if connection.ended.done() or actor.record.registration is not Registration.ACCEPTED:
+            return
+        actor.be_ready(connection)
+        if actor.id in self._seen_before:
+            self.later(0, partial(self._ask_statuses, actor, connection, actor.record))
+
+    async def _ask_statuses(self, actor: StationActor, connection: Connection, station: Station) -> None:
+        """Ask for the states that the node lost in its restart: a station that connects again reports only what changes."""
+        while 0 < (wait_ms := actor.status_ms + QUIET_MS - self._clock.now_ms()) <= QUIET_MS:
+            await self._clock.sleep_s(wait_ms / 1000)  # it is reporting them, one by one
+        for each in station.connectors:
+            if actor.has_booted or connection.ended.done():
+                return
+            is_missing = each.connector not in actor.status
+            if is_missing and await self.outcome(actor.id, actor.dialect.ask_status(each.connector)) is None:
+                return  # each call without a response delays the others
 
     def disconnected(self, station_id: str, connection: Connection) -> None:
         """A connection has ended."""

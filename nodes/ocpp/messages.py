@@ -172,6 +172,9 @@ class Dialect(Protocol):
     def set_available(self, connector: int, *, is_available: bool) -> Call:
         """Return the call that takes a connector out of service, or puts it back."""
 
+    def ask_status(self, connector: int) -> Call:
+        """Return the call that makes the station report a connector's state."""
+
     def set_password(self, password: str) -> Call:
         """Return the call that changes the station's password."""
 

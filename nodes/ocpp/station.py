@@ -107,6 +107,10 @@ class StationActor:
         """The registration of which the station has been told on this connection."""
         self.status: dict[int, str] = {}
         """OCPP's state of each connector; 0 is the whole station."""
+        self.status_ms = 0
+        """When it last reported the state of a connector that had none."""
+        self.has_booted = False
+        """Whether it has booted since the node's start. Then it reports all its connectors by itself."""
         self.certificate_request: str | None = None
         """The last one, which its operator has signed by an authority. The node is none."""
         self._registry = registry
@@ -187,6 +191,7 @@ class StationActor:
                 return message.response
 
     def _boot(self, dialect: Dialect, boot: Boot, now_ms: int) -> Json:
+        self.has_booted = True
         station = self.record
         vendor, model, serial, firmware = boot.vendor, boot.model, boot.serial, boot.firmware
         known = replace(station, vendor=vendor, model=model, serial=serial, firmware=firmware)
@@ -199,6 +204,8 @@ class StationActor:
 
     async def _report_status(self, report: StatusReport) -> None:
         """Keep a connector's state."""
+        if report.connector not in self.status:
+            self.status_ms = self._clock.now_ms()
         self.status[report.connector] = report.status
         if report.fault is None:
             self._faults.pop(report.connector, None)

@@ -111,6 +111,10 @@ class Dialect16(Dialect):
         kind = "Operative" if is_available else "Inoperative"
         return "ChangeAvailability", {"connectorId": connector, "type": kind}
 
+    def ask_status(self, connector: int) -> Call:
+        """See ``Dialect.ask_status``."""
+        return "TriggerMessage", {"requestedMessage": "StatusNotification", "connectorId": connector}
+
     def set_password(self, password: str) -> Call:
         """See ``Dialect.set_password``: the key is sent in hexadecimal."""
         return "ChangeConfiguration", {"key": "AuthorizationKey", "value": in_hexadecimal(password)}

@@ -122,6 +122,10 @@ class Dialect201(Dialect):
         status = "Operative" if is_available else "Inoperative"
         return "ChangeAvailability", {"evse": {"id": connector}, "operationalStatus": status}
 
+    def ask_status(self, connector: int) -> Call:
+        """See ``Dialect.ask_status``. Stations reject it unless it names one of the EVSE's connectors (F06.FR.12)."""
+        return "TriggerMessage", {"requestedMessage": "StatusNotification", "evse": {"id": connector, "connectorId": 1}}
+
     def set_password(self, password: str) -> Call:
         """See ``Dialect.set_password``."""
         where = {"component": {"name": "SecurityCtrlr"}, "variable": {"name": "BasicAuthPassword"}}
