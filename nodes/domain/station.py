@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Annotated
 
-from nodes.domain.fields import INTERNAL, Layout, Millis, PointId, Value
+from nodes.domain.fields import IN_MEMORY, INTERNAL, Layout, Millis, PointId, Value
 
 STATION_ID_PATTERN = r"^[A-Za-z0-9*_=:+|@.-]{1,48}$"
 """As OCPP 2.0.1 defines the identity of a station (part 4, 3.1.1)."""
@@ -60,10 +60,22 @@ class Station:
     """Hash of a new password that the station may already use, until it does."""
     last_seen_ms: Millis | None = None
     created_ms: Millis
+    certificate_name: Annotated[str | None, Layout(since=5)] = None
+    """Common name of the client certificate that it must present (security profile 3). Then no password is accepted."""
+    is_deleted: Annotated[bool, IN_MEMORY] = False
+    """Makes the store delete the row."""
 
     def point_of(self, connector: int) -> str | None:
         """Return the point that a connector is."""
         return next((each.point_id for each in self.connectors if each.connector == connector), None)
+
+
+@dataclass(frozen=True, slots=True)
+class CardDeletion:
+    """When a card was deleted, and whose it was until then."""
+
+    at_ms: Millis
+    driver_id: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -81,6 +93,10 @@ class Card:
     is_app: Annotated[bool, INTERNAL] = False
     """Whether the node made it, to start sessions for a driver who has no card."""
     created_ms: Annotated[Millis, INTERNAL]
+    is_deleted: Annotated[bool, Layout(is_public=False, is_nullable=True, since=5)] = False
+    """The row of a deleted card stays, for its ``deletions``."""
+    deletions: Annotated[tuple[CardDeletion, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
+    """Oldest first. A station that was offline may still report charges from before them."""
 
     def at(self, now_ms: int) -> "Card":
         """Return the card as it is at that time: it may have expired."""

@@ -66,10 +66,12 @@ def batch_rows(batch: Batch, node_id: str, *, answer_retention_ms: int) -> dict[
     if batch.events:
         rows["node"] = [{"row_id": node_id, "ver": batch.events[-1].ver}]
     for record in batch.registered.values():
-        if isinstance(record, Station):
-            rows["station"].append(_station_row(record))
-        else:
+        if isinstance(record, Card):
             rows["card"].append(_card_row(record))
+        elif record.is_deleted:
+            rows["station.deleted"].append({"id": record.id})
+        else:
+            rows["station"].append(_station_row(record))
     if batch.answers:
         rows["answers"] = [_answer_row(cached) for cached in batch.answers]
         expired_ms = batch.answers[-1].created_ms - answer_retention_ms

@@ -74,6 +74,7 @@ def changes() -> list[Change]:
         update_of("point.version", POINTS, "epoch", "seq", "updated_ms"),
         update_of("node", NODE, "ver"),
         _replace("station", STATIONS),
+        _delete("station.deleted", STATIONS),
         _replace("card", CARDS),
         _keep_answers("answers", ANSWERS),
         _prune_answers("expired", ANSWERS),
@@ -110,6 +111,11 @@ def quoted(name: str) -> str:
 def _replace(name: str, target: Table) -> Change:
     """Insert complete rows, or replace those with the same id."""
     return _insert_or_replace(name, target, {column.name: column.type for column in target.c}, "id")
+
+
+def _delete(name: str, target: Table) -> Change:
+    sql = f"delete from {target.name} where id in (select given.id from {{given}})"
+    return Change(name, {"id": target.c.id.type}, sql)
 
 
 def _keep_answers(name: str, target: Table) -> Change:

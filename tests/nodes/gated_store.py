@@ -72,7 +72,9 @@ class GatedStore:
         self.disk.events.extend(batch.events)
         self.disk.answers.update({kept.key: kept for kept in batch.answers})
         for record in batch.registered.values():
-            if isinstance(record, Station):
+            if isinstance(record, Station) and record.is_deleted:
+                self.disk.stations.pop(record.id, None)
+            elif isinstance(record, Station):
                 self.disk.stations[record.id] = record
             else:
                 self.disk.cards[record.id_tag] = record

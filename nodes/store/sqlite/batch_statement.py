@@ -9,6 +9,7 @@ Rows with floating-point numbers (coordinates) are bound as parameters, so that 
 """
 
 import sqlite3
+from collections.abc import Callable
 from operator import itemgetter
 
 import orjson
@@ -79,7 +80,8 @@ class _Step:
         given = f"(select {members} from json_each(new.{quoted(change.name)})) as given"
         self.sql = change.sql.format(given=given)
         self._is_update = change.key == "row_id"
-        self._in_order = itemgetter(*change.columns)
+        values = itemgetter(*change.columns)  # of one column, it returns no tuple
+        self._in_order: Callable[[Row], object] = values if len(change.columns) > 1 else lambda row: (values(row),)
 
     def parameter(self, rows: list[Row] | None) -> str:
         """Return the rows as JSON. Of several changes of one row only the last is kept."""

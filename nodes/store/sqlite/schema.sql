@@ -6,6 +6,8 @@ CREATE TABLE card (
   parent VARCHAR,
   is_app BOOLEAN NOT NULL,
   created_ms BIGINT NOT NULL,
+  is_deleted BOOLEAN,
+  deletions TEXT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 
@@ -146,6 +148,7 @@ CREATE TABLE station (
   next_password_hash VARCHAR,
   last_seen_ms BIGINT,
   created_ms BIGINT NOT NULL,
+  certificate_name VARCHAR,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

@@ -19,7 +19,7 @@ from nodes.domain.commands import (
 )
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.domain.station import Card, ConnectorPoint, Registration, Station
+from nodes.domain.station import Card, CardDeletion, ConnectorPoint, Registration, Station
 from nodes.errors import StoreError, StoreFull, StoreHeld
 from nodes.records import Answer, Batch, CachedResponse
 from tests.nodes.contracts.author import NOW, SPEC, Author, numbered_batch
@@ -138,6 +138,25 @@ async def test_stations_and_cards_come_back(world: StoreWorld) -> None:
     again = world.new()
     recovered = again.open(NOW)
     assert (recovered.stations, recovered.cards) == ([accepted], [card])
+    await again.close()
+
+
+@played
+async def test_a_deleted_station_is_gone_and_a_deleted_card_keeps_its_driver(world: StoreWorld) -> None:
+    store = world.new()
+    store.open(NOW)
+    first, second = (Station(id=name, created_ms=NOW, certificate_name=f"SN-{name}") for name in ("CP1", "CP2"))
+    card = Card(id_tag="TAG", driver_id="ana", created_ms=NOW)
+    deleted = replace(card, is_deleted=True, deletions=(CardDeletion(NOW, "ana"),))
+    for records in ((first, second, card), (replace(first, is_deleted=True), deleted)):
+        batch = Batch()
+        for record in records:
+            batch.register(record)
+        await store.append(batch)
+    await store.close()
+    again = world.new()
+    recovered = again.open(NOW)
+    assert (recovered.stations, recovered.cards) == ([second], [deleted])
     await again.close()
 
 

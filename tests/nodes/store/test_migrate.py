@@ -119,6 +119,22 @@ async def test_nothing_of_an_older_database_with_trips_is_lost(tmp_path: Path, s
     assert shape(folder) == shape(tmp_path / "new")
 
 
+async def test_stations_and_cards_of_schema_4_stay_as_they_are(tmp_path: Path) -> None:
+    with closing(read(tmp_path)) as connection:
+        connection.executescript(Path(__file__).with_name("schema_4.sql").read_text(encoding="utf-8"))
+    for folder in (tmp_path / "new", tmp_path):
+        store = store_in(folder)
+        recovered = store.open(1_798_159_700_000)
+        await store.close()
+    (station,) = recovered.stations
+    assert (station.id, len(station.connectors), station.certificate_name) == ("CP1", 2, None)
+    assert station.next_password_hash is not None
+    assert [(card.is_deleted, card.deletions) for card in recovered.cards] == [(False, ())] * 4
+    session = recovered.points["server1.centro-01"].session
+    assert session is not None and session.is_open
+    assert (head(tmp_path), shape(tmp_path)) == ((SCHEMA_VERSION, 2), shape(tmp_path / "new"))
+
+
 async def test_an_older_database_has_then_the_shape_of_a_new_one(old: Path, tmp_path: Path) -> None:
     """Else the next migration would have two kinds of schema 2 to start from."""
     for folder in (old, tmp_path / "new"):

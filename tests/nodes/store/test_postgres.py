@@ -6,6 +6,7 @@ import pytest
 from sqlalchemy import URL, make_url
 
 from bench.postgres import Postgres
+from nodes.domain.station import Card, Station
 from nodes.errors import (
     StoreCorrupt,
     StoreError,
@@ -219,6 +220,21 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
     postgres_server.sql("alter schema recarga_server1 rename to recarga_server2", url.database or "")
     with pytest.raises(StoreForeign, match="belongs to node server1"):
         store_at(url, "server2").open(NOW)
+
+
+async def test_stations_and_cards_of_schema_4_stay_as_they_are(postgres_server: Postgres, url: URL) -> None:
+    await filled(url)
+    as_schema_4 = """
+        alter table station drop certificate_name; alter table card drop is_deleted, drop deletions;
+        update node set schema_version = 4;
+        insert into station (id, registration, connectors, created_ms) values ('CP1', 'PENDING', '[]', 1);
+        insert into card (id, driver_id, status, is_app, created_ms) values ('TAG', 'ana', 'ACCEPTED', false, 1)"""
+    sql(postgres_server, url, as_schema_4)
+    store = store_at(url)
+    recovered = store.open(NOW)
+    await store.close()
+    assert recovered.stations == [Station(id="CP1", created_ms=1)]
+    assert recovered.cards == [Card(id_tag="TAG", driver_id="ana", created_ms=1)]
 
 
 async def test_a_newer_schema_is_refused_and_left_alone(postgres_server: Postgres, url: URL) -> None:
