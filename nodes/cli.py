@@ -152,6 +152,22 @@ def node(
             help="With --auth-keys: who reports energy. chargers: chargers and operators. drivers: drivers as well.",
         ),
     ] = Metering.CHARGERS,
+    station_ca: Annotated[
+        Path | None,
+        typer.Option(
+            envvar="RECARGA_STATION_CA",
+            help="File with the authorities (PEM) that sign charging stations' client certificates (docs/ocpp.md).",
+        ),
+    ] = None,
+    station_port: Annotated[
+        int | None,
+        typer.Option(
+            envvar="RECARGA_STATION_PORT",
+            min=1,
+            max=65_535,
+            help="With --station-ca: port for stations with a certificate.",
+        ),
+    ] = None,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     from nodes.http_server.root_path import parse_root_path
@@ -193,6 +209,8 @@ def node(
             root_path=parse_root_path(root_path),
             logs_requests=log_format is LogFormat.JSON,
             traces=traces,
+            station_ca=station_ca,
+            station_port=station_port,
         )
         code = _run(serve(settings, ready), stop_with_parent=stop_with_parent)
         say(json, f"{node_id} has stopped", event="stopped", node=node_id, code=code)

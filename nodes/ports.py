@@ -42,6 +42,10 @@ def never(_place: str) -> bool:
     return False
 
 
+CLIENT_CERTIFICATE = "recarga.client_certificate"
+"""ASGI extension of a WebSocket whose client has presented a valid certificate: ``{"common_names": […]}`` of its subject."""
+
+
 class Timer(Protocol):
     """A scheduled call."""
 

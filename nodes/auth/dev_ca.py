@@ -25,6 +25,9 @@ def dev_ca(
         Path, typer.Argument(help="Holds ca/ and a folder with cert.pem, key.pem and ca.pem for each name.")
     ],
     names: Annotated[list[str], typer.Argument(help="Host names or addresses; each is also certified as localhost.")],
+    stations: Annotated[
+        bool, typer.Option("--stations", help="Create client certificates: the names are those of charging stations.")
+    ] = False,
 ) -> None:
     """Create a certificate authority if there is none, and a certificate for each name without one. Not for
     production.
@@ -33,8 +36,9 @@ def dev_ca(
     for name in names:
         place = folder / name
         if not (place / "cert.pem").exists():
-            _certify(place, name, *authority)
-            typer.echo(f"{place}/cert.pem: for {name} and localhost, {_CERTIFICATE_DAYS} days")
+            _certify(place, name, *authority, is_client=stations)
+            holder = f"station {name}" if stations else f"{name} and localhost"
+            typer.echo(f"{place}/cert.pem: for {holder}, {_CERTIFICATE_DAYS} days")
 
 
 def _authority(place: Path) -> tuple[x509.Certificate, ec.EllipticCurvePrivateKey]:
@@ -53,13 +57,17 @@ def _authority(place: Path) -> tuple[x509.Certificate, ec.EllipticCurvePrivateKe
     return certificate, key
 
 
-def _certify(place: Path, name: str, authority: x509.Certificate, authority_key: ec.EllipticCurvePrivateKey) -> None:
+def _certify(
+    place: Path, name: str, authority: x509.Certificate, authority_key: ec.EllipticCurvePrivateKey, *, is_client: bool
+) -> None:
     key = ec.generate_private_key(ec.SECP256R1())
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     draft = _draft(subject, authority.subject, key, _CERTIFICATE_DAYS)
-    names = [_general(each) for each in dict.fromkeys((name, "localhost", "127.0.0.1"))]
-    draft = draft.add_extension(x509.SubjectAlternativeName(names), critical=False)
-    draft = draft.add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
+    if not is_client:
+        names = [_general(each) for each in dict.fromkeys((name, "localhost", "127.0.0.1"))]
+        draft = draft.add_extension(x509.SubjectAlternativeName(names), critical=False)
+    usage = ExtendedKeyUsageOID.CLIENT_AUTH if is_client else ExtendedKeyUsageOID.SERVER_AUTH
+    draft = draft.add_extension(x509.ExtendedKeyUsage([usage]), critical=False)
     draft = draft.add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
     identifier = x509.AuthorityKeyIdentifier.from_issuer_public_key(authority_key.public_key())
     draft = draft.add_extension(identifier, critical=False)

@@ -8,6 +8,7 @@ import logging
 import socket
 import ssl
 from collections.abc import Callable, Coroutine
+from pathlib import Path
 
 from nodes.http_server.http_protocol import LimitedHttpProtocol
 
@@ -15,6 +16,17 @@ _ACCEPT_RETRY_S = 1.0
 """Pause after ``accept`` has failed for lack of resources, as in asyncio."""
 
 _log = logging.getLogger(__name__)
+
+
+def mutual_tls_context(tls: tuple[Path, Path], authorities: Path) -> ssl.SSLContext:
+    """Return a server's context that demands a client certificate of one of these authorities. Raises ``OSError``."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.minimum_version = ssl.TLSVersion.TLSv1_2
+    context.load_cert_chain(*tls)
+    context.load_verify_locations(authorities)
+    context.verify_mode = ssl.CERT_REQUIRED
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # an intermediate authority can be trusted without its root
+    return context
 
 
 class TlsListener:
@@ -76,6 +88,8 @@ class TlsListener:
             await self._loop.connect_accepted_socket(
                 lambda: http, connection, ssl=self._context, ssl_handshake_timeout=http.limits.head_timeout_s
             )
+        except ssl.SSLCertVerificationError as error:
+            _log.info("the client certificate of %s is refused: %s", http.address, error.verify_message)
         except (OSError, TimeoutError) as error:
             _log.debug("TLS handshake with %s failed: %s", http.address, error)
         finally:

@@ -3,7 +3,8 @@
 import asyncio
 import contextlib
 import socket
-from collections.abc import Generator
+import ssl
+from collections.abc import Generator, Mapping
 from functools import partial
 from pathlib import Path
 from typing import Any, cast
@@ -97,8 +98,10 @@ def uvicorn_config(
 class HttpServer(uvicorn.Server):
     """uvicorn without its signal handlers: the caller decides when it stops."""
 
-    def __init__(self, config: uvicorn.Config) -> None:
+    def __init__(self, config: uvicorn.Config, contexts: Mapping[socket.socket, ssl.SSLContext] | None = None) -> None:
+        """``contexts``: of sockets whose TLS differs from the configuration's."""
         super().__init__(config)
+        self._contexts = contexts or {}
         self.listening = asyncio.Event()
 
     @contextlib.contextmanager
@@ -115,10 +118,10 @@ class HttpServer(uvicorn.Server):
         make = partial(http, config=config, server_state=self.server_state, app_state={})
         servers: list[Any] = []
         for each in sockets or ():
-            if config.ssl is None:
+            if (context := self._contexts.get(each, config.ssl)) is None:
                 servers.append(await loop.create_server(make, sock=each, backlog=config.backlog))
             else:
-                servers.append(TlsListener(each, config.ssl, make, config.backlog))
+                servers.append(TlsListener(each, context, make, config.backlog))
         self.servers = servers
         self.started = True
         self.listening.set()

@@ -5,6 +5,8 @@ from typing import Any
 
 from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
 
+from nodes.ports import CLIENT_CERTIFICATE
+
 MESSAGE_BYTES_MAX = 4 * 1024 * 1024
 """Size of a message; then the connection is closed with code 1009. The largest real ones are the readings of a charge of
 several hours in one message: 1 MB."""
@@ -20,6 +22,13 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self._leave = leave
         self._stalled_timeout_s = stalled_timeout_s
         self._unread: tuple[int, float] | None = None
+
+    async def run_asgi(self) -> None:
+        """See ``WebSocketsSansIOProtocol``, which tells the application nothing about a client's certificate."""
+        if certificate := self.transport.get_extra_info("peercert"):  # empty unless it was verified
+            names = [value for part in certificate["subject"] for key, value in part if key == "commonName"]
+            self.scope.setdefault("extensions", {})[CLIENT_CERTIFICATE] = {"common_names": names}
+        await super().run_asgi()
 
     def connection_lost(self, exc: Exception | None) -> None:
         """See ``asyncio.BaseProtocol``."""

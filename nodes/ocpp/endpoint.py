@@ -1,4 +1,4 @@
-"""WebSocket connections of stations at ``/ocpp/{station id}``: HTTP Basic authentication, subprotocols, sending."""
+"""WebSocket connections of stations at ``/ocpp/{station id}``: passwords, client certificates, subprotocols, sending."""
 
 import asyncio
 import re
@@ -15,7 +15,7 @@ from nodes.domain.station import STATION_ID_PATTERN
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.ocpp.gateway import StationGateway
 from nodes.ocpp.schemas import Version
-from nodes.ports import Clock
+from nodes.ports import CLIENT_CERTIFICATE, Clock
 from nodes.util.tasks import end
 
 PATH = "/ocpp/"
@@ -63,15 +63,18 @@ class StationEndpoint:
             await _refuse(send, status, reason)
             return
         await send({"type": "websocket.accept", "subprotocol": version.value})
-        await self._serve(name, version, receive, send)
+        await self._serve(name, version, _certificate_name(scope), receive, send)
 
     async def _admit(self, station_id: str, scope: Scope) -> tuple[int, str]:
         """Return 200, or the status and reason of a refusal."""
         headers = dict(scope["headers"])
         if b"origin" in headers:  # a page of any site could make its visitors' browsers play a station
             return 403, "browsers can't connect as stations"
+        name = _certificate_name(scope)
+        if name == "" or not self._gateway.registry.certificate_fits(station_id, name):
+            return 403, "the station needs its certificate" if name is None else "wrong certificate of a station"
         station = self._gateway.registry.find(station_id)
-        if station is None:
+        if station is None or name is not None:
             return 200, ""
         address = f"station passwords of {address_name(scope['client'][0]) if scope.get('client') else 'unknown'}"
         password = _password(headers.get(b"authorization"), station_id)
@@ -85,11 +88,13 @@ class StationEndpoint:
             self._rates.give_back(address)
         return 200, ""
 
-    async def _serve(self, station_id: str, version: Version, receive: Receive, send: Send) -> None:
+    async def _serve(
+        self, station_id: str, version: Version, certificate_name: str | None, receive: Receive, send: Send
+    ) -> None:
         link = _WebSocketLink(send)
         sending = asyncio.ensure_future(link.send_all())
         try:
-            connection = self._gateway.connect(station_id, version, link)
+            connection = self._gateway.connect(station_id, version, link, certificate_name)
         except NodeBusy as error:
             link.close(1013, str(error))
             await sending
@@ -140,6 +145,15 @@ class _WebSocketLink:
     def _put(self, message: dict[str, object]) -> None:
         self._unsent.append(message)
         self._has_more.set()
+
+
+def _certificate_name(scope: Scope) -> str | None:
+    """Return the common name of the client's certificate: empty unless it has exactly one. None: there is no certificate."""
+    certificate = scope.get("extensions", {}).get(CLIENT_CERTIFICATE)
+    if certificate is None:
+        return None
+    names: list[str] = certificate["common_names"]
+    return names[0] if len(names) == 1 else ""
 
 
 def _password(header: bytes | None, station_id: str) -> bytes | None:

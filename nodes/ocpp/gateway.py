@@ -14,7 +14,7 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.station import Registration, Station, canonical_tag
-from nodes.errors import RequestError, StoreError
+from nodes.errors import NodeBusy, RequestError, StoreError
 from nodes.ocpp.connection import Connection, Disconnected, Link, TryLater
 from nodes.ocpp.messages import Call, Dialect, is_accepted, number_for
 from nodes.ocpp.registry import StationRegistry
@@ -92,14 +92,19 @@ class StationGateway:
             if point is not None and point.session is not None and point.session.station_id is None:
                 self.later(PLUG_IN_S, partial(self._drop, point, point.session))
 
-    def connect(self, station_id: str, version: Version, link: Link) -> Connection:
-        """Begin a connection. An older one of the same station is closed. Raises ``NodeBusy``."""
-        station = self.registry.welcome(station_id, self.connected())
+    def connect(self, station_id: str, version: Version, link: Link, certificate_name: str | None = None) -> Connection:
+        """Begin a connection. An older one of the same station is closed. Raises ``NodeBusy``.
+
+        A station that has presented a certificate needs it from then on: OCPP allows no way back to a lower security profile.
+        """
+        if not self.registry.certificate_fits(station_id, certificate_name):
+            raise NodeBusy("the station's certificate name has changed during the handshake")
+        station = replace(self.registry.welcome(station_id, self.connected()), certificate_name=certificate_name)
         actor = self.actor(station_id)
         if actor.connection is not None:
             actor.connection.close(1000, "the station has connected again")
         dialect: Dialect = Dialect16() if version is Version.V1_6 else Dialect201(version)
-        actor.dialect = dialect
+        actor.dialect, actor.certificate_name = dialect, certificate_name
         connection = actor.connection = Connection(version, link, actor.answering(dialect), self.new_id)
         actor.knows = None
         now_ms = self._clock.now_ms()

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import Any
 
 import orjson
 
@@ -48,36 +49,43 @@ class StationOperator:
         registration: Registration | None,
         connectors: Mapping[str, str] | None,
         password: str | None,
+        certificate_name: str | None = None,
     ) -> Answer:
-        """Change a station, or add one."""
-        known = self._registry.find(station_id)
-        is_new = known is None or station_id in self._registry.unknown
-        station = known or Station(id=station_id, created_ms=self._clock.now_ms())
-        if connectors is not None:
-            if (flaw := self._flaw(station_id, connectors)) is not None:
-                return flaw
-            points = sorted((int(connector), point_id) for connector, point_id in connectors.items())
-            station = replace(station, connectors=tuple(ConnectorPoint(*each) for each in points))
+        """Change a station, or add one. An empty ``certificate_name``: it needs no certificate any more."""
+        if (flaw := self._flaw(station_id, connectors or {}, certificate_name)) is not None:
+            return flaw
+        changes: dict[str, Any] = {}
         if password is not None:
             new_hash = await self._registry.hash_of(password)
             actor = self._gateway.actors.get(station_id)
             if actor is None or actor.connection is None:
-                station = replace(station, password_hash=new_hash, next_password_hash=None)
+                changes |= {"password_hash": new_hash, "next_password_hash": None}
             else:
                 is_set = await self._gateway.outcome(station_id, actor.dialect.set_password(password))
                 if is_set is False:
                     return problem(STATION_REFUSED, f"{station_id} didn't accept the new password; nothing was changed")
-                station = replace(station, next_password_hash=new_hash)
+                changes["next_password_hash"] = new_hash
                 if is_set is None:
-                    await self._registry.save(replace(actor.record, next_password_hash=new_hash))
+                    await self._allow_password(station_id, new_hash)
                     detail = "didn't answer: it may use the old password or the new one. Nothing else was changed"
                     return problem(STATION_REFUSED, f"{station_id} {detail}")
-        was = station.registration
-        station = replace(station, registration=registration or (Registration.ACCEPTED if is_new else was))
+        if connectors is not None:
+            points = sorted((int(connector), point_id) for connector, point_id in connectors.items())
+            changes["connectors"] = tuple(ConnectorPoint(*each) for each in points)
+        if certificate_name is not None:
+            changes["certificate_name"] = certificate_name or None
+        # Read only now: the record may have changed while the password was set
+        station = self._registry.find(station_id) or Station(id=station_id, created_ms=self._clock.now_ms())
+        was, is_new = station.registration, station_id not in self._registry.stations
+        station = replace(station, registration=registration or (Registration.ACCEPTED if is_new else was), **changes)
         await self._registry.save(station)
+        actor = self._gateway.actors.get(station_id)
+        if actor is not None and actor.connection is not None:
+            if station.certificate_name not in (None, actor.certificate_name):
+                actor.connection.close(1008, "the station needs its certificate")
+            elif station.registration is not was:
+                self._gateway.later(BOOT_AGAIN_S, lambda: self._boot_again(station_id))
         self._gateway.on_ready(station)
-        if station.registration is not was and station_id in set(self._gateway.connected()):
-            self._gateway.later(BOOT_AGAIN_S, lambda: self._boot_again(station_id))
         return self.station(station_id)
 
     async def command(self, station_id: str, action: str, payload: Json) -> Answer:
@@ -111,8 +119,7 @@ class StationOperator:
         except TimeoutError:
             status, is_lost = "TIMED_OUT", True
         if new_password is not None and (is_lost or is_accepted(response)):
-            station, new_hash = actor.record, await self._registry.hash_of(new_password)
-            await self._registry.save(replace(station, next_password_hash=new_hash))
+            await self._allow_password(station_id, await self._registry.hash_of(new_password))
         return Answer(200, orjson.dumps({"id": command_id, "status": status, "response": response}))
 
     def cards(self, after: str, limit: int) -> Json:
@@ -129,14 +136,24 @@ class StationOperator:
         await self._registry.save_card(card)
         return Answer(200, orjson.dumps(_card_json(card.at(self._clock.now_ms()))))
 
+    async def _allow_password(self, station_id: str, new_hash: str) -> None:
+        """Let a station use a new password beside its old one."""
+        if (station := self._registry.find(station_id)) is not None:
+            await self._registry.save(replace(station, next_password_hash=new_hash))
+
     async def _boot_again(self, station_id: str) -> None:
         """Let a station learn its new registration, if it hasn't asked for it by itself."""
         actor = self._gateway.actor(station_id)
         if actor.knows is not actor.record.registration:
             await self._gateway.call(station_id, _BOOT)
 
-    def _flaw(self, station_id: str, connectors: Mapping[str, str]) -> Answer | None:
-        """Return the problem of a connector's point, if there is one."""
+    def _flaw(self, station_id: str, connectors: Mapping[str, str], certificate_name: str | None) -> Answer | None:
+        """Return the problem of a connector's point or of the certificate's name, if there is one."""
+        if certificate_name is None and station_id in self._registry.unknown:
+            certificate_name = self._registry.unknown[station_id].certificate_name
+        holder = self._registry.certificate_holder(certificate_name) if certificate_name else None
+        if holder not in (None, station_id):
+            return _invalid("certificate_name", f"{certificate_name} is the certificate of {holder}")
         for connector, point_id in connectors.items():
             where = f"connectors.{connector}"
             if self._server.point(point_id) is None:
@@ -163,6 +180,7 @@ class StationOperator:
             "connected": actor is not None and actor.connection is not None,
             "last_seen_ms": max(0 if actor is None else actor.heard_ms, station.last_seen_ms or 0) or None,
             "registration": station.registration,
+            "certificate_name": station.certificate_name,
             "certificate_request": None if actor is None else actor.certificate_request,
             "has_password": station.password_hash is not None or station.next_password_hash is not None,
             "connectors": {

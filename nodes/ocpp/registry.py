@@ -123,6 +123,25 @@ class StationRegistry:
         )
         return tuple(sorted({driver_id for driver_id in of_group if driver_id != card.driver_id}))
 
+    def certificate_fits(self, station_id: str, name: str | None) -> bool:
+        """Whether a station may connect with a valid certificate of that common name; None: without a certificate.
+
+        OCPP puts the serial number there (A00.FR.405). The one in ``BootNotification`` is only the station's claim, so the
+        operator confirms the name, unless it is the station's id.
+        """
+        station = self.find(station_id)
+        if station is not None and station.certificate_name is not None:
+            return name == station.certificate_name
+        if name is None:
+            return True
+        if name != station_id and (station_id in self.stations or name in self.stations):
+            return False
+        return self.certificate_holder(name) is None
+
+    def certificate_holder(self, name: str) -> str | None:
+        """Return the id of the stored station whose certificate has that common name."""
+        return next((each.id for each in self.stations.values() if each.certificate_name == name), None)
+
     async def is_authentic(self, station: Station, password: bytes | None) -> bool:
         """Whether a station that connects shows its password. It needs none if the operator has set none."""
         stored = [each for each in (station.password_hash, station.next_password_hash) if each is not None]
@@ -136,8 +155,9 @@ class StationRegistry:
         for each in stored:
             if await asyncio.to_thread(matches, password, each):
                 self._verified[station.id] = digest
-                if each == station.next_password_hash:
-                    await self.save(replace(station, password_hash=each, next_password_hash=None))
+                present = self.find(station.id)  # it may have changed during the check
+                if present is not None and each == present.next_password_hash:
+                    await self.save(replace(present, password_hash=each, next_password_hash=None))
                 return True
         return False
 

@@ -101,6 +101,8 @@ class StationActor:
         self.connection: Connection | None = None
         self.dialect: Dialect = Dialect16()
         """That of the last connection."""
+        self.certificate_name: str | None = None
+        """Common name of the last connection's client certificate."""
         self.heard_ms = 0
         """When it last sent something."""
         self.knows: Registration | None = None

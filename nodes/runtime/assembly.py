@@ -62,6 +62,10 @@ class Settings:
     """Whether each request is traced with OpenTelemetry."""
     root_path: str = ""
     """The path below which a proxy publishes the node without removing it from requests, such as ``/charging``."""
+    station_ca: Path | None = None
+    """The authorities of charging stations' client certificates (PEM)."""
+    station_port: int | None = None
+    """A second port, which demands such a certificate."""
 
     @property
     def has_keys(self) -> bool:

@@ -5,13 +5,17 @@ import contextlib
 import gc
 import logging
 import resource
+import socket
+import ssl
 from collections.abc import AsyncGenerator, Callable, Generator
 
 from starlette.types import ASGIApp
 
 from nodes.api.app import create_app
 from nodes.api.middleware.request_log import RequestLog
+from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
+from nodes.http_server.tls_listener import mutual_tls_context
 from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
 from nodes.node import Node
 from nodes.ocpp.endpoint import StationEndpoint
@@ -78,12 +82,16 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
     for warning in file.warnings:
         _log.warning("%s: %s", settings.points, warning)
     listener = listen(settings.host, settings.port)
+    sockets = [listener]
     try:
+        for_stations = _listen_for_stations(settings)
+        sockets += for_stations
         with _no_collections():
             traces = traces_of(settings)
             node, authenticator = assemble(settings, address, listener.getsockname()[1], traces)
     except BaseException:
-        listener.close()
+        for each in sockets:
+            each.close()
         raise
     app: ASGIApp = create_app(node, authenticator, settings.seed_contract, settings.web_broker)
     app = StationEndpoint(app, node.stations, node.clock, node.telemetry.refused)
@@ -94,7 +102,8 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
     if settings.logs_requests:
         app = RequestLog(app)
     server = HttpServer(
-        uvicorn_config(app, settings.host, settings.port, settings.config.limits, settings.tls, has_websockets=True)
+        uvicorn_config(app, settings.host, settings.port, settings.config.limits, settings.tls, has_websockets=True),
+        for_stations,
     )
     serving: asyncio.Task[None] | None = None
     republishing: asyncio.Task[None] | None = None
@@ -105,7 +114,7 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
         former = {entry.slug: entry.former for entry in file.entries if entry.former is not None}
         await node.enter(((entry.slug, entry.spec) for entry in file.entries), former)
         await node.start()
-        serving = asyncio.create_task(server.serve(sockets=[listener]))
+        serving = asyncio.create_task(server.serve(sockets=sockets))
         await server.listening.wait()
         node.start_probing()
         if address is not None and address.password is not None:
@@ -115,9 +124,31 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
         if republishing is not None:
             await end(republishing)
         await _stop(node, server, serving)
-        listener.close()
+        for each in sockets:
+            each.close()
         if traces is not None:
             await asyncio.to_thread(traces.close)
+
+
+def _listen_for_stations(settings: Settings) -> dict[socket.socket, ssl.SSLContext]:
+    """Return the socket for stations with client certificates, if one is wanted. Raises ``ConfigError``.
+
+    They get a port of their own, because TLS asks for a certificate before the path is known. On the main port, browsers would
+    offer their users' certificates, and the handshake would fail with them.
+    """
+    if settings.station_ca is None and settings.station_port is None:
+        return {}
+    if settings.station_ca is None or settings.station_port is None:
+        raise ConfigError("--station-ca and --station-port: expected both or neither")
+    if settings.tls is None:
+        raise ConfigError("--station-ca needs --tls-cert and --tls-key")
+    if settings.station_port == settings.port:
+        raise ConfigError("--station-port: expected another port than --port")
+    try:
+        context = mutual_tls_context(settings.tls, settings.station_ca)
+    except OSError as error:
+        raise ConfigError(f"--station-ca {settings.station_ca}: {error.strerror or error}") from error
+    return {listen(settings.host, settings.station_port): context}
 
 
 async def _stop(node: Node, server: HttpServer, serving: asyncio.Task[None] | None) -> None:

@@ -67,8 +67,12 @@ class _SocketLink:
 class Client:
     """Gives a station its connections."""
 
-    def __init__(self, station: Station, url: str, tell: Callable[[str], None]) -> None:
+    def __init__(
+        self, station: Station, url: str, tell: Callable[[str], None], tls: ssl.SSLContext | None = None
+    ) -> None:
+        """``tls``: for ``wss://``, a context with the station's client certificate."""
         self._station = station
+        self._tls = tls
         self._url = f"{url.rstrip('/')}/{quote(station.model.id, safe='')}"
         self._tell = tell
         self._random = Random()  # noqa: S311 - jitter
@@ -126,6 +130,7 @@ class Client:
                 subprotocols=[protocol],
                 additional_headers={"Authorization": f"Basic {credentials}"} if password else None,
                 compression=None,
+                ssl=self._tls or (True if self._url.startswith("wss:") else None),
                 open_timeout=_HANDSHAKE_MAX_S,
                 close_timeout=_CLOSE_MAX_S,
                 ping_interval=self._station.configuration.number("WebSocketPingInterval") or None,
@@ -137,6 +142,8 @@ class Client:
         except NegotiationError as error:
             raise ConnectError(f"{self._url} doesn't speak {protocol}") from error
         except InvalidMessage as error:
+            if self._url.startswith("wss:"):
+                raise self._closed_after_tls() from error
             raise ConnectError(f"{self._url}: the server doesn't speak HTTP, or expects wss://") from error
         except InvalidHandshake as error:
             raise ConnectError(f"{self._url} is no WebSocket: {error}") from error
@@ -148,6 +155,8 @@ class Client:
             )
             raise ConnectError(message) from error
         except OSError as error:
+            if isinstance(error, ConnectionResetError) and self._tls is not None:
+                raise self._closed_after_tls() from error
             reason = os.strerror(error.errno) if error.errno and error.errno > 0 else error.strerror or str(error)
             reason = reason or "the server has closed the connection"
             raise ConnectError(f"{self._url} is unreachable: {reason}") from error
@@ -155,6 +164,11 @@ class Client:
             await socket.close(1002, "no common subprotocol")
             raise ConnectError(f"{self._url} doesn't speak {protocol}")
         return socket
+
+    def _closed_after_tls(self) -> ConnectError:
+        """In TLS 1.3 a client's handshake is complete before the server checks its certificate."""
+        guess = "wants a client certificate" if self._tls is None else "refuses the client certificate"
+        return ConnectError(f"{self._url}: the server has closed the connection; probably it {guess}")
 
     async def _serve(self, socket: ClientConnection) -> None:
         """Pass on messages until the connection ends."""
@@ -181,7 +195,7 @@ def _refused(url: str, status: int, station_id: str, protocol: str) -> ConnectEr
         return PasswordRefused(f"{url}: the password of {station_id} is refused (401)")
     hints = {
         400: f": probably it doesn't speak {protocol}",
-        403: ": the station isn't allowed",
+        403: ": the station isn't allowed, or needs its own certificate",
         404: ": wrong path or id",
     }
     return ConnectError(f"{url} refuses the connection with HTTP {status}{hints.get(status, '')}")

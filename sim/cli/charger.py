@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 from enum import StrEnum
+from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
@@ -14,6 +15,8 @@ import typer
 from sim.cli.terminal import BadOption, CommandError, foreseen
 
 if TYPE_CHECKING:
+    from ssl import SSLContext
+
     from sim.charger.console import Console
     from sim.charger.drivers import Driver
     from sim.charger.station import Station
@@ -51,6 +54,10 @@ def charger(
         float, typer.Option(min=0.1, max=10_000, help="How fast the station's time runs. Its timestamps run ahead.")
     ] = 1.0,
     once: Annotated[bool, typer.Option("--once", help="Charge once and exit when everything is reported.")] = False,
+    tls_cert: Annotated[
+        Path | None, typer.Option(help="File with the station's client certificate (PEM): security profile 3.")
+    ] = None,
+    tls_key: Annotated[Path | None, typer.Option(help="File with the certificate's private key (PEM).")] = None,
 ) -> None:
     """Run a simulated charging station, which connects to any OCPP central system.
 
@@ -65,9 +72,28 @@ def charger(
         length_max = 20 if protocol is Protocol.V1_6 else 36
         if any(not 0 < len(each) <= length_max for each in cards):
             raise BadOption(f"--card: expected 1 to {length_max} characters")
+        tls = _tls_context(url, tls_cert, tls_key)
         asyncio.run(
-            _run(url, station_id, protocol, connectors, password, cards, power, energy, interval, speed, once=once)
+            _run(url, station_id, protocol, connectors, password, cards, power, energy, interval, speed, tls, once=once)
         )
+
+
+def _tls_context(url: str, cert: Path | None, key: Path | None) -> "SSLContext | None":
+    """Return a context with the client certificate, if there is one. Raises ``BadOption``."""
+    import ssl
+
+    if cert is None and key is None:
+        return None
+    if cert is None or key is None:
+        raise BadOption("--tls-cert and --tls-key: expected both or neither")
+    if not url.startswith("wss://"):
+        raise BadOption("--tls-cert needs a --url with wss://")
+    context = ssl.create_default_context()
+    try:
+        context.load_cert_chain(cert, key)
+    except OSError as error:
+        raise BadOption(f"--tls-cert {cert}, --tls-key {key}: {error.strerror or error}") from error
+    return context
 
 
 async def _run(
@@ -81,6 +107,7 @@ async def _run(
     energy_wh: int | None,
     interval_s: int,
     speed: float,
+    tls: "SSLContext | None",
     *,
     once: bool,
 ) -> None:
@@ -110,7 +137,7 @@ async def _run(
     random = Random()  # noqa: S311 - a simulation
     drivers = [Driver(station, each, energy_wh, random) for each in cards]
     with stop_signals() as stop, _typed_commands(Console(station, stop.set)):
-        client = Client(station, url, tell)
+        client = Client(station, url, tell, tls)
         connecting = asyncio.ensure_future(client.run())
         using = asyncio.ensure_future(_charge_once(station, drivers[0]) if once else _charge_always(station, drivers))
         stopping = asyncio.ensure_future(stop.wait())

@@ -102,7 +102,7 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
             http,
             "putStation",
             asked,
-            lambda: operator.put(station_id, body.registration, body.connectors, body.password),
+            lambda: operator.put(station_id, body.registration, body.connectors, body.password, body.certificate_name),
         )
 
     @router.post(

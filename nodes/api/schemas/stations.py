@@ -35,6 +35,12 @@ class StationBody(Body):
         max_length=PASSWORD_CHARS[1],
         description="for HTTP Basic authentication, with the station's id as user. OCPP demands at least 16 characters, and stations of 1.6 take up to 20",
     )
+    certificate_name: Annotated[str, Field(pattern=r"^[ -~]*$")] | None = Field(
+        default=None,
+        max_length=64,
+        description="common name (CN) of the client certificate that it must present, by OCPP its serial number. Then no "
+        "password is accepted. Empty: it needs no certificate any more",
+    )
 
 
 class ConnectorAnswer(AnswerModel):
@@ -58,6 +64,9 @@ class StationAnswer(AnswerModel):
     last_seen_ms: Millis | None
     registration: Registration
     has_password: bool
+    certificate_name: str | None = Field(
+        description="common name of the client certificate that it must present; null: it needs none"
+    )
     certificate_request: str | None = Field(
         description="what the station wants signed (PEM), since the node's last start. Return the certificate with the command "
         "`CertificateSigned`"
