@@ -198,6 +198,7 @@ class Station(Identified):
     connected: bool
     last_seen_ms: int | None = None
     registration: str
+    certificate_name: str | None = None
     connectors: dict[str, StationConnector]
 
     @property

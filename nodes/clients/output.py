@@ -380,6 +380,8 @@ def station_sheet(station: "Station", localizer: Localizer, now_ms: int) -> Text
         sheet.append(f", {localizer('station_seen', when=localizer.moment(station.last_seen_ms, now_ms))}")
     facts = (station.vendor, station.model, station.firmware, station.protocol)
     sheet.append("\n" + " · ".join(plain(fact) for fact in facts if fact))
+    if station.certificate_name is not None:
+        sheet.append(f"\n{localizer('certificate')}: {plain(station.certificate_name)}")
     for number, connector in station.connectors.items():
         sheet.append(f"\n{connector_text(number, connector, localizer)}")
     return sheet

@@ -128,9 +128,15 @@ class Stations:
         registration: str | None = None,
         connectors: Mapping[str, str] | None = None,
         password: str | None = None,
+        certificate_name: str | None = None,
     ) -> Station:
         """Accept, reject or change a station; what is None stays as it is."""
-        body = {"registration": registration, "connectors": connectors, "password": password}
+        body = {
+            "registration": registration,
+            "connectors": connectors,
+            "password": password,
+            "certificate_name": certificate_name,
+        }
         path = _path(station_id, node_id)
         if password is None:
             return Station.read((await self._client.ask("PUT", path, body=body)).data)

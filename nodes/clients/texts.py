@@ -118,6 +118,7 @@ TEXTS: dict[str, tuple[str, str]] = {
     "connector_no": ("connector {n}", "conector {n}"),
     "connectors": ("connectors", "conectores"),
     "model": ("model", "modelo"),
+    "certificate": ("certificate", "certificado"),
     "card": ("card", "cartão"),
     "expires": ("expires", "validade"),
     "card_group": ("group", "grupo"),

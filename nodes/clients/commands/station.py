@@ -70,8 +70,15 @@ async def accept(
             help="New password, 16 to 40 characters (OCPP 1.6: 20). A connected station gets it by OCPP.",
         ),
     ] = None,
+    certificate_name: Annotated[
+        str | None,
+        typer.Option(
+            metavar="NAME",
+            help="Demand a client certificate with this common name, usually the serial number. '' ends the demand.",
+        ),
+    ] = None,
 ) -> None:
-    """Let a station charge, or change its points or password. It need not have connected before."""
+    """Let a station charge, or change its points, password or certificate. It need not have connected before."""
     points = _parse_connectors(connectors)
     api = _stations(context)
     try:
@@ -82,7 +89,14 @@ async def accept(
         node_id = owner_of(next(iter(points.values())))
     _print(
         context,
-        await api.change(station, node_id, registration="ACCEPTED", connectors=points or None, password=password),
+        await api.change(
+            station,
+            node_id,
+            registration="ACCEPTED",
+            connectors=points or None,
+            password=password,
+            certificate_name=certificate_name,
+        ),
     )
 
 

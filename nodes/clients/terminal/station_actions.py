@@ -73,12 +73,21 @@ class StationActions(Actions):
             number: (station.connectors[number].point_id if number in station.connectors else None) or "-"
             for number in numbers
         }
+        fields.append(Field("certificate", localizer("certificate")))
+        values["certificate"] = name_before = station.certificate_name or ""
 
         async def send(_: str) -> Station:
-            chosen = {number: point_id for number, point_id in values.items() if point_id != "-"}
+            chosen = {number: values[number] for number in numbers if values[number] != "-"}
             if not chosen or len(set(chosen.values())) < len(chosen):
                 raise InvalidField(numbers[0])
-            return await self._stations.change(station.id, station.node, registration="ACCEPTED", connectors=chosen)
+            name = values["certificate"].strip()
+            return await self._stations.change(
+                station.id,
+                station.node,
+                registration="ACCEPTED",
+                connectors=chosen,
+                certificate_name=None if name == name_before else name,
+            )
 
         title = localizer("ask.accept", station=plain(station.id))
         form = FormScreen[Station](title, localizer("key.accept"), localizer, fields, values, send)

@@ -17,6 +17,7 @@ from tests.nodes.charging_station import charging_station
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import START_S, NodeProcess, get
 from tests.nodes.clients.protected_node import ProtectedNode
+from tests.nodes.web.network import ask
 
 pytestmark = pytest.mark.system
 Nodes = tuple[NodeProcess, NodeProcess]
@@ -110,6 +111,13 @@ def test_a_station_can_be_accepted_before_it_connects(station: CommandRunner) ->
     assert (accepted["node"], accepted["has_password"], accepted["connected"]) == ("server2", True, False)
     assert station.one("restart", "LATER", code=4)["type"].endswith("station-offline")
     assert station.one("reject", "LATER")["registration"] == "REJECTED"
+
+
+def test_a_certificate_is_demanded_until_its_name_is_emptied(station: CommandRunner, nodes: Nodes) -> None:
+    assert ask(f"{nodes[1].url}/v1/stations/SAFE", "PUT", {"registration": "ACCEPTED"}).status == 200
+    assert "certificate: SN-1" in station.run("accept", "SAFE", "--certificate-name", "SN-1").stdout
+    assert station.one("accept", "SAFE")["certificate_name"] == "SN-1"
+    assert station.one("accept", "SAFE", "--certificate-name", "")["certificate_name"] is None
 
 
 def test_cards_are_the_same_on_all_nodes(card: CommandRunner, nodes: Nodes) -> None:

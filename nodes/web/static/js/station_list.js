@@ -90,7 +90,8 @@ export function stationList({ cards, down }) {
     setText(line.lastChild, isAccepted ? t(station.connected ? "station.online" : "station.offline") : (tOrNull(`station.${station.registration}`) ?? station.registration));
     const model = [station.vendor, station.model].filter(Boolean).join(" ");
     const seen = station.connected || station.last_seen_ms === null ? null : t("station.seen", { ago: ago(now() - station.last_seen_ms) });
-    setText(facts, [model, station.protocol?.replace("ocpp", "OCPP "), station.node, seen].filter(Boolean).join(" · "));
+    const certificate = station.certificate_name && t("station.certificate", { name: station.certificate_name });
+    setText(facts, [model, station.protocol?.replace("ocpp", "OCPP "), certificate, station.node, seen].filter(Boolean).join(" · "));
     keyed(connectors, Object.entries(station.connectors), ([number]) => number, ([number]) => newConnector(card, Number(number)), (row, [, connector]) => fillConnector(row, connector, card));
     const { accept, points: choose, restart: again, reject } = card.actions;
     accept.hidden = isAccepted;
