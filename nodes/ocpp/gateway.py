@@ -53,6 +53,8 @@ class _Told:
     """The session that it was to end."""
     reservation: tuple[str, int, int] | None = None
     """The reservation that it keeps, its number there, and until when it keeps it."""
+    has_old_card: bool = False
+    """Whether the card of that reservation may have been deleted."""
     refused: str | None = None
     """The reservation that it can't keep, until its connector has another state."""
     timer: Timer | None = None
@@ -135,11 +137,39 @@ class StationGateway:
     def disconnected(self, station_id: str, connection: Connection) -> None:
         """A connection has ended."""
         connection.end()
-        actor = self.actors[station_id]
+        actor = self.actors.get(station_id)
+        if actor is None:  # it was deleted
+            return
         if actor.connection is connection:
             actor.connection = None
         if not self._is_closed and actor.connection is None:  # afterwards nothing is written
             self.registry.note(replace(actor.record, last_seen_ms=self._clock.now_ms()))
+
+    async def delete(self, actor: StationActor) -> None:
+        """Free a station's points and forget it. The caller holds its ``turn``. Raises ``NodeBusy``."""
+        _hang_up(actor)  # so that nothing starts by app
+        try:
+            await actor.release_points()
+        except TryLater as error:
+            raise NodeBusy(f"the points of {actor.id} are busy") from error
+        _hang_up(actor)  # it may have connected again
+        for each in actor.record.connectors:
+            if self.registry.connectors.get(each.point_id, (actor.id, 0))[0] == actor.id:
+                told = self._told.pop(each.point_id, None)
+                if told is not None and told.timer is not None:
+                    told.timer.cancel()
+        actor.is_deleted = True
+        del self.actors[actor.id]
+        self._seen_before.discard(actor.id)
+        await self.registry.delete(actor.id)
+
+    def on_card_deleted(self, driver_id: str) -> None:
+        """Tell stations again of a driver's reservations: they keep a connector for one card."""
+        for point_id in self._told:
+            point = self._server.point(point_id)
+            if point is not None and (first := point.first()) is not None and first.driver_id == driver_id:
+                self._told[point_id].has_old_card = True
+                self._sync(point_id)
 
     def is_offline(self, point_id: str) -> bool:
         """Whether a point has a station that is not connected, or may not charge."""
@@ -241,7 +271,7 @@ class StationGateway:
         await self._tell_session(actor, connector, point, told)
         if actor.connection is None or not actor.is_ready:
             return
-        session = _still_charging(point)
+        session = _still_charging(point, station_id)
         if session is not None and session.id != told.stopped and session.transaction_id is not None:
             told.stopped = session.id
             await self.call(actor.id, actor.dialect.stop(session.transaction_id))
@@ -272,8 +302,8 @@ class StationGateway:
     async def _tell_reservation(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
         """Let the station keep the connector for a reservation that begins soon, and take it back if it is cancelled."""
         wanted = self._soon(point, told)
-        kept = told.reservation
-        if kept is not None and (wanted is None or kept[0] != wanted.id):
+        kept, has_old_card, told.has_old_card = told.reservation, told.has_old_card, False
+        if kept is not None and (wanted is None or kept[0] != wanted.id or has_old_card):
             told.reservation = None
             is_used = point.session is not None and point.session.reservation_id == kept[0]
             if not is_used and self._clock.now_ms() < kept[2]:  # a station forgets what is used or over by itself
@@ -306,9 +336,8 @@ class StationGateway:
 
     async def outcome(self, station_id: str, call: Call) -> bool | None:
         """Send a call to a station. Returns whether it has accepted; None: it may have, but didn't answer."""
-        actor = self.actor(station_id)
-        connection, (action, payload) = actor.connection, call
-        if connection is None:
+        actor, (action, payload) = self.actors.get(station_id), call
+        if actor is None or (connection := actor.connection) is None:
             return False
         try:
             return is_accepted(await connection.call(action, payload, CALL_TIMEOUT_S))
@@ -348,10 +377,18 @@ class StationGateway:
         self._tasks[name] = asyncio.get_running_loop().create_task(run())
 
 
-def _still_charging(point: Point) -> Session | None:
+def _hang_up(actor: StationActor) -> None:
+    if actor.connection is not None:
+        actor.connection.close(1000, "the station was deleted")
+        actor.connection = None
+
+
+def _still_charging(point: Point, station_id: str) -> Session | None:
     """Return the session that ended at a point while its station goes on, if there is one. When the station has begun the next
     transaction, the one before is over, even if its end was never reported.
     """
     session = point.ended_session
+    if session is None or session.station_id != station_id:
+        return None
     is_last = point.session is None or point.session.station_id is None
-    return session if session is not None and session.is_open and is_last and session.reason in _ENDED_HERE else None
+    return session if session.is_open and is_last and session.reason in _ENDED_HERE else None

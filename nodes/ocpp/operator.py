@@ -1,4 +1,4 @@
-"""What an operator does with stations and cards: list, accept, send commands. The API's routes call it."""
+"""What an operator does with stations and cards: list, accept, delete, send commands. The API's routes call it."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -12,14 +12,27 @@ from nodes.ocpp.connection import Disconnected
 from nodes.ocpp.gateway import CALL_TIMEOUT_S, StationGateway
 from nodes.ocpp.messages import is_accepted
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, check
-from nodes.ocpp.station import PENDING_S
+from nodes.ocpp.station import PENDING_S, StationActor
 from nodes.ports import Clock
-from nodes.problems import INVALID_REQUEST, STATION_OFFLINE, STATION_REFUSED, UNKNOWN_STATION, problem
+from nodes.problems import (
+    CARD_IN_USE,
+    INVALID_REQUEST,
+    REPORTS_OUTSTANDING,
+    STATION_IN_USE,
+    STATION_OFFLINE,
+    STATION_REFUSED,
+    UNKNOWN_CARD,
+    UNKNOWN_STATION,
+    problem,
+)
 from nodes.records import Answer
 from nodes.representation import compiled, dict_display, json_items
 
 BOOT_AGAIN_S = 3.0 * PENDING_S
 """Stations ask again by themselves after ``PENDING_S``; some don't, and are triggered."""
+REPORTED_MS = 10_000
+"""A station sends what it has stored without pauses. After that time without a report, it has no more."""
+_HEARTBEAT = "TriggerMessage", {"requestedMessage": "Heartbeat"}
 _BOOT = "TriggerMessage", {"requestedMessage": "BootNotification"}
 _card_json = compiled("card", dict_display(json_items(Card, "card")))
 
@@ -88,6 +101,26 @@ class StationOperator:
         self._gateway.on_ready(station)
         return self.station(station_id)
 
+    async def delete(self, station_id: str, *, is_forced: bool = False) -> Answer:
+        """Delete a station, and return it as it was. ``is_forced``: even if it may have energy to report."""
+        if (station := self._registry.find(station_id)) is None:
+            return _unknown(station_id)
+        actor, is_silent = self._gateway.actor(station_id), False
+        if not is_forced and station.connectors and self._unreported(actor) is None:
+            # A broken connection looks open until a ping fails. Any response will do, also an error.
+            is_silent = await self._gateway.outcome(station_id, _HEARTBEAT) is None
+        async with actor.turn:
+            if actor.is_deleted:
+                return _unknown(station_id)
+            if (point_id := self._point_in_use(actor)) is not None:
+                return problem(STATION_IN_USE, f"{station_id} is charging at {point_id}; stop that session first")
+            doubt = "doesn't respond" if is_silent else self._unreported(actor)
+            if doubt is not None and not is_forced:
+                return problem(REPORTS_OUTSTANDING, f"{station_id} {doubt}; let it report, or force the deletion")
+            answer = self.station(station_id)
+            await self._gateway.delete(actor)
+        return answer
+
     async def command(self, station_id: str, action: str, payload: Json) -> Answer:
         """Send a call to a station, and return its response."""
         if self._registry.find(station_id) is None:
@@ -136,6 +169,49 @@ class StationOperator:
         await self._registry.save_card(card)
         return Answer(200, orjson.dumps(_card_json(card.at(self._clock.now_ms()))))
 
+    async def delete_card(self, id_tag: str) -> Answer:
+        """Delete a card, and return it as it was."""
+        card = self._registry.card(id_tag)
+        if card is None or card.is_app:
+            return problem(UNKNOWN_CARD, f"this node knows no card {id_tag}")
+        for point in self._server.points():
+            if (session := point.session) is not None:
+                is_starting = session.station_id is None and point.id in self._registry.connectors
+                if session.id_tag == card.id_tag or (is_starting and session.driver_id == card.driver_id):
+                    return problem(CARD_IN_USE, f"{card.id_tag} is charging at {point.id}; stop that session first")
+        await self._registry.delete_card(card)
+        self._gateway.on_card_deleted(card.driver_id)
+        return Answer(200, orjson.dumps(_card_json(card)))
+
+    def _point_in_use(self, actor: StationActor) -> str | None:
+        """Return a point at which a connected station charges, or at which a driver has just started by app."""
+        for point in self._server.points():
+            if (session := point.session) is not None:
+                place = self._registry.connectors.get(point.id)
+                is_starting = session.station_id is None and place is not None and place[0] == actor.id
+                if is_starting or (session.station_id == actor.id and actor.connection is not None):
+                    return point.id
+        return None
+
+    def _unreported(self, actor: StationActor) -> str | None:
+        """Return why a station may have energy that it hasn't reported, if it may."""
+        for point in self._server.points():
+            for session in (point.session, *point.open_sessions.values()):
+                if session is not None and session.station_id == actor.id:
+                    return f"hasn't reported the end of session {session.id}"
+        station = actor.record
+        if not station.connectors or station.last_seen_ms is None:
+            return None
+        if actor.connection is None:
+            return "is not connected"
+        if station.registration is not Registration.ACCEPTED:
+            return "can't report new charges, because it is not accepted"
+        if actor.may_be_charging:
+            return "has a connector in use"
+        if not actor.is_ready or self._clock.now_ms() - max(actor.ready_ms, actor.reported_ms) < REPORTED_MS:
+            return "has connected or reported only seconds ago"
+        return None
+
     async def _allow_password(self, station_id: str, new_hash: str) -> None:
         """Let a station use a new password beside its old one."""
         if (station := self._registry.find(station_id)) is not None:
@@ -143,8 +219,8 @@ class StationOperator:
 
     async def _boot_again(self, station_id: str) -> None:
         """Let a station learn its new registration, if it hasn't asked for it by itself."""
-        actor = self._gateway.actor(station_id)
-        if actor.knows is not actor.record.registration:
+        actor = self._gateway.actors.get(station_id)
+        if actor is not None and actor.knows is not actor.record.registration:
             await self._gateway.call(station_id, _BOOT)
 
     def _flaw(self, station_id: str, connectors: Mapping[str, str], certificate_name: str | None) -> Answer | None:

@@ -6,7 +6,7 @@ from base64 import b32encode
 from collections.abc import Iterable
 from dataclasses import replace
 
-from nodes.domain.station import Card, CardStatus, Registration, Station, canonical_tag
+from nodes.domain.station import Card, CardDeletion, CardStatus, Registration, Station, canonical_tag
 from nodes.errors import NodeBusy
 from nodes.ocpp.messages import CardAnswer
 from nodes.ocpp.passwords import hashed, matches
@@ -29,7 +29,8 @@ class StationRegistry:
         self.stations = {station.id: station for station in stations}
         self.unknown: dict[str, Station] = {}
         """Stations that nobody has accepted, in the order in which they came."""
-        self.cards = {card.id_tag: card for card in cards}
+        self.cards: dict[str, Card] = {}
+        self._deletions: dict[str, tuple[CardDeletion, ...]] = {}
         self.connectors: dict[str, tuple[str, int]] = {}
         """Station and connector of each point that has one."""
         self.closed: set[str] = set()
@@ -41,8 +42,12 @@ class StationRegistry:
         """Digests of passwords that have matched, by station: after a restart a thousand stations connect at once."""
         for station in self.stations.values():
             self._index(station)
-        for card in self.cards.values():
-            self._by_driver.setdefault(card.driver_id, card.id_tag)
+        for card in cards:
+            if card.deletions:
+                self._deletions[card.id_tag] = card.deletions
+            if not card.is_deleted:
+                self.cards[card.id_tag] = card
+                self._by_driver.setdefault(card.driver_id, card.id_tag)
 
     def find(self, station_id: str) -> Station | None:
         """Return a station, also one that nobody has accepted."""
@@ -84,6 +89,33 @@ class StationRegistry:
         await self._journal.flushed(self._journal.register(station))
         return station
 
+    async def delete(self, station_id: str) -> None:
+        """Forget a station at once. Returns when that is durable."""
+        if self.unknown.pop(station_id, None) is not None:
+            return
+        station = self.stations.pop(station_id)
+        self._verified.pop(station_id, None)
+        self.connectors, self.closed = {}, set()  # a station that isn't accepted may share its points with another
+        for each in self.stations.values():
+            self._index(each)
+        await self._journal.flushed(self._journal.register(replace(station, is_deleted=True)))
+
+    async def delete_card(self, card: Card) -> None:
+        """Forget a card, except whose it was. Returns when that is durable."""
+        del self.cards[card.id_tag]
+        if self._by_driver.get(card.driver_id) == card.id_tag:
+            del self._by_driver[card.driver_id]
+            if other := next((each for each in self.cards.values() if each.driver_id == card.driver_id), None):
+                self._by_driver[card.driver_id] = other.id_tag
+        deletions = (*card.deletions, CardDeletion(self._clock.now_ms(), card.driver_id))
+        self._deletions[card.id_tag] = deletions
+        await self._journal.flushed(self._journal.register(replace(card, is_deleted=True, deletions=deletions)))
+
+    def former_driver(self, id_tag: str, at_ms: int) -> str | None:
+        """Return whose card it was at that time, if it has been deleted since."""
+        deletions = self._deletions.get(canonical_tag(id_tag), ())
+        return next((each.driver_id for each in deletions if at_ms < each.at_ms), None)
+
     async def save_card(self, card: Card) -> Card:
         """Keep a card in its new state. Returns when it is durable."""
         if card.id_tag not in self.cards and len(self.cards) >= CARDS_MAX:
@@ -91,7 +123,7 @@ class StationRegistry:
         former = self.cards.get(card.id_tag)
         if former is not None and self._by_driver.get(former.driver_id) == card.id_tag:
             del self._by_driver[former.driver_id]
-        self.cards[card.id_tag] = card
+        card = self.cards[card.id_tag] = replace(card, deletions=self._deletions.get(card.id_tag, ()))
         self._by_driver.setdefault(card.driver_id, card.id_tag)
         await self._journal.flushed(self._journal.register(card))
         return card

@@ -60,6 +60,10 @@ _KEPT_MAX = 100
 """Transactions of a station that can't be billed yet, and cards that were shown. One with a hundred connectors may have as many."""
 _CALLED_OFF_MS = 900_000
 """Stations wait for a car for a few minutes after a start by app."""
+BACKLOG_MS = 900_000
+"""A station that has been connected for that time has sent what it stored while it was offline."""
+_IN_USE = ("Charging", "SuspendedEV", "SuspendedEVSE", "Occupied")
+"""States of a connector that may have a transaction."""
 
 _log = logging.getLogger(__name__)
 
@@ -105,6 +109,13 @@ class StationActor:
         """Common name of the last connection's client certificate."""
         self.heard_ms = 0
         """When it last sent something."""
+        self.ready_ms = 0
+        """Since when it takes calls."""
+        self.reported_ms = 0
+        """When it last reported about a transaction."""
+        self.is_deleted = False
+        self.turn = asyncio.Lock()
+        """Held while one of its messages is handled, and while it is deleted."""
         self.knows: Registration | None = None
         """The registration of which the station has been told on this connection."""
         self.status: dict[int, str] = {}
@@ -121,7 +132,6 @@ class StationActor:
         self._clock = clock
         self._ask = ask
         self._host = host
-        self._turn = asyncio.Lock()
         self._faults: dict[int, str] = {}
         """What the station says is wrong with its connectors."""
         self._awaiting_card: dict[str, TransactionReport] = {}
@@ -142,7 +152,9 @@ class StationActor:
         """Return the function that answers calls of a connection."""
 
         async def answer(action: str, payload: Json) -> Json:
-            async with self._turn:
+            async with self.turn:
+                if self.is_deleted:
+                    raise TryLater(f"{self.id} was deleted")
                 self._host.check_history()
                 response = await self._answer(dialect, action, payload)
                 self._host.check_history()
@@ -160,8 +172,29 @@ class StationActor:
     def be_ready(self, connection: Connection | None) -> None:
         """From now on the station takes calls, if this is still its connection."""
         if connection is self.connection is not None and not self.is_ready:
-            self.knows = Registration.ACCEPTED
+            self.knows, self.ready_ms = Registration.ACCEPTED, self._clock.now_ms()
             self._host.on_ready(self.record)
+
+    @property
+    def may_be_charging(self) -> bool:
+        """Whether its reports point to a transaction, also one that has no session yet."""
+        return bool(self._awaiting_card or self._without_point) or any(each in _IN_USE for each in self.status.values())
+
+    async def release_points(self) -> None:
+        """End its active sessions at their last reading, and take back its faults. Raises ``TryLater``.
+
+        The sessions get no ``stop_reason``, so a station that is added again can still complete their bills.
+        """
+        for point in list(self._server.points()):
+            if (session := point.session) is not None and session.station_id == self.id:
+                assert session.transaction_id is not None
+                await self._command(
+                    point.id, ReportTransaction(self.id, session.transaction_id, ended_ms=self._clock.now_ms())
+                )
+        for point in self._points():
+            is_own = self._registry.connectors.get(point.id, (self.id, 0))[0] == self.id
+            if is_own and point.fault is not None and point.fault.startswith(_FAULT):
+                await self._command(point.id, ClearFault())
 
     async def _answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
         now_ms = self.heard_ms = self._clock.now_ms()
@@ -230,6 +263,12 @@ class StationActor:
         elif fault is None and point.fault is not None and point.fault.startswith(_FAULT):
             await self._command(point.id, ClearFault())
 
+    async def _apply_waiting_fault(self, point: Point) -> None:
+        """Apply a fault that has waited for the end of a transaction, unless the point is another station's by now."""
+        station_id, connector = self._registry.connectors.get(point.id, (None, 0))
+        if station_id == self.id:
+            await self._apply_fault(point, connector)
+
     def _check_card(self, id_tag: str, point: Point | None) -> CardAnswer:
         """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
         started here by app.
@@ -263,6 +302,7 @@ class StationActor:
         """Record what is reported of a transaction, whatever has been recorded of it before."""
         if report.phase is Phase.UPDATED and report.transaction_id is None:
             return await self._connector_read(report)
+        self.reported_ms = self.heard_ms
         transaction_id = report.transaction_id or _new_transaction_id(self.id, report)
         unplaced = self._without_point.pop(transaction_id, None)
         if unplaced is not None:
@@ -304,7 +344,7 @@ class StationActor:
             name = transaction_id if session is None or session.transaction_id is None else session.transaction_id
             await self._command(point.id, ReportTransaction(self.id, name, first.readings, ended_ms, reason))
             if is_over and self._faults:
-                await self._apply_fault(point, self._registry.connectors[point.id][1])
+                await self._apply_waiting_fault(point)
         session = session or transaction_of(point, self.id, transaction_id)
         return TransactionAnswer(
             transaction_id, card, None if session is None else (session.cost_minor, session.currency)
@@ -327,15 +367,16 @@ class StationActor:
                 await self._command(point.id, ReportTransaction(old.station_id, old.transaction_id, (), *end))
         if point.fault is not None and point.fault.startswith(_FAULT):
             await self._command(point.id, ClearFault())  # it charges
-        is_called_off = self._is_called_off(point, first)
-        if card is not None and is_called_off:
+        former_driver = self._former_driver(first)
+        is_void = former_driver is not None or self._is_called_off(point, first)
+        if card is not None and is_void:
             card = CardAnswer(CardStatus.INVALID)
-        known = None if first.id_tag is None or is_called_off else self._registry.card(first.id_tag)
+        known = None if first.id_tag is None or is_void else self._registry.card(first.id_tag)
         tag = None if first.id_tag is None else canonical_tag(first.id_tag)
         wanted = BeginTransaction(
             station_id=self.id,
             transaction_id=transaction_id,
-            driver_id=f"{_UNKNOWN_DRIVER}{tag or 'none'}" if known is None else known.driver_id,
+            driver_id=(former_driver or f"{_UNKNOWN_DRIVER}{tag or 'none'}") if known is None else known.driver_id,
             id_tag=tag,
             began_ms=first.at_ms,
             meter_start_wh=min(first.readings)[1] if first.readings else None,
@@ -350,6 +391,16 @@ class StationActor:
         if card is not None and card.status is CardStatus.ACCEPTED and is_refused and not is_late:
             return replace(card, status=CardStatus.BLOCKED)
         return card
+
+    def _former_driver(self, first: TransactionReport) -> str | None:
+        """Return who had the card when a transaction began, if it has been deleted since and isn't theirs again."""
+        if first.id_tag is None:
+            return None
+        began_ms = min([first.at_ms, *(at_ms for at_ms, _ in first.readings)])
+        driver_id, card = self._registry.former_driver(first.id_tag, began_ms), self._registry.card(first.id_tag)
+        # Without a backlog, an early time comes from a clock that is behind: the card's new driver is charging.
+        is_live = self.is_ready and self._clock.now_ms() - self.ready_ms >= BACKLOG_MS
+        return None if card is not None and (is_live or card.driver_id == driver_id) else driver_id
 
     def _is_called_off(self, point: Point, first: TransactionReport) -> bool:
         """Whether a station begins what a driver has started by app and stopped again: OCPP has no message to take a start back.

@@ -53,7 +53,7 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
             return await exchange.run(operation, answer)
         path = "/v1/" + http.scope["raw_path"].decode("ascii").partition("/v1/")[2]
         query = urlencode([each for each in http.query_params.multi_items() if each[0] != "node"])
-        body = orjson.loads(await http.body()) if http.method != "GET" else None
+        body = orjson.loads(await http.body()) if http.method in ("PUT", "POST") else None
         call = CallApi(http.method, f"{path}?{query}" if query else path, body)
         request = Request(asked, call, timeout_ms=_FORWARDED_MS, caller=caller_of(http))
         return await exchange.run(operation, lambda: node.handle(request))
@@ -104,6 +104,26 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
             asked,
             lambda: operator.put(station_id, body.registration, body.connectors, body.password, body.certificate_name),
         )
+
+    @router.delete(
+        "/stations/{id}",
+        operation_id="deleteStation",
+        summary="Delete a station",
+        responses=success(StationAnswer, point=False)
+        | problems("unknown-station", "station-in-use", "reports-outstanding"),
+    )
+    async def delete_station(
+        http: HttpRequest,
+        station_id: _StationPath,
+        force: Annotated[
+            bool, Query(description="also if it may have unreported energy, which is then not billed")
+        ] = False,
+        asked: _Asked = None,
+    ) -> Response:
+        """Returns it as it was. Its sessions stay, and its points are free for another station. A connected station has 30 s to
+        show that it responds. If it connects again, it is a new station (`PENDING`).
+        """
+        return await run(http, "deleteStation", asked, lambda: operator.delete(station_id, is_forced=force))
 
     @router.post(
         "/stations/{id}/commands",
@@ -157,5 +177,15 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
             created_ms=node.clock.now_ms(),
         )
         return await run(http, "putCard", asked, lambda: operator.put_card(card))
+
+    @router.delete(
+        "/cards/{id}",
+        operation_id="deleteCard",
+        summary="Delete a card",
+        responses=success(CardAnswer, point=False) | problems("unknown-card", "card-in-use"),
+    )
+    async def delete_card(http: HttpRequest, id_tag: _CardPath, asked: _Asked = None) -> Response:
+        """Returns it as it was. Its sessions stay. A charge that began before and is reported later is billed to its driver."""
+        return await run(http, "deleteCard", asked, lambda: operator.delete_card(id_tag))
 
     return router
