@@ -188,7 +188,7 @@ class HttpClient:
                     raise _with_outcome(failure, key, is_unknown=is_unknown) from None
                 await asyncio.sleep(wait_s)
 
-    async def ask_once(self, method: str, path: str, *, body: Mapping[str, Any], timeout_s: float) -> Reply:
+    async def ask_once(self, method: str, path: str, *, body: Mapping[str, Any] | None, timeout_s: float) -> Reply:
         """Send a request that has no idempotency key and may take long, such as a command to a charging station.
 
         It is sent to another node only if it hasn't reached the one before. Raises the same exceptions as ``ask``.

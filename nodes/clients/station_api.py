@@ -142,6 +142,11 @@ class Stations:
             return Station.read((await self._client.ask("PUT", path, body=body)).data)
         return Station.read((await self._client.ask_once("PUT", path, body=body, timeout_s=self._timeout_s)).data)
 
+    async def delete(self, station: Station, *, is_forced: bool = False) -> Station:
+        """Delete a station, and return it as it was. ``is_forced``: even if it may have energy to report."""
+        path = _path(station.id, station.node) + ("&force=true" if is_forced else "")
+        return Station.read((await self._client.ask_once("DELETE", path, body=None, timeout_s=self._timeout_s)).data)
+
     async def command(self, station: Station, action: str, payload: Json) -> CommandResult:
         """Send a call to a station, and return what it responds."""
         path = _path(station.id, station.node, "/commands")
@@ -175,10 +180,26 @@ class Stations:
         body = {"driver_id": driver_id, "status": status, "expires_ms": expires_ms, "parent": parent}
 
         async def put(node_id: str) -> Sequence[Card]:
-            path = f"/v1/cards/{quote(id_tag, safe='')}?{urlencode({'node': node_id})}"
+            path = _card_path(id_tag, node_id)
             return (Card.read((await self._client.ask("PUT", path, body=body)).data),)
 
         return await self._everywhere(put)
+
+    async def delete_card(self, id_tag: str) -> ListResult:
+        """Delete a card on all nodes. Returns it as each had it. Raises ``NotFound``, and ``Refused`` if a node keeps it."""
+        missing: list[NotFound] = []
+
+        async def delete(node_id: str) -> Sequence[Card]:
+            try:
+                return (Card.read((await self._client.ask("DELETE", _card_path(id_tag, node_id))).data),)
+            except NotFound as error:  # a node that is down may still have it
+                missing.append(error)
+                return ()
+
+        deleted = await self._everywhere(delete)
+        if not deleted.items:
+            raise deleted.errors[0] if deleted.errors else missing[0]
+        return deleted
 
     async def _everywhere(self, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
         """Ask every node that is there; one that has crashed is an error. Those that the token isn't for, and older ones without
@@ -209,6 +230,10 @@ class Stations:
 
 def _path(station_id: str, node_id: str, more: str = "") -> str:
     return f"/v1/stations/{quote(station_id, safe='')}{more}?{urlencode({'node': node_id})}"
+
+
+def _card_path(id_tag: str, node_id: str) -> str:
+    return f"/v1/cards/{quote(id_tag, safe='')}?{urlencode({'node': node_id})}"
 
 
 def _read_items(kind: type[T], page: Any) -> list[T]:

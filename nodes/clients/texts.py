@@ -129,6 +129,8 @@ TEXTS: dict[str, tuple[str, str]] = {
     "station.REJECTED": ("rejected", "recusada"),
     "station_seen": ("last contact {when}", "último contato {when}"),
     "station_accepted": ("accepted: {station}", "aceita: {station}"),
+    "station_deleted": ("deleted: {station}", "excluída: {station}"),
+    "card_deleted": ("deleted: {card}", "excluído: {card}"),
     "station_done": ("{station} answers: {answer}", "{station} responde: {answer}"),
     "connector.Available": ("free", "livre"),
     "connector.Occupied": ("occupied", "ocupado"),
@@ -363,6 +365,8 @@ TEXTS: dict[str, tuple[str, str]] = {
     "key.restart": ("Restart", "Reiniciar"),
     "key.unlock": ("Unlock", "Destravar"),
     "key.reject": ("Reject", "Recusar"),
+    "key.delete": ("Delete", "Excluir"),
+    "key.force": ("Delete anyway", "Excluir mesmo assim"),
     "key.mended": ("Fault fixed", "Defeito resolvido"),
     "ask.new": ("New point", "Novo ponto"),
     "ask.change": ("Change {point}", "Alterar {point}"),
@@ -375,6 +379,20 @@ TEXTS: dict[str, tuple[str, str]] = {
     "ask.reject": (
         "Reject {station}? Nobody can charge there then.",
         "Recusar {station}? Ninguém poderá carregar nela.",
+    ),
+    "ask.delete": (
+        "Delete {station}? Its sessions and bills stay.",
+        "Excluir {station}? As recargas e cobranças são mantidas.",
+    ),
+    "ask.force": (
+        (
+            "{station} may have energy that it has not reported, for example from a time offline. "
+            "If you delete it now, that energy is not billed."
+        ),
+        (
+            "{station} pode ter energia que ainda não informou, por exemplo de quando ficou desconectada. "
+            "Se você a excluir agora, essa energia não será cobrada."
+        ),
     ),
     "ask.restart": (
         "Restart {station}? A running charge may end.",

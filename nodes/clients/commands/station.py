@@ -26,6 +26,7 @@ _CARD_STATUSES = ("accepted", "blocked", "expired", "invalid")
 _CONNECTOR_MAX = 999
 
 StationArgument = Annotated[str, typer.Argument(metavar="STATION", help="The station's id, such as CP1.")]
+TagArgument = Annotated[str, typer.Argument(metavar="TAG", help="The card's identifier, as stations read it.")]
 ConnectorArgument = Annotated[
     int,
     typer.Argument(metavar="CONNECTOR", min=1, max=_CONNECTOR_MAX, help="Its number; in OCPP 2.0.1 the EVSE's."),
@@ -104,6 +105,19 @@ async def reject(context: CommandContext, station: StationArgument) -> None:
     """Let a station charge no more."""
     api = _stations(context)
     _print(context, await api.change(station, (await api.get(station)).node, registration="REJECTED"))
+
+
+async def delete(
+    context: CommandContext,
+    station: StationArgument,
+    is_forced: Annotated[
+        bool, typer.Option("--force", help="Even if it is offline. Energy that it hasn't reported is not billed.")
+    ] = False,
+) -> None:
+    """Delete a station. Its sessions stay, and its points are free for another one."""
+    api = _stations(context)
+    deleted = await api.delete(await api.get(station), is_forced=is_forced)
+    context.print_object(deleted, context.localizer("station_deleted", station=plain(deleted.id)))
 
 
 async def restart(
@@ -195,7 +209,7 @@ async def list_cards(context: CommandContext) -> None:
 
 async def set_card(
     context: CommandContext,
-    tag: Annotated[str, typer.Argument(metavar="TAG", help="The card's identifier, as stations read it.")],
+    tag: TagArgument,
     status: Annotated[str, typer.Option(metavar="STATUS", help=f"One of {', '.join(_CARD_STATUSES)}.")] = "accepted",
     expires: Annotated[
         str | None, typer.Option(metavar="TIME", help="When it expires, such as 2027-12-31T23:59. Default: never.")
@@ -220,6 +234,15 @@ async def set_card(
         raise saved.errors[0]
 
 
+async def delete_card(context: CommandContext, tag: TagArgument) -> None:
+    """Delete a card on all nodes. Its sessions stay."""
+    deleted = await _stations(context).delete_card(tag)
+    card = deleted.items[0]
+    context.print_object(card, context.localizer("card_deleted", card=plain(card.id_tag)))
+    if deleted.errors:
+        raise deleted.errors[0]
+
+
 # The command line
 
 
@@ -233,9 +256,10 @@ station = _group(
     "Charging stations that connect by OCPP: accept them, restart them, begin charges. For operators, at any node."
 )
 add_command(station, list_stations, "list")
-for _function in (show, accept, reject, restart, unlock, start, command):
+for _function in (show, accept, reject, delete, restart, unlock, start, command):
     add_command(station, _function)
 
 card = _group("Drivers' cards for charging stations. For operators.")
 add_command(card, list_cards, "list")
 add_command(card, set_card, "set")
+add_command(card, delete_card, "delete")

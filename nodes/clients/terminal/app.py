@@ -47,6 +47,7 @@ KEYS: tuple[tuple[str, str, str, tuple[str, ...]], ...] = (
     ("r", "restart", "key.restart", ("stations",)),
     ("u", "unlock", "key.unlock", ("stations",)),
     ("x", "reject", "key.reject", ("stations",)),
+    ("d", "delete", "key.delete", ("stations",)),
 )
 """Key, action, key of the footer's text (empty: not in the footer), and the panes in which the key is active."""
 
@@ -350,6 +351,10 @@ class ClientApp(App[None]):
     def action_reject(self) -> None:
         """Reject the selected charging station."""
         self.station_actions.reject()
+
+    def action_delete(self) -> None:
+        """Delete the selected charging station."""
+        self.station_actions.delete()
 
     def action_restart(self) -> None:
         """Restart the selected charging station."""

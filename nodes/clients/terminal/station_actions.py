@@ -1,14 +1,14 @@
-"""Actions of the terminal application on charging stations: accept, reject, restart, unlock a connector."""
+"""Actions of the terminal application on charging stations: accept, reject, delete, restart, unlock a connector."""
 
 from collections.abc import Awaitable, Callable, Coroutine
 from typing import TYPE_CHECKING
 
-from nodes.clients.errors import ClientError
+from nodes.clients.errors import ClientError, Refused
 from nodes.clients.objects import Station
 from nodes.clients.output import plain
 from nodes.clients.station_api import Call, Stations, restart_call, unlock_call
 from nodes.clients.terminal.driver_actions import Actions
-from nodes.clients.terminal.forms import Field, FormScreen, InvalidField
+from nodes.clients.terminal.forms import ConfirmScreen, Field, FormScreen, InvalidField
 from nodes.clients.terminal.stations_pane import StationsPane
 
 if TYPE_CHECKING:
@@ -42,6 +42,10 @@ class StationActions(Actions):
     def reject(self) -> None:
         """Reject the station, after confirmation."""
         self._run(self._reject)
+
+    def delete(self) -> None:
+        """Delete the station, after confirmation; after a second one if it may have energy to report."""
+        self._run(self._delete)
 
     def restart(self) -> None:
         """Restart the station, after confirmation."""
@@ -98,6 +102,23 @@ class StationActions(Actions):
     async def _reject(self, station: Station) -> None:
         if await self.is_confirmed(self._localizer("ask.reject", station=plain(station.id))):
             await self.call(self._stations.change(station.id, station.node, registration="REJECTED"))
+            await self.read()
+
+    async def _delete(self, station: Station) -> None:
+        localizer, name = self._localizer, plain(station.id)
+
+        async def send() -> Station | None:
+            try:
+                return await self._stations.delete(station)
+            except Refused as error:
+                if error.kind != "reports-outstanding":
+                    raise
+            answers = ("no", localizer("no")), ("force", localizer("key.force"))  # a second Enter must not force it
+            answer = await self._app.push_screen_wait(ConfirmScreen(localizer("ask.force", station=name), answers))
+            return await self._stations.delete(station, is_forced=True) if answer == "force" else None
+
+        if await self.is_confirmed(localizer("ask.delete", station=name)) and await self.call(send()) is not None:
+            self._app.show_message(localizer("station_deleted", station=name))
             await self.read()
 
     async def _restart(self, station: Station) -> None:

@@ -130,6 +130,23 @@ def test_cards_are_the_same_on_all_nodes(card: CommandRunner, nodes: Nodes) -> N
     assert "is not one of" in card.run("set", "AA11", "--status", "lost", code=2).stderr
 
 
+def test_a_card_is_deleted_on_all_nodes(card: CommandRunner) -> None:
+    card.one("set", "b&2", "--driver", "ana")
+    assert card.run("delete", "b&2").stdout == "deleted: B&2\n"
+    assert "B&2" not in [each["id_tag"] for each in card.lines("list")]
+    assert "no such card" in card.run("delete", "b&2", code=5).stderr
+
+
+def test_an_offline_station_is_deleted_by_force_only(station: CommandRunner, nodes: Nodes) -> None:
+    station.one("accept", "GONE", "--connector=1=server2.c")
+    with charging_station(nodes[1].url, "GONE"):
+        wait_until(lambda: station.one("show", "GONE")["connected"])
+    wait_until(lambda: not station.one("show", "GONE")["connected"])
+    assert "GONE is not connected" in " ".join(station.run("delete", "GONE", code=4).stderr.split())
+    assert station.run("delete", "GONE", "--force").stdout == "deleted: GONE\n"
+    station.run("delete", "GONE", code=5)
+
+
 def test_drivers_may_not_use_these_commands(protected: ProtectedNode) -> None:
     assert protected.run("list", group="station", role=Role.DRIVER, sub="ana").exit_code == 3
     assert protected.run("list", group="station", role=Role.OPERATOR, sub="otto").exit_code == 0

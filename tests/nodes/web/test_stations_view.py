@@ -72,3 +72,34 @@ def test_a_card_is_blocked_with_a_switch(network: Network, user: BrowserUser) ->
     for node in (network.server1, network.server2):
         cards = ask(f"{node.url}/v1/cards").json["items"]
         assert [card["status"] for card in cards if card["id_tag"] == "LOST"] == ["BLOCKED"]
+
+
+def test_a_card_is_deleted_on_the_nodes_that_have_it(network: Network, user: BrowserUser) -> None:
+    assert ask(f"{network.server2.url}/v1/cards/OLD", "PUT", {"driver_id": "Eva"}).status == 200
+    page = user.open(network.client_1.url, "/#/operator", expects=lambda text: "404" in text)
+    press_and_confirm(page.get_by_role("button", name="Delete OLD"))
+    page.wait_for_selector(".toast >> text=OLD has been deleted")
+    page.get_by_role("button", name="Delete OLD").wait_for(state="detached")
+
+
+def test_a_station_gets_a_certificate_name_and_is_deleted_after_two_questions(
+    network: Network, user: BrowserUser
+) -> None:
+    url = f"{network.server2.url}/v1/stations/GONE"
+    point = {"id": "gone", "name": "Cais", "max_power_w": 22_000, "price_per_kwh_minor": 189}
+    assert ask(f"{network.server2.url}/v1/points", "POST", point).status == 201
+    assert ask(url, "PUT", {"connectors": {"1": "server2.gone"}}).status == 200
+    page = user.open(network.client_1.url, "/#/operator", expects=lambda text: "409" in text)
+    station = page.locator(".station", has_text="GONE")
+    with charging_station(network.server2.url, "GONE"):
+        station.get_by_text("Online").wait_for()
+    station.get_by_role("button", name="Points").click()
+    page.get_by_label("Name in its certificate").fill("SN-7")
+    page.locator("dialog .primary").click()
+    station.get_by_text("certificate SN-7").wait_for()
+    for answer in ("Cancel", "Delete anyway"):
+        assert ask(url).status == 200
+        press_and_confirm(station.get_by_role("button", name="Delete"))
+        page.locator("dialog", has_text="is not billed").get_by_role("button", name=answer).click()
+    station.wait_for(state="detached")
+    assert ask(url).status == 404

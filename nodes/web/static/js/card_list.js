@@ -1,5 +1,6 @@
 // Operator's list of the cards with which drivers charge at stations, and a form for new ones.
 
+import { confirm } from "./dialog.js";
 import { h, keyed, setProp, setText } from "./dom.js";
 import { formField } from "./form_field.js";
 import { day } from "./format.js";
@@ -8,7 +9,7 @@ import { icon } from "./icons.js";
 import { mayManage } from "./identity.js";
 import { explain } from "./problems.js";
 import { now } from "./server_time.js";
-import { readCards, saveCard } from "./stations.js";
+import { deleteCard, readCards, saveCard } from "./stations.js";
 import { toast } from "./toast.js";
 
 const MOST = 100;
@@ -54,6 +55,18 @@ export function cardList({ present, down }) {
     }
   }
 
+  async function remove(card) {
+    if (!(await confirm(t("card.delete_ask", { tag: card.id_tag, driver: card.driver_id }), t("card.delete"), t("cancel")))) return;
+    try {
+      await deleteCard(present().filter(mayManage), card);
+      toast(t("card.deleted", { tag: card.id_tag }));
+      if (down().length > 0) toast(t("card.not_deleted", { nodes: down().join(", ") }), "bad");
+    } catch (error) {
+      toast(explain(error), "bad");
+    }
+    await read();
+  }
+
   async function read() {
     try {
       cards = await readCards(present().filter(mayManage));
@@ -73,18 +86,20 @@ export function cardList({ present, down }) {
 
   function newRow() {
     const toggle = h("button", { type: "button", role: "switch", class: "switch", onclick: () => save({ ...row.card, status: row.card.status === "ACCEPTED" ? "BLOCKED" : "ACCEPTED" }) }, h("span", {}));
-    const row = h("li", {}, h("span", { class: "what" }, h("strong", { class: "mono" }), h("small", { class: "soft" })), toggle);
+    const bin = h("button", { type: "button", class: "small", title: t("card.delete"), onclick: () => remove(row.card) }, icon("trash"));
+    const row = h("li", {}, h("span", { class: "what" }, h("strong", { class: "mono" }), h("small", { class: "soft" })), toggle, bin);
     return row;
   }
 
   function fillRow(row, card) {
     row.card = card;
-    const [what, toggle] = row.children;
+    const [what, toggle, bin] = row.children;
     setText(what.firstChild, card.id_tag);
     const until = card.expires_ms === null ? null : t(card.expires_ms < now() ? "card.expired" : "card.until", { day: day(card.expires_ms, now()) });
     setText(what.lastChild, [card.driver_id, until].filter(Boolean).join(" · "));
     setProp(toggle, "aria-checked", String(card.status === "ACCEPTED"));
     setProp(toggle, "aria-label", t("card.may", { tag: card.id_tag }));
+    setProp(bin, "aria-label", t("card.delete_of", { tag: card.id_tag }));
   }
 
   return { element, read, cards: () => cards };

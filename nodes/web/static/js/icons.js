@@ -15,6 +15,7 @@ const PATHS = {
   minus: "M5 12h14",
   fit: "M4 9V4h5m6 0h5v5m0 6v5h-5m-6 0H4v-5",
   close: "m6 6 12 12M18 6 6 18",
+  trash: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13M10 11v5m4-5v5",
   back: "M19 12H5m6-6-6 6 6 6",
   up: "m6 15 6-6 6 6",
   down: "m6 9 6 6 6-6",

@@ -10,7 +10,7 @@ import { points } from "./point_store.js";
 import { explain } from "./problems.js";
 import { now } from "./server_time.js";
 import { askForCard, askForPoints } from "./station_dialogs.js";
-import { changeStation, readStations, restart, start, unlock } from "./stations.js";
+import { changeStation, deleteStation, readStations, restart, start, unlock } from "./stations.js";
 import { toast } from "./toast.js";
 
 const MOST = 200;
@@ -47,14 +47,15 @@ export function stationList({ cards, down }) {
     keyed(list, found.slice(0, MOST), ({ id, node }) => `${node} ${id}`, newCard, fillCard);
   }
 
-  /** Do something with a station while its buttons are disabled, then read it again. `act` returns why the station has refused, or null. */
+  /** Do something with a station while its buttons are disabled, then read it again. `act` returns why the station has refused, or null;
+   * undefined if the user has cancelled. */
   async function run(card, act, done) {
     card.isBusy = true;
     fillCard(card, card.station);
     try {
       const refusal = await act();
       if (refusal === null) toast(done);
-      else toast(refusal === "" ? t("station.silent", { id: card.station.id }) : t("station.refused", { id: card.station.id, answer: refusal }), "bad");
+      else if (refusal !== undefined) toast(refusal === "" ? t("station.silent", { id: card.station.id }) : t("station.refused", { id: card.station.id, answer: refusal }), "bad");
     } catch (error) {
       toast(explain(error), "bad");
     }
@@ -63,17 +64,29 @@ export function stationList({ cards, down }) {
     await read();
   }
 
+  /** Delete a station; if it may have energy to report, only after a second question. */
+  async function remove(station) {
+    try {
+      return await deleteStation(station, false);
+    } catch (error) {
+      if (error.kind !== "reports-outstanding") throw error;
+    }
+    return (await confirm(t("station.force_ask", { id: station.id }), t("station.force"), t("cancel"))) ? deleteStation(station, true) : undefined;
+  }
+
   function newCard() {
     const button = (name, act, kind = "") => h("button", { type: "button", class: kind, onclick: () => act(card.station) }, t(`station.${name}`));
     const accept = async (station) => {
       const wanted = await askForPoints(station, stations);
       if (wanted !== null) run(card, () => changeStation(station, { registration: "ACCEPTED", ...wanted }), t("station.accepted", { id: station.id }));
     };
+    const askToRemove = async (station) => (await confirm(t("station.delete_ask", { id: station.id }), t("station.delete"), t("cancel"))) && run(card, () => remove(station), t("station.deleted", { id: station.id }));
     const actions = {
       accept: button("accept", accept, "primary"),
       points: button("points", accept),
       restart: button("restart", async (station) => (await confirm(t("station.restart_ask", { id: station.id }), t("station.restart"), t("cancel"))) && run(card, () => restart(station), t("station.restarting", { id: station.id }))),
       reject: button("reject", async (station) => (await confirm(t("station.reject_ask", { id: station.id }), t("station.reject"), t("cancel"))) && run(card, () => changeStation(station, { registration: "REJECTED" }), t("station.rejected", { id: station.id }))),
+      remove: h("button", { type: "button", class: "small", title: t("station.delete"), "aria-label": t("station.delete"), onclick: () => askToRemove(card.station) }, icon("trash")),
     };
     const card = h("li", { class: "card node station" }, h("div", { class: "body" }, h("p", { class: "line" }, h("strong", {}), h("span", { class: "tag state" })), h("p", { class: "reason" }), h("ul", { class: "connectors" }), h("div", { class: "buttons" }, Object.values(actions))));
     card.actions = actions;

@@ -32,6 +32,12 @@ export async function changeStation(station, body) {
   return null;
 }
 
+/** Delete a station; with `force`, even if it may have energy to report. */
+export async function deleteStation(station, force) {
+  await call("DELETE", path(station) + (force ? "&force=true" : ""), patient);
+  return null;
+}
+
 async function command(station, action, payload) {
   const { data } = await call("POST", path(station, "/commands"), { body: { action, payload }, ...patient });
   if (data.status === "TIMED_OUT") return "";
@@ -63,4 +69,11 @@ export async function saveCard(nodes, { id_tag: tag, driver_id, status, expires_
   const body = { driver_id, status, expires_ms, parent };
   const answers = await Promise.all(nodes.map((node) => call("PUT", `/v1/cards/${encodeURIComponent(tag)}${query({ node })}`, { body })));
   return answers[0].data;
+}
+
+/** Delete a card on all these nodes that have it. */
+export async function deleteCard(nodes, { id_tag: tag }) {
+  const results = await Promise.allSettled(nodes.map((node) => call("DELETE", `/v1/cards/${encodeURIComponent(tag)}${query({ node })}`)));
+  const failed = results.find(({ status, reason }) => status === "rejected" && reason.kind !== "unknown-card");
+  if (failed !== undefined) throw failed.reason;
 }

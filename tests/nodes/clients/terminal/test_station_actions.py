@@ -36,7 +36,7 @@ async def test_a_waiting_station_is_accepted_unlocked_and_restarted(nodes: Nodes
             await terminal.shows("BOX", "to be accepted", "server: server2")
             await terminal.press("a")
             await terminal.until(lambda: isinstance(terminal.app.screen, FormScreen), "a form")
-            await terminal.press("tab", "tab", "enter")
+            await terminal.press("tab", "tab", "tab", "enter")
             await terminal.shows("this value is not valid")
             terminal.app.screen.query_one("#field-2", Select).value = "server2.b"
             await terminal.pilot.pause()
@@ -56,6 +56,27 @@ async def test_a_waiting_station_is_accepted_unlocked_and_restarted(nodes: Nodes
             await terminal.until(lambda: status(nodes[1])[""] == "REJECTED", "rejected")
             await terminal.until(lambda: terminal.app.query_one(StationsPane).selected is not None, "still listed")
             await terminal.shows("rejected")
+
+
+async def test_a_station_gets_a_certificate_name_and_is_deleted_after_two_questions(nodes: Nodes) -> None:
+    body = {"connectors": {"2": "server2.b"}, "registration": "ACCEPTED"}
+    assert ask(f"{nodes[1].url}/v1/stations/BOX", "PUT", body).status == 200
+    async with running_app(nodes[0].url, size=(80, 24)) as terminal:
+        with charging_station(nodes[1].url, "BOX"):
+            await terminal.until(lambda: get(nodes[1], "/v1/stations/BOX")["connected"], "connected")
+        await terminal.press("6")
+        await terminal.shows("BOX", "Delete")
+        await terminal.press("a")
+        await terminal.until(lambda: isinstance(terminal.app.screen, FormScreen), "a form")
+        await terminal.press("tab", "tab", "S", "1", "tab", "enter")
+        await terminal.shows("certificate: S1")
+        for keys in (["enter"], ["tab", "enter"]):
+            assert get(nodes[1], "/v1/stations")["items"]
+            await terminal.press("d")
+            await confirm(terminal)
+            await terminal.shows("Delete anyway")
+            await terminal.press(*keys)
+        await terminal.shows("no charging stations")
 
 
 async def test_a_driver_sees_which_station_measures(nodes: Nodes) -> None:
