@@ -138,9 +138,9 @@ def test_every_problem_type_has_a_translation(language: str) -> None:
         body = {"type": kind.uri, "title": kind.title, "status": kind.status, "detail": "price: too high"}
         text = Localizer(language).explain(problem_from(kind.status, body, None), NOON)
         assert text not in ("price: too high", kind.title), kind.slug
-        assert ("price: too high" in text) == (kind.slug in ("invalid-request", "point-invalid", "station-refused")), (
-            kind.slug
-        )
+        assert ("price: too high" in text) == (
+            kind.slug in ("invalid-request", "point-invalid", "station-refused", "reports-outstanding")
+        ), kind.slug
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
