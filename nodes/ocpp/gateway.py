@@ -14,7 +14,7 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.station import Registration, Station, canonical_tag
-from nodes.errors import RequestError, StoreError
+from nodes.errors import NodeBusy, RequestError, StoreError
 from nodes.ocpp.connection import Connection, Disconnected, Link, TryLater
 from nodes.ocpp.messages import Call, Dialect, is_accepted, number_for
 from nodes.ocpp.registry import StationRegistry
@@ -53,6 +53,8 @@ class _Told:
     """The session that it was to end."""
     reservation: tuple[str, int, int] | None = None
     """The reservation that it keeps, its number there, and until when it keeps it."""
+    has_old_card: bool = False
+    """Whether the card of that reservation may have been deleted."""
     refused: str | None = None
     """The reservation that it can't keep, until its connector has another state."""
     timer: Timer | None = None
@@ -80,6 +82,8 @@ class StationGateway:
         self._told: dict[str, _Told] = {}
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._again: set[str] = set()
+        self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
+        """Stations that have reported the states of their connectors to an earlier process of this node."""
         self._calls = 0
         self._is_closed = False
 
@@ -90,30 +94,82 @@ class StationGateway:
             if point is not None and point.session is not None and point.session.station_id is None:
                 self.later(PLUG_IN_S, partial(self._drop, point, point.session))
 
-    def connect(self, station_id: str, version: Version, link: Link) -> Connection:
-        """Begin a connection. An older one of the same station is closed. Raises ``NodeBusy``."""
-        station = self.registry.welcome(station_id, self.connected())
+    def connect(self, station_id: str, version: Version, link: Link, certificate_name: str | None = None) -> Connection:
+        """Begin a connection. An older one of the same station is closed. Raises ``NodeBusy``.
+
+        A station that has presented a certificate needs it from then on: OCPP allows no way back to a lower security profile.
+        """
+        if not self.registry.certificate_fits(station_id, certificate_name):
+            raise NodeBusy("the station's certificate name has changed during the handshake")
+        station = replace(self.registry.welcome(station_id, self.connected()), certificate_name=certificate_name)
         actor = self.actor(station_id)
         if actor.connection is not None:
             actor.connection.close(1000, "the station has connected again")
         dialect: Dialect = Dialect16() if version is Version.V1_6 else Dialect201(version)
-        actor.dialect = dialect
+        actor.dialect, actor.certificate_name = dialect, certificate_name
         connection = actor.connection = Connection(version, link, actor.answering(dialect), self.new_id)
         actor.knows = None
         now_ms = self._clock.now_ms()
         self.registry.note(replace(station, protocol=version.value, last_seen_ms=now_ms))
         if station.registration is Registration.ACCEPTED:
-            self._clock.call_at_ms(now_ms + QUIET_MS, lambda: actor.be_ready(connection))
+            self._clock.call_at_ms(now_ms + QUIET_MS, lambda: self._after_quiet(actor, connection))
         return connection
+
+    def _after_quiet(self, actor: StationActor, connection: Connection) -> None:
+        """A station has had the time to boot and to report by itself."""
+        if connection.ended.done() or actor.record.registration is not Registration.ACCEPTED:
+            return
+        actor.be_ready(connection)
+        if actor.id in self._seen_before:
+            self.later(0, partial(self._ask_statuses, actor, connection, actor.record))
+
+    async def _ask_statuses(self, actor: StationActor, connection: Connection, station: Station) -> None:
+        """Ask for the states that the node lost in its restart: a station that connects again reports only what changes."""
+        while 0 < (wait_ms := actor.status_ms + QUIET_MS - self._clock.now_ms()) <= QUIET_MS:
+            await self._clock.sleep_s(wait_ms / 1000)  # it is reporting them, one by one
+        for each in station.connectors:
+            if actor.has_booted or connection.ended.done():
+                return
+            is_missing = each.connector not in actor.status
+            if is_missing and await self.outcome(actor.id, actor.dialect.ask_status(each.connector)) is None:
+                return  # each call without a response delays the others
 
     def disconnected(self, station_id: str, connection: Connection) -> None:
         """A connection has ended."""
         connection.end()
-        actor = self.actors[station_id]
+        actor = self.actors.get(station_id)
+        if actor is None:  # it was deleted
+            return
         if actor.connection is connection:
             actor.connection = None
         if not self._is_closed and actor.connection is None:  # afterwards nothing is written
             self.registry.note(replace(actor.record, last_seen_ms=self._clock.now_ms()))
+
+    async def delete(self, actor: StationActor) -> None:
+        """Free a station's points and forget it. The caller holds its ``turn``. Raises ``NodeBusy``."""
+        _hang_up(actor)  # so that nothing starts by app
+        try:
+            await actor.release_points()
+        except TryLater as error:
+            raise NodeBusy(f"the points of {actor.id} are busy") from error
+        _hang_up(actor)  # it may have connected again
+        for each in actor.record.connectors:
+            if self.registry.connectors.get(each.point_id, (actor.id, 0))[0] == actor.id:
+                told = self._told.pop(each.point_id, None)
+                if told is not None and told.timer is not None:
+                    told.timer.cancel()
+        actor.is_deleted = True
+        del self.actors[actor.id]
+        self._seen_before.discard(actor.id)
+        await self.registry.delete(actor.id)
+
+    def on_card_deleted(self, driver_id: str) -> None:
+        """Tell stations again of a driver's reservations: they keep a connector for one card."""
+        for point_id in self._told:
+            point = self._server.point(point_id)
+            if point is not None and (first := point.first()) is not None and first.driver_id == driver_id:
+                self._told[point_id].has_old_card = True
+                self._sync(point_id)
 
     def is_offline(self, point_id: str) -> bool:
         """Whether a point has a station that is not connected, or may not charge."""
@@ -215,7 +271,7 @@ class StationGateway:
         await self._tell_session(actor, connector, point, told)
         if actor.connection is None or not actor.is_ready:
             return
-        session = _still_charging(point)
+        session = _still_charging(point, station_id)
         if session is not None and session.id != told.stopped and session.transaction_id is not None:
             told.stopped = session.id
             await self.call(actor.id, actor.dialect.stop(session.transaction_id))
@@ -246,8 +302,8 @@ class StationGateway:
     async def _tell_reservation(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
         """Let the station keep the connector for a reservation that begins soon, and take it back if it is cancelled."""
         wanted = self._soon(point, told)
-        kept = told.reservation
-        if kept is not None and (wanted is None or kept[0] != wanted.id):
+        kept, has_old_card, told.has_old_card = told.reservation, told.has_old_card, False
+        if kept is not None and (wanted is None or kept[0] != wanted.id or has_old_card):
             told.reservation = None
             is_used = point.session is not None and point.session.reservation_id == kept[0]
             if not is_used and self._clock.now_ms() < kept[2]:  # a station forgets what is used or over by itself
@@ -280,9 +336,8 @@ class StationGateway:
 
     async def outcome(self, station_id: str, call: Call) -> bool | None:
         """Send a call to a station. Returns whether it has accepted; None: it may have, but didn't answer."""
-        actor = self.actor(station_id)
-        connection, (action, payload) = actor.connection, call
-        if connection is None:
+        actor, (action, payload) = self.actors.get(station_id), call
+        if actor is None or (connection := actor.connection) is None:
             return False
         try:
             return is_accepted(await connection.call(action, payload, CALL_TIMEOUT_S))
@@ -322,10 +377,18 @@ class StationGateway:
         self._tasks[name] = asyncio.get_running_loop().create_task(run())
 
 
-def _still_charging(point: Point) -> Session | None:
+def _hang_up(actor: StationActor) -> None:
+    if actor.connection is not None:
+        actor.connection.close(1000, "the station was deleted")
+        actor.connection = None
+
+
+def _still_charging(point: Point, station_id: str) -> Session | None:
     """Return the session that ended at a point while its station goes on, if there is one. When the station has begun the next
     transaction, the one before is over, even if its end was never reported.
     """
     session = point.ended_session
+    if session is None or session.station_id != station_id:
+        return None
     is_last = point.session is None or point.session.station_id is None
-    return session if session is not None and session.is_open and is_last and session.reason in _ENDED_HERE else None
+    return session if session.is_open and is_last and session.reason in _ENDED_HERE else None

@@ -1,7 +1,8 @@
-"""What an operator does with stations and cards: list, accept, send commands. The API's routes call it."""
+"""What an operator does with stations and cards: list, accept, delete, send commands. The API's routes call it."""
 
 from collections.abc import Mapping
 from dataclasses import replace
+from typing import Any
 
 import orjson
 
@@ -11,14 +12,27 @@ from nodes.ocpp.connection import Disconnected
 from nodes.ocpp.gateway import CALL_TIMEOUT_S, StationGateway
 from nodes.ocpp.messages import is_accepted
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, check
-from nodes.ocpp.station import PENDING_S
+from nodes.ocpp.station import PENDING_S, StationActor
 from nodes.ports import Clock
-from nodes.problems import INVALID_REQUEST, STATION_OFFLINE, STATION_REFUSED, UNKNOWN_STATION, problem
+from nodes.problems import (
+    CARD_IN_USE,
+    INVALID_REQUEST,
+    REPORTS_OUTSTANDING,
+    STATION_IN_USE,
+    STATION_OFFLINE,
+    STATION_REFUSED,
+    UNKNOWN_CARD,
+    UNKNOWN_STATION,
+    problem,
+)
 from nodes.records import Answer
 from nodes.representation import compiled, dict_display, json_items
 
 BOOT_AGAIN_S = 3.0 * PENDING_S
 """Stations ask again by themselves after ``PENDING_S``; some don't, and are triggered."""
+REPORTED_MS = 10_000
+"""A station sends what it has stored without pauses. After that time without a report, it has no more."""
+_HEARTBEAT = "TriggerMessage", {"requestedMessage": "Heartbeat"}
 _BOOT = "TriggerMessage", {"requestedMessage": "BootNotification"}
 _card_json = compiled("card", dict_display(json_items(Card, "card")))
 
@@ -48,37 +62,64 @@ class StationOperator:
         registration: Registration | None,
         connectors: Mapping[str, str] | None,
         password: str | None,
+        certificate_name: str | None = None,
     ) -> Answer:
-        """Change a station, or add one."""
-        known = self._registry.find(station_id)
-        is_new = known is None or station_id in self._registry.unknown
-        station = known or Station(id=station_id, created_ms=self._clock.now_ms())
-        if connectors is not None:
-            if (flaw := self._flaw(station_id, connectors)) is not None:
-                return flaw
-            points = sorted((int(connector), point_id) for connector, point_id in connectors.items())
-            station = replace(station, connectors=tuple(ConnectorPoint(*each) for each in points))
+        """Change a station, or add one. An empty ``certificate_name``: it needs no certificate any more."""
+        if (flaw := self._flaw(station_id, connectors or {}, certificate_name)) is not None:
+            return flaw
+        changes: dict[str, Any] = {}
         if password is not None:
             new_hash = await self._registry.hash_of(password)
             actor = self._gateway.actors.get(station_id)
             if actor is None or actor.connection is None:
-                station = replace(station, password_hash=new_hash, next_password_hash=None)
+                changes |= {"password_hash": new_hash, "next_password_hash": None}
             else:
                 is_set = await self._gateway.outcome(station_id, actor.dialect.set_password(password))
                 if is_set is False:
                     return problem(STATION_REFUSED, f"{station_id} didn't accept the new password; nothing was changed")
-                station = replace(station, next_password_hash=new_hash)
+                changes["next_password_hash"] = new_hash
                 if is_set is None:
-                    await self._registry.save(replace(actor.record, next_password_hash=new_hash))
+                    await self._allow_password(station_id, new_hash)
                     detail = "didn't answer: it may use the old password or the new one. Nothing else was changed"
                     return problem(STATION_REFUSED, f"{station_id} {detail}")
-        was = station.registration
-        station = replace(station, registration=registration or (Registration.ACCEPTED if is_new else was))
+        if connectors is not None:
+            points = sorted((int(connector), point_id) for connector, point_id in connectors.items())
+            changes["connectors"] = tuple(ConnectorPoint(*each) for each in points)
+        if certificate_name is not None:
+            changes["certificate_name"] = certificate_name or None
+        # Read only now: the record may have changed while the password was set
+        station = self._registry.find(station_id) or Station(id=station_id, created_ms=self._clock.now_ms())
+        was, is_new = station.registration, station_id not in self._registry.stations
+        station = replace(station, registration=registration or (Registration.ACCEPTED if is_new else was), **changes)
         await self._registry.save(station)
+        actor = self._gateway.actors.get(station_id)
+        if actor is not None and actor.connection is not None:
+            if station.certificate_name not in (None, actor.certificate_name):
+                actor.connection.close(1008, "the station needs its certificate")
+            elif station.registration is not was:
+                self._gateway.later(BOOT_AGAIN_S, lambda: self._boot_again(station_id))
         self._gateway.on_ready(station)
-        if station.registration is not was and station_id in set(self._gateway.connected()):
-            self._gateway.later(BOOT_AGAIN_S, lambda: self._boot_again(station_id))
         return self.station(station_id)
+
+    async def delete(self, station_id: str, *, is_forced: bool = False) -> Answer:
+        """Delete a station, and return it as it was. ``is_forced``: even if it may have energy to report."""
+        if (station := self._registry.find(station_id)) is None:
+            return _unknown(station_id)
+        actor, is_silent = self._gateway.actor(station_id), False
+        if not is_forced and station.connectors and self._unreported(actor) is None:
+            # A broken connection looks open until a ping fails. Any response will do, also an error.
+            is_silent = await self._gateway.outcome(station_id, _HEARTBEAT) is None
+        async with actor.turn:
+            if actor.is_deleted:
+                return _unknown(station_id)
+            if (point_id := self._point_in_use(actor)) is not None:
+                return problem(STATION_IN_USE, f"{station_id} is charging at {point_id}; stop that session first")
+            doubt = "doesn't respond" if is_silent else self._unreported(actor)
+            if doubt is not None and not is_forced:
+                return problem(REPORTS_OUTSTANDING, f"{station_id} {doubt}; let it report, or force the deletion")
+            answer = self.station(station_id)
+            await self._gateway.delete(actor)
+        return answer
 
     async def command(self, station_id: str, action: str, payload: Json) -> Answer:
         """Send a call to a station, and return its response."""
@@ -111,8 +152,7 @@ class StationOperator:
         except TimeoutError:
             status, is_lost = "TIMED_OUT", True
         if new_password is not None and (is_lost or is_accepted(response)):
-            station, new_hash = actor.record, await self._registry.hash_of(new_password)
-            await self._registry.save(replace(station, next_password_hash=new_hash))
+            await self._allow_password(station_id, await self._registry.hash_of(new_password))
         return Answer(200, orjson.dumps({"id": command_id, "status": status, "response": response}))
 
     def cards(self, after: str, limit: int) -> Json:
@@ -129,14 +169,67 @@ class StationOperator:
         await self._registry.save_card(card)
         return Answer(200, orjson.dumps(_card_json(card.at(self._clock.now_ms()))))
 
+    async def delete_card(self, id_tag: str) -> Answer:
+        """Delete a card, and return it as it was."""
+        card = self._registry.card(id_tag)
+        if card is None or card.is_app:
+            return problem(UNKNOWN_CARD, f"this node knows no card {id_tag}")
+        for point in self._server.points():
+            if (session := point.session) is not None:
+                is_starting = session.station_id is None and point.id in self._registry.connectors
+                if session.id_tag == card.id_tag or (is_starting and session.driver_id == card.driver_id):
+                    return problem(CARD_IN_USE, f"{card.id_tag} is charging at {point.id}; stop that session first")
+        await self._registry.delete_card(card)
+        self._gateway.on_card_deleted(card.driver_id)
+        return Answer(200, orjson.dumps(_card_json(card)))
+
+    def _point_in_use(self, actor: StationActor) -> str | None:
+        """Return a point at which a connected station charges, or at which a driver has just started by app."""
+        for point in self._server.points():
+            if (session := point.session) is not None:
+                place = self._registry.connectors.get(point.id)
+                is_starting = session.station_id is None and place is not None and place[0] == actor.id
+                if is_starting or (session.station_id == actor.id and actor.connection is not None):
+                    return point.id
+        return None
+
+    def _unreported(self, actor: StationActor) -> str | None:
+        """Return why a station may have energy that it hasn't reported, if it may."""
+        for point in self._server.points():
+            for session in (point.session, *point.open_sessions.values()):
+                if session is not None and session.station_id == actor.id:
+                    return f"hasn't reported the end of session {session.id}"
+        station = actor.record
+        if not station.connectors or station.last_seen_ms is None:
+            return None
+        if actor.connection is None:
+            return "is not connected"
+        if station.registration is not Registration.ACCEPTED:
+            return "can't report new charges, because it is not accepted"
+        if actor.may_be_charging:
+            return "has a connector in use"
+        if not actor.is_ready or self._clock.now_ms() - max(actor.ready_ms, actor.reported_ms) < REPORTED_MS:
+            return "has connected or reported only seconds ago"
+        return None
+
+    async def _allow_password(self, station_id: str, new_hash: str) -> None:
+        """Let a station use a new password beside its old one."""
+        if (station := self._registry.find(station_id)) is not None:
+            await self._registry.save(replace(station, next_password_hash=new_hash))
+
     async def _boot_again(self, station_id: str) -> None:
         """Let a station learn its new registration, if it hasn't asked for it by itself."""
-        actor = self._gateway.actor(station_id)
-        if actor.knows is not actor.record.registration:
+        actor = self._gateway.actors.get(station_id)
+        if actor is not None and actor.knows is not actor.record.registration:
             await self._gateway.call(station_id, _BOOT)
 
-    def _flaw(self, station_id: str, connectors: Mapping[str, str]) -> Answer | None:
-        """Return the problem of a connector's point, if there is one."""
+    def _flaw(self, station_id: str, connectors: Mapping[str, str], certificate_name: str | None) -> Answer | None:
+        """Return the problem of a connector's point or of the certificate's name, if there is one."""
+        if certificate_name is None and station_id in self._registry.unknown:
+            certificate_name = self._registry.unknown[station_id].certificate_name
+        holder = self._registry.certificate_holder(certificate_name) if certificate_name else None
+        if holder not in (None, station_id):
+            return _invalid("certificate_name", f"{certificate_name} is the certificate of {holder}")
         for connector, point_id in connectors.items():
             where = f"connectors.{connector}"
             if self._server.point(point_id) is None:
@@ -163,6 +256,7 @@ class StationOperator:
             "connected": actor is not None and actor.connection is not None,
             "last_seen_ms": max(0 if actor is None else actor.heard_ms, station.last_seen_ms or 0) or None,
             "registration": station.registration,
+            "certificate_name": station.certificate_name,
             "certificate_request": None if actor is None else actor.certificate_request,
             "has_password": station.password_hash is not None or station.next_password_hash is not None,
             "connectors": {

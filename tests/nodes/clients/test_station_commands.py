@@ -17,6 +17,7 @@ from tests.nodes.charging_station import charging_station
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import START_S, NodeProcess, get
 from tests.nodes.clients.protected_node import ProtectedNode
+from tests.nodes.web.network import ask
 
 pytestmark = pytest.mark.system
 Nodes = tuple[NodeProcess, NodeProcess]
@@ -112,6 +113,13 @@ def test_a_station_can_be_accepted_before_it_connects(station: CommandRunner) ->
     assert station.one("reject", "LATER")["registration"] == "REJECTED"
 
 
+def test_a_certificate_is_demanded_until_its_name_is_emptied(station: CommandRunner, nodes: Nodes) -> None:
+    assert ask(f"{nodes[1].url}/v1/stations/SAFE", "PUT", {"registration": "ACCEPTED"}).status == 200
+    assert "certificate: SN-1" in station.run("accept", "SAFE", "--certificate-name", "SN-1").stdout
+    assert station.one("accept", "SAFE")["certificate_name"] == "SN-1"
+    assert station.one("accept", "SAFE", "--certificate-name", "")["certificate_name"] is None
+
+
 def test_cards_are_the_same_on_all_nodes(card: CommandRunner, nodes: Nodes) -> None:
     saved = card.one("set", "aa11", "--driver", "ana", "--status", "blocked", "--expires", "2031-01-01T00:00Z")
     assert (saved["id_tag"], saved["driver_id"], saved["status"]) == ("AA11", "ana", "BLOCKED")
@@ -120,6 +128,23 @@ def test_cards_are_the_same_on_all_nodes(card: CommandRunner, nodes: Nodes) -> N
     assert [each["id_tag"] for each in card.lines("list")].count("AA11") == 1
     assert "blocked" in card.run("list").stdout
     assert "is not one of" in card.run("set", "AA11", "--status", "lost", code=2).stderr
+
+
+def test_a_card_is_deleted_on_all_nodes(card: CommandRunner) -> None:
+    card.one("set", "b&2", "--driver", "ana")
+    assert card.run("delete", "b&2").stdout == "deleted: B&2\n"
+    assert "B&2" not in [each["id_tag"] for each in card.lines("list")]
+    assert "no such card" in card.run("delete", "b&2", code=5).stderr
+
+
+def test_an_offline_station_is_deleted_by_force_only(station: CommandRunner, nodes: Nodes) -> None:
+    station.one("accept", "GONE", "--connector=1=server2.c")
+    with charging_station(nodes[1].url, "GONE"):
+        wait_until(lambda: station.one("show", "GONE")["connected"])
+    wait_until(lambda: not station.one("show", "GONE")["connected"])
+    assert "GONE is not connected" in " ".join(station.run("delete", "GONE", code=4).stderr.split())
+    assert station.run("delete", "GONE", "--force").stdout == "deleted: GONE\n"
+    station.run("delete", "GONE", code=5)
 
 
 def test_drivers_may_not_use_these_commands(protected: ProtectedNode) -> None:
