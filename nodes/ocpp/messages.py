@@ -72,6 +72,14 @@ class TransactionReport:
     """Why it ended."""
     wording: str = ""
     """Of a start in OCPP 1.6: what the station says, word for word. If it repeats the message, it says the same."""
+    seq_nos: frozenset[int] = frozenset()
+    """Of OCPP 2.0.1: the numbers of the events that this report consists of."""
+
+    @property
+    def is_whole(self) -> bool:
+        """Whether it begins with the transaction's start, and no event is known to be missing."""
+        numbers = self.seq_nos
+        return self.phase is Phase.STARTED and (not numbers or max(numbers) - min(numbers) < len(numbers))
 
 
 @statically_frozen

@@ -55,6 +55,8 @@ energy.
 """
 _TRIES = 5
 _PAUSE_S = 0.2
+_NO_IDS = ("-1", "0")
+"""What stations of OCPP 1.6 send that never heard the id of their transaction."""
 _UNKNOWN_DRIVER = "card:"
 _KEPT_MAX = 100
 """Transactions of a station that can't be billed yet, and cards that were shown. One with a hundred connectors may have as many."""
@@ -137,7 +139,9 @@ class StationActor:
         self._awaiting_card: dict[str, TransactionReport] = {}
         """What was reported so far of transactions of OCPP 2.0.1 that began when the car was plugged in, until a card is shown."""
         self._without_point: dict[str, TransactionReport] = {}
-        """The same of transactions at connectors without a point."""
+        """The same of transactions whose connector has no point, or hasn't been named yet."""
+        self._early_ends: dict[str, TransactionReport] = {}
+        """Ends of transactions that came before the report that names their connector."""
         self._shown_ms: dict[str, int] = {}
         """When each card was last shown."""
 
@@ -304,9 +308,35 @@ class StationActor:
             return await self._connector_read(report)
         self.reported_ms = self.heard_ms
         transaction_id = report.transaction_id or _new_transaction_id(self.id, report)
-        unplaced = self._without_point.pop(transaction_id, None)
-        if unplaced is not None:
-            report = replace(report, connector=unplaced.connector, id_tag=report.id_tag or unplaced.id_tag)
+        answer = await self._record(transaction_id, report)
+        is_placed = report.phase is not Phase.ENDED and transaction_id not in self._without_point
+        if is_placed and (end := self._early_ends.get(transaction_id)) is not None:
+            await self._record(transaction_id, end)
+            del self._early_ends[transaction_id]
+        return answer
+
+    async def _record(self, transaction_id: str, report: TransactionReport) -> TransactionAnswer:
+        """Record one report. What waited for it stays in memory if it fails, because the station repeats only this one."""
+        awaiting, unplaced = (
+            self._awaiting_card.pop(transaction_id, None),
+            self._without_point.pop(transaction_id, None),
+        )
+        try:
+            return await self._record_after(awaiting or unplaced, transaction_id, report)
+        except BaseException:
+            for kept, before in ((self._awaiting_card, awaiting), (self._without_point, unplaced)):
+                if before is not None:
+                    _keep(kept, transaction_id, before)
+            raise
+
+    async def _record_after(
+        self, before: TransactionReport | None, transaction_id: str, report: TransactionReport
+    ) -> TransactionAnswer:
+        """Record a report together with those ``before`` it that have no session yet."""
+        if before is not None:  # stations name connector and card only once
+            connector = report.connector if before.connector is None else before.connector
+            report = replace(report, connector=connector, id_tag=report.id_tag or before.id_tag)
+        first = _joined(before, report)
         # 1. The session, if there is one: in memory while its end is awaited, or else in the store
         session, point = self._in_memory(transaction_id)
         if session is None:
@@ -316,29 +346,27 @@ class StationActor:
             if stored is not None and session is None:  # it is closed: this is a repetition
                 card = None if report.id_tag is None else card_answer(self._registry.card(report.id_tag))
                 return TransactionAnswer(transaction_id, card, (stored.cost_minor, stored.currency))
-        if session is None and point is None and report.phase is Phase.ENDED and unplaced is None:
-            session, point = self._only_open(report)
+        if session is None and report.connector is None and before is None:
+            session, likely = self._beyond_doubt(report) if point is None or transaction_id in _NO_IDS else (None, None)
+            point = likely or point
         if point is None:
-            if report.phase is not Phase.ENDED:
-                _keep(self._without_point, transaction_id, _joined(unplaced, report))
-            _log.error("station %s: connector %s has no point; not billed: %s", self.id, report.connector, report)
-            return TransactionAnswer(transaction_id, CardAnswer(CardStatus.INVALID))
+            return self._keep_without_point(transaction_id, report, first)
         is_over = report.phase is Phase.ENDED
         card = None if report.id_tag is None else self._check_card(report.id_tag, None if is_over else point)
         # 2. Its beginning
-        first = _joined(self._awaiting_card.pop(transaction_id, unplaced), report)
         if session is None and report.id_tag is None and not is_over:
             _keep(self._awaiting_card, transaction_id, first)
             return TransactionAnswer(transaction_id)
         was_nameless = session is not None and session.id_tag is None
-        if session is None or report.phase is Phase.STARTED:
+        is_beginning = report.phase is Phase.STARTED or (was_nameless and report.id_tag is not None)
+        if session is None or is_beginning:
             begun = await self._begin(point, transaction_id, first, card)
             card = card if was_nameless else begun
         # 3. Its readings, and its end
         ended_ms, reason = report.at_ms if is_over else None, report.reason
-        if session is None and is_over and report.id_tag is None and first.phase is not Phase.STARTED:
-            reason = None  # the beginning is still to come, and with it the card: until then the session stays open
-        elif was_nameless and session is not None and session.is_open and report.phase is Phase.STARTED:
+        if session is None and is_over and report.id_tag is None and not first.is_whole:
+            reason = None  # the report with the card may still come: until then the session stays open
+        elif was_nameless and session is not None and session.is_open and is_beginning and not is_over:
             ended_ms, reason = session.ended_ms, "Other"
         if report.phase is not Phase.STARTED or len(first.readings) > 1 or ended_ms is not None:
             name = transaction_id if session is None or session.transaction_id is None else session.transaction_id
@@ -349,6 +377,21 @@ class StationActor:
         return TransactionAnswer(
             transaction_id, card, None if session is None else (session.cost_minor, session.currency)
         )
+
+    def _keep_without_point(
+        self, transaction_id: str, report: TransactionReport, first: TransactionReport
+    ) -> TransactionAnswer:
+        """Keep a report until its point is known, and refuse the card unless that is still to come."""
+        if report.phase is not Phase.ENDED:
+            _keep(self._without_point, transaction_id, first)
+        elif report.connector is None and not isinstance(self.dialect, Dialect16):
+            _keep(self._early_ends, transaction_id, replace(report, readings=first.readings, seq_nos=first.seq_nos))
+        if report.connector is None and first.phase is Phase.STARTED and self.record.connectors:
+            # A card was shown before the driver has chosen an EVSE.
+            card = None if report.id_tag is None else self._check_card(report.id_tag, None)
+            return TransactionAnswer(transaction_id, card)
+        _log.error("station %s: connector %s has no point; not billed: %s", self.id, report.connector, report)
+        return TransactionAnswer(transaction_id, CardAnswer(CardStatus.INVALID))
 
     async def _begin(
         self, point: Point, transaction_id: str, first: TransactionReport, card: CardAnswer | None
@@ -436,6 +479,20 @@ class StationActor:
                 return session, point
         return None, None
 
+    def _beyond_doubt(self, report: TransactionReport) -> tuple[Session | None, Point | None]:
+        """Return session and point for a report that names neither a known transaction nor a connector, if only one fits."""
+        if isinstance(self.dialect, Dialect16):
+            return self._only_open(report)
+        if report.phase is not Phase.UPDATED or report.id_tag is None:
+            return None, None
+        # The node has restarted between cable and card.
+        waiting = {each.connector for each in self._awaiting_card.values()}
+        connectors = {each.connector for each in self.record.connectors} | self.status.keys()
+        occupied = [each for each in sorted(connectors - waiting) if self.status.get(each, "Occupied") == "Occupied"]
+        points = [self._point_for(replace(report, connector=each)) for each in occupied]
+        left = [each for each in points if each is None or each.session is None or each.session.station_id is None]
+        return None, left[0] if len(left) == 1 else None
+
     def _only_open(self, report: TransactionReport) -> tuple[Session | None, Point | None]:
         """Return the session that a station ends without knowing its transaction's id, if there is no doubt which it is."""
         tag = None if report.id_tag is None else canonical_tag(report.id_tag)
@@ -485,7 +542,9 @@ def _joined(before: TransactionReport | None, report: TransactionReport) -> Tran
     phase = Phase.STARTED if before.phase is Phase.STARTED else report.phase
     readings = tuple(sorted({*before.readings, *report.readings}))
     tag, at_ms = before.id_tag or report.id_tag, min(before.at_ms, report.at_ms)
-    return replace(report, phase=phase, id_tag=tag, at_ms=at_ms, readings=readings)
+    return replace(
+        report, phase=phase, id_tag=tag, at_ms=at_ms, readings=readings, seq_nos=before.seq_nos | report.seq_nos
+    )
 
 
 def _new_transaction_id(station_id: str, report: TransactionReport) -> str:

@@ -153,6 +153,7 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
         at_ms,
         registers(payload.get("meterValue", ()), now_ms),
         reason,
+        seq_nos=frozenset({payload["seqNo"]}),
     )
 
 

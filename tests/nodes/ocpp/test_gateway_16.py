@@ -422,3 +422,37 @@ async def test_a_refused_transaction_without_an_end_is_closed_later(place: Site)
         await start(station, "TAG2")
         assert (await place.sessions("ana"))[0]["stop_reason"] == "DeAuthorized"
         assert len(place.node.server.point(POINTS[0]).open_sessions) == 1
+
+
+async def test_a_charge_whose_start_is_unknown_is_billed_at_the_connector_of_its_readings(place: Site) -> None:
+    """As when a station comes from another central system while it charges."""
+    await place.accept()
+    await place.ask("PUT", "/v1/cards/TAG1", driver_id="ana")
+    async with connected(place.url) as station:
+        await station.call(reading(77, 1_500, ago(minutes=5)))
+        await stop(station, 77, 2_000, id_tag="TAG1")
+    (session,) = await place.sessions("ana")
+    assert (session["point_id"], session["energy_wh"]) == (POINTS[0], 500)
+
+
+@pytest.mark.parametrize("connectors", [1, 2])
+async def test_a_station_that_never_heard_the_id_of_its_transaction_has_one_bill(place: Site, connectors: int) -> None:
+    await place.accept(connectors={str(number + 1): POINTS[number] for number in range(connectors)})
+    await place.ask("PUT", "/v1/cards/TAG1", driver_id="ana")
+    async with connected(place.url) as station:
+        await start(station, at=ago(minutes=9))
+        await station.call(reading(-1, 1_500, ago(minutes=5)))
+        await stop(station, -1, 2_000, id_tag="TAG1")
+    assert [each["energy_wh"] for each in await place.sessions("ana")] == [1_000]
+
+
+async def test_two_charges_without_their_ids_are_told_apart(place: Site) -> None:
+    await place.accept()
+    async with connected(place.url) as station:
+        for connector, driver in enumerate(("ana", "bia"), 1):
+            await place.ask("PUT", f"/v1/cards/{driver}", driver_id=driver)
+            await start(station, driver, 1_000 * connector, connector, ago(minutes=9))
+        await station.call(reading(-1, 1_500, ago(minutes=5)))
+        await stop(station, -1, 2_300, id_tag="bia")
+        await stop(station, -1, 1_700, id_tag="ana")
+    assert [each["energy_wh"] for driver in ("ana", "bia") for each in await place.sessions(driver)] == [700, 300]

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from ocpp.v201 import call
 
-from tests.nodes.ocpp.stations import Site, Station201, ago, connected, site
+from tests.nodes.ocpp.stations import POINTS, Site, Station201, ago, connected, site
 
 TOKEN = {"id_token": "TAG1", "type": "ISO14443"}
 
@@ -100,3 +100,51 @@ async def test_pending_stations_get_a_security_error(place: Site) -> None:
     async with connected(place.url, "CP2", kind=Station201) as station:
         assert await boot(station) == "Pending"
         assert await station.call(call.Authorize(id_token=TOKEN)) is None
+
+
+# A station names the EVSE once, in the first event after it is known.
+
+
+@pytest.mark.parametrize("order", list(permutations((0, 1, 2))))
+@pytest.mark.parametrize(
+    ("with_evse", "with_card"), [(0, 0), (0, 1), (1, 0)], ids=["together", "cable first", "card first"]
+)
+async def test_a_charge_that_names_its_evse_once_is_billed_there(
+    place: Site, order: tuple[int, ...], with_evse: int, with_card: int
+) -> None:
+    """The charge at the other EVSE goes on."""
+    events = [
+        event("Started", 0, 10, ago(minutes=50)),
+        event("Updated", 1, 10, ago(minutes=49)),
+        event("Ended", 2, 15, ago(minutes=1)),
+    ]
+    for number, each in enumerate(events):
+        each.evse = {"id": 2} if number == with_evse else None
+        each.id_token = TOKEN if number == with_card else None
+    await place.ask("PUT", "/v1/cards/TAG2", driver_id="bia")
+    async with connected(place.url, kind=Station201) as station:
+        await boot(station)
+        other = TOKEN | {"id_token": "TAG2"}
+        await station.call(event("Started", 0, 3, ago(hours=1), id_token=other, info={"transaction_id": "other"}))
+        answers = {number: await station.call(events[number]) for number in order}
+    if order == (0, 1, 2):
+        assert answers[with_card].id_token_info["status"] == "Accepted"
+    (session,) = await place.sessions("ana")
+    assert (session["point_id"], session["energy_wh"], session["status"]) == (POINTS[1], 5_000, "COMPLETED")
+    assert session["stop_reason"] is not None
+    assert [(each["status"], each["energy_wh"]) for each in await place.sessions("bia")] == [("ACTIVE", 0)]
+
+
+@pytest.mark.parametrize(("occupied", "status"), [((2,), "Accepted"), ((1, 2), "Invalid")])
+async def test_a_card_for_an_unknown_beginning_charges_if_the_evse_is_beyond_doubt(
+    place: Site, occupied: tuple[int, ...], status: str
+) -> None:
+    """As when the node has restarted between cable and card."""
+    async with connected(place.url, kind=Station201) as station:
+        await boot(station)
+        for evse in (1, 2):
+            await station.shows("Occupied" if evse in occupied else "Available", evse)
+        shown = event("Updated", 1, 10, ago(), id_token=TOKEN)
+        shown.evse = None
+        assert (await station.call(shown)).id_token_info["status"] == status
+    assert [each["point_id"] for each in await place.sessions("ana")] == [POINTS[1]] * (status == "Accepted")
