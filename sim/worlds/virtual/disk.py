@@ -100,6 +100,8 @@ def _surviving_log(written: bytes, rng: Random) -> tuple[str, bytes]:
         return "lost", b""
     if chance < _NOTHING_SHARE + _ALL_SHARE:
         return "unacknowledged", written
+    if not written:  # SQLite doesn't write a row that stays the same
+        return "torn", written
     if chance < _NOTHING_SHARE + _ALL_SHARE + _CUT_SHARE:
         return "torn", written[: damage_rng.randrange(len(written))]
     return "torn", _with_holes(written, damage_rng)

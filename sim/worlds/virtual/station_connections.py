@@ -118,6 +118,8 @@ class StationConnection:
     def reset(self) -> None:
         """The node's process has died. Behind a partition, the station notices by its pings only."""
         self._at_node = None
+        if self._host.is_retired:
+            self._down.close()  # its machine is cut off from stations for good (``FencedOffHost``)
         if self._down.is_cut:
             self._after_pings(self._end_at_station)
         else:

@@ -6,6 +6,7 @@ from random import Random
 
 from nodes.domain.events import PointCreated
 from nodes.domain.point import Location, PointSpec, Terms
+from nodes.domain.station import Card
 from nodes.records import Answer, Batch, CachedResponse, JournalEvent
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING
@@ -68,3 +69,13 @@ def batch_of(first: int, count: int, body: bytes) -> Batch:
     numbers = range(first, first + count)
     events = [JournalEvent(number, 1, f"server1.p{number}", 1, NOW_MS, PointCreated(SPEC)) for number in numbers]
     return Batch(events, [CachedResponse(f"key-{number}", "print", Answer(201, body), NOW_MS) for number in numbers])
+
+
+def test_a_batch_that_changes_no_page_leaves_nothing_to_tear(tmp_path: Path) -> None:
+    batch = Batch()
+    batch.register(Card(id_tag="TAG1", driver_id="ana", created_ms=NOW_MS))
+    for seed in range(10):
+        database = SqliteDatabase(tmp_path, "server1", answer_retention_s=86_400, settings=FLEETING)
+        assert len(database.open(NOW_MS).cards) == (seed > 0)
+        database.append(batch)
+        tear(database, batch, Random(seed))
