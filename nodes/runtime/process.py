@@ -49,9 +49,9 @@ async def republish_new_points(node: Node) -> None:
             node.gossiper.on_time(point_id)
 
 
-_GC_THRESHOLD = 50_000
-"""Allocations between two collections of the young generation. The many cached responses are never garbage, and scanning
-them repeatedly would cause the longest pauses."""
+_GC_THRESHOLDS = (1_000, 2_500, 100)
+"""The young generation is collected often, so that each pause is under a millisecond; the older ones seldom, because the many
+cached responses are never garbage."""
 _OTHER_FILES = 1_024
 """Open files beside clients' connections: those to other nodes, to the broker and to the database."""
 
@@ -184,4 +184,4 @@ def _settle_memory() -> None:
     """Exclude present objects from garbage collection."""
     gc.collect()
     gc.freeze()
-    gc.set_threshold(_GC_THRESHOLD, 50, 100)
+    gc.set_threshold(*_GC_THRESHOLDS)
