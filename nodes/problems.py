@@ -100,8 +100,9 @@ def problem(
 
 def refusal_answer(refusal: Refusal, witness: Witness | None) -> Answer:
     """Return the response to a refusal, whose fields become members of the problem."""
-    members = {name: getattr(refusal, name) for name in _field_names(type(refusal))}
-    return problem(type_of(type(refusal)), str(refusal), witness=witness, **members)
+    kind: type = type(refusal)
+    members = {name: getattr(refusal, name) for name in _field_names(kind)}
+    return problem(type_of(kind), str(refusal), witness=witness, **members)
 
 
 @cache

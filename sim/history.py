@@ -116,7 +116,7 @@ class BufferedHistoryWriter(HistoryWriter):
         """Write the buffered records."""
         lines, self._buffer = self._buffer, []
         for line in lines:
-            HistoryWriter._store(self, line)
+            super()._store(line)
 
     def _store(self, line: Json) -> None:
         self._buffer.append(line)

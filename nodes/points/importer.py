@@ -78,5 +78,6 @@ def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) ->
         if known.file_digest == digest_of(slug, reading):
             names = (field.name for field in fields(PointSpec))
             changed = {name: value for name in names if (value := getattr(entry, name)) != getattr(reading, name)}
-            return replace(known, **changed | {"file_digest": entry.file_digest})
+            changed["file_digest"] = entry.file_digest
+            return replace(known, **changed)
     return entry

@@ -81,7 +81,8 @@ class EntryModel(ModelOf[_Entry, PointSpec, _entry_field]):
             terms = Terms(**self.terms.model_dump())
         except ValueError as error:
             raise ValueError(f"terms.{error}") from None
-        return PointSpec(**values | {"location": location, "terms": terms})
+        values.update(location=location, terms=terms)
+        return PointSpec(**values)
 
 
 POINTS_KEY = "points"

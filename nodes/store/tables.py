@@ -30,7 +30,8 @@ _TYPES: dict[type, TypeEngine[Any]] = {str: _STRING, int: Integer(), float: Floa
 
 def _given(name: str, kind: TypeEngine[Any], **options: Any) -> Column[Any]:
     """Return a column that isn't null, unless the options say so."""
-    return Column(name, kind, **{"nullable": False} | options)
+    options.setdefault("nullable", False)
+    return Column(name, kind, **options)
 
 
 def _columns(record: type) -> Columns:

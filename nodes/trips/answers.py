@@ -76,7 +76,8 @@ def held_from(answer: Answer) -> HeldStop:
     """Return the promised stop from an owner's response."""
     reservation = orjson.loads(answer.body)
     reserved = {name: reservation[name] for name in _RESERVED}
-    return HeldStop(**reserved | {"reservation_id": reservation["id"], "witness": tuple(reservation["witness"])})
+    reserved.update(reservation_id=reservation["id"], witness=tuple(reservation["witness"]))
+    return HeldStop(**reserved)
 
 
 def is_unknown(answer: Answer) -> bool:

@@ -281,12 +281,11 @@ class FleetClient:
         self.history.append(line)
         try:
             answer = await answering
+            outcome = read_answer(answer)
         except NotSentError:
             answer, outcome = None, RequestOutcome("fail", error="unreachable", retry_after_s=1.0)
         except NoAnswerError as error:
             answer, outcome = None, RequestOutcome("info", error=error.reason, retry_after_s=0.2)
-        else:
-            outcome = read_answer(answer)
         if request is not None and request.key is not None:
             self._track_unknown(caller, f, request, invoke["value"], outcome)
         if outcome.kind == "info":

@@ -21,6 +21,7 @@ _SEARCH_LIMIT = 50
 _SITE_SEARCH_LIMIT = 1_000
 """The nodes' limit: who stands at a site sees all of its chargers."""
 _MS = 1000
+_NOT_SENT = RequestOutcome("fail", error="unreachable")
 
 
 class Driver:
@@ -62,13 +63,14 @@ class Driver:
         decision.
         """
         client = self.client
+        outcome = _NOT_SENT
         for attempt in range(client.scenario.client.retries_max + 1):
             seen = self._observed.get(request.point_id) if f == "reserve" else None
             answered = client.request(self._identity, f, self._node_id, request, value, seen)
             # without nodes the answer is there at once, and yielding would only take time
             outcome = (yield answered) if not answered.processed else cast("RequestOutcome", answered.value)
             if f == "reserve" and outcome.kind == "fail" and outcome.witness is not None:
-                self._observed = {request.point_id: (*outcome.witness, client.civil_ms())}
+                self._observed = {request.point_id: (outcome.witness[0], outcome.witness[1], client.civil_ms())}
             if outcome.kind == "ok" or outcome.is_under_way:
                 break
             if outcome.needs_another_node:
@@ -127,7 +129,9 @@ class Driver:
                 outcome.body["items"] = [item for item in outcome.body["items"] if (item["id"] in own) != elsewhere]
             now_ms = client.civil_ms()
             self._observed = {
-                item["id"]: (*witness, now_ms) for item in outcome.body["items"] if (witness := item.get("witness"))
+                item["id"]: (witness[0], witness[1], now_ms)
+                for item in outcome.body["items"]
+                if (witness := item.get("witness"))
             }
         return outcome
 

@@ -211,7 +211,7 @@ class Faults:
         """Return the faults in order of time, each with the requests and views meanwhile."""
         return [
             Fault(
-                **fault | {"parameters": _more(fault)},
+                **{**fault, "parameters": _more(fault)},
                 meanwhile=_meanwhile(fault, operations),
                 reasons=_reasons(fault, operations),
                 views=None if told is None else _views(fault, told),

@@ -105,7 +105,8 @@ class PointBody(ModelOf[_NewPoint, PointSpec, request_field]):
         """Return the point's description. Raises ``ValueError``, which validation rules out."""
         given = {name: value for name, value in self if name != "id"}
         location = Location(self.location.lat, self.location.lon, self.location.address)
-        return PointSpec(**given | {"location": location, "terms": Terms(**self.terms.given())})
+        given.update(location=location, terms=Terms(**self.terms.given()))
+        return PointSpec(**given)
 
 
 class PointPatchBody(Body):

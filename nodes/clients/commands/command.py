@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Concatenate, NoReturn, ParamSpec, TypeVar, get_type_hints
+from typing import TYPE_CHECKING, Annotated, Any, Concatenate, NoReturn, TypeVar, get_type_hints
 
 import typer
 
@@ -37,7 +37,6 @@ if TYPE_CHECKING:
     from nodes.clients.objects import ApiObject
 
 T = TypeVar("T", bound="ApiObject")
-P = ParamSpec("P")
 
 
 class ExitCode(IntEnum):
@@ -297,7 +296,7 @@ class CommandContext:
 
 
 def add_command(
-    app: typer.Typer, function: Callable[Concatenate[CommandContext, P], Awaitable[None]], name: str | None = None
+    app: typer.Typer, function: Callable[Concatenate[CommandContext, ...], Awaitable[None]], name: str | None = None
 ) -> None:
     """Add an async function to ``app`` as a command; its docstring is the help text.
 
@@ -311,7 +310,7 @@ def add_command(
         _unset_environment(ctx, options)
         settings = settings_from(options).with_defaults(ctx.obj)
         # typer passes the parameters of the signature below; without the shared options, these are the function's own.
-        run(settings, lambda context: function(context, **options))  # type: ignore[call-arg]
+        run(settings, lambda context: function(context, **options))
 
     kind = inspect.Parameter.KEYWORD_ONLY
     parameters = [inspect.Parameter("ctx", kind, annotation=typer.Context)]
