@@ -44,6 +44,8 @@ def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
     elif rise_wh > 0:
         return replace(session, implausible_wh=rise_wh)
     elif register_wh <= last_wh // 2:
+        if register_wh > max(_CHARGE_WH, most_wh):  # it can't have counted that far since a reset
+            return replace(session, implausible_wh=register_wh)
         energy_wh, peak_wh = energy_wh + register_wh, last_wh  # reset
     else:
         energy_wh = max(0, energy_wh + rise_wh)  # corrected

@@ -24,6 +24,11 @@ def registers(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[int, int
     return tuple(found)
 
 
+def reading_at(at_ms: int, register_wh: int) -> tuple[tuple[int, int], ...]:
+    """Return the reading of a start or stop; none if no meter counts that far: some send all bits set when they can't be read."""
+    return ((at_ms, max(0, register_wh)),) if register_wh <= _MOST_WH else ()
+
+
 def register_of(samples: list[Json]) -> int | None:
     """Return the register in Wh; None if it isn't among the samples.
 

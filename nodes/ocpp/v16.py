@@ -17,7 +17,7 @@ from nodes.ocpp.messages import (
     TransactionAnswer,
     TransactionReport,
 )
-from nodes.ocpp.meter_values import registers
+from nodes.ocpp.meter_values import reading_at, registers
 from nodes.ocpp.passwords import in_hexadecimal
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
 from nodes.ocpp.times import read_time, time_text
@@ -63,7 +63,7 @@ class Dialect16(Dialect):
                 return Authorize(payload["idTag"])
             case "StartTransaction":
                 at_ms = read_time(payload["timestamp"], now_ms)
-                readings = ((at_ms, max(0, payload["meterStart"])),)
+                readings = reading_at(at_ms, payload["meterStart"])
                 connector, id_tag = payload["connectorId"], payload["idTag"]
                 wording = f"{connector} {id_tag} {payload['timestamp']} {payload['meterStart']}"
                 return TransactionReport(Phase.STARTED, None, connector, id_tag, at_ms, readings, wording=wording)
@@ -148,6 +148,6 @@ def _stopped(payload: Json, now_ms: int) -> TransactionReport:
         None,
         payload.get("idTag"),
         at_ms,
-        (*readings, (at_ms, max(0, payload["meterStop"]))),
+        (*readings, *reading_at(at_ms, payload["meterStop"])),
         payload.get("reason", "Local"),  # which may be left out (1.6, 6.45)
     )

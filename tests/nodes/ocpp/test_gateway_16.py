@@ -456,3 +456,20 @@ async def test_two_charges_without_their_ids_are_told_apart(place: Site) -> None
         await stop(station, -1, 2_300, id_tag="bia")
         await stop(station, -1, 1_700, id_tag="ana")
     assert [each["energy_wh"] for driver in ("ana", "bia") for each in await place.sessions(driver)] == [700, 300]
+
+
+@pytest.mark.parametrize(
+    ("registers", "energy_wh"),
+    [((2**64 - 1, 1_500, 2_000), 500), ((1_000, 1_500, 2**64 - 1), 500), ((2**32 - 1, 14_000_000, 14_000_500), 0)],
+)
+async def test_a_register_with_all_bits_set_is_not_billed(
+    place: Site, registers: tuple[int, ...], energy_wh: int
+) -> None:
+    await place.accept()
+    await place.ask("PUT", "/v1/cards/TAG1", driver_id="ana")
+    async with connected(place.url) as station:
+        begun = await start(station, register=registers[0], at=ago(minutes=9))
+        await station.call(reading(begun.transaction_id, registers[1], ago(minutes=5)))
+        await stop(station, begun.transaction_id, registers[2])
+    (session,) = await place.sessions("ana")
+    assert (session["energy_wh"], bool(session["implausible_wh"])) == (energy_wh, not energy_wh)
