@@ -1,7 +1,7 @@
 """The SQL of a batch, shared by all databases: one statement per kind of change.
 
-Each statement reads its rows from a table expression, ``given``, which ``nodes.store.sqlite.batch_statement`` and
-``nodes.store.postgres.batch_function`` provide.
+Each has two forms. One reads all rows from a table expression, ``given`` (``nodes.store.postgres.batch_function``); the other
+takes one row as parameters (``nodes.store.sqlite.batch_statement``).
 """
 
 from collections.abc import Sequence
@@ -38,6 +38,8 @@ class Change:
     sql: str
     key: str | None = None
     """Column by which the last of several rows replaces the earlier ones; None: every row is written."""
+    row_sql: str = ""
+    """The same for one row, whose members are the parameters ``?1``, ``?2``, …"""
 
     @property
     def columns(self) -> list[str]:
@@ -84,23 +86,29 @@ def changes() -> list[Change]:
 def insert_of(name: str, target: Table) -> Change:
     """Return the change that inserts complete rows."""
     types = {column.name: column.type for column in target.c}
-    return Change(name, types, f"insert into {target.name} ({_list(types)}) select {_list(types)} from {{given}}")
+    insert = f"insert into {target.name} ({_list(types)})"
+    return Change(name, types, f"{insert} select {_list(types)} from {{given}}", row_sql=f"{insert} {_values(types)}")
 
 
 def update_of(name: str, target: Table, *columns: str) -> Change:
     """Return an update by ``id``, given as ``row_id``. A ``start_ms`` is only lowered: plugging in early moves a
     window's start. The register at a session's start is its last reading, too, until there is another.
     """
-    values = {column: f"given.{quoted(column)}" for column in columns}
+    types = {"row_id": target.c.id.type} | {column: target.c[column].type for column in columns}
+    of_all = _update(target, {column: f"given.{quoted(column)}" for column in columns})
+    of_one = _update(target, {column: f"?{number}" for number, column in enumerate(columns, 2)})
+    sql = f"{of_all} from {{given}} where {target.name}.id = given.row_id"
+    return Change(name, types, sql, key="row_id", row_sql=f"{of_one} where id = ?1")
+
+
+def _update(target: Table, values: dict[str, str]) -> str:
     if "start_ms" in values:
         now = f"{target.name}.start_ms"
         values["start_ms"] = f"case when {values['start_ms']} < {now} then {values['start_ms']} else {now} end"
     if "meter_start_wh" in values:
         values["meter_stop_wh"] = f"coalesce({target.name}.meter_stop_wh, {values['meter_start_wh']})"
     assigned = ", ".join(f"{quoted(column)} = {value}" for column, value in values.items())
-    types = {"row_id": target.c.id.type} | {column: target.c[column].type for column in columns}
-    sql = f"update {target.name} set {assigned} from {{given}} where {target.name}.id = given.row_id"
-    return Change(name, types, sql, key="row_id")
+    return f"update {target.name} set {assigned}"
 
 
 def quoted(name: str) -> str:
@@ -115,7 +123,7 @@ def _replace(name: str, target: Table) -> Change:
 
 def _delete(name: str, target: Table) -> Change:
     sql = f"delete from {target.name} where id in (select given.id from {{given}})"
-    return Change(name, {"id": target.c.id.type}, sql)
+    return Change(name, {"id": target.c.id.type}, sql, row_sql=f"delete from {target.name} where id = ?1")
 
 
 def _keep_answers(name: str, target: Table) -> Change:
@@ -125,17 +133,26 @@ def _keep_answers(name: str, target: Table) -> Change:
 
 def _insert_or_replace(name: str, target: Table, types: dict[str, TypeEngine[Any]], key: str) -> Change:
     replaced = ", ".join(f"{quoted(column)} = excluded.{quoted(column)}" for column in types if column != key)
-    insert = f"insert into {target.name} ({_list(types)}) select {_list(types)} from {{given}} where true"
-    return Change(name, types, f"{insert} on conflict ({key}) do update set {replaced}", key=key)
+    insert = f"insert into {target.name} ({_list(types)})"
+    or_replace = f"on conflict ({key}) do update set {replaced}"
+    sql = f"{insert} select {_list(types)} from {{given}} where true {or_replace}"
+    return Change(name, types, sql, key=key, row_sql=f"{insert} {_values(types)} {or_replace}")
 
 
 def _prune_answers(name: str, target: Table) -> Change:
     """Check the ``limit`` oldest responses and delete the expired ones: a bounded amount of work."""
-    many = 'coalesce((select "limit" from {given}), 0)'
-    oldest = f"select id, created_ms from {target.name} order by id limit {many}"
-    expired = f"select id from ({oldest}) as oldest where created_ms <= (select expired_ms from {{given}})"
-    types: dict[str, TypeEngine[Any]] = {"limit": BigInteger(), "expired_ms": BigInteger()}
-    return Change(name, types, f"delete from {target.name} where id in ({expired})")
+
+    def delete(limit: str, expired_ms: str) -> str:
+        oldest = f"select id, created_ms from {target.name} order by id limit {limit}"
+        expired = f"select id from ({oldest}) as oldest where created_ms <= {expired_ms}"
+        return f"delete from {target.name} where id in ({expired})"
+
+    sql = delete('coalesce((select "limit" from {given}), 0)', "(select expired_ms from {given})")
+    return Change(name, {"limit": BigInteger(), "expired_ms": BigInteger()}, sql, row_sql=delete("?1", "?2"))
+
+
+def _values(types: dict[str, TypeEngine[Any]]) -> str:
+    return f"values ({', '.join('?' * len(types))})"
 
 
 def _list(columns: Sequence[str] | dict[str, TypeEngine[Any]]) -> str:

@@ -1,6 +1,6 @@
 """A batch as one call of a PostgreSQL function, and so one round trip.
 
-As on SQLite (``nodes.store.sqlite.batch_statement``), rows are passed as JSON. The function first compares the
+Rows are passed as JSON. The function first compares the
 epoch: if another process has opened the database since, the batch is refused.
 """
 

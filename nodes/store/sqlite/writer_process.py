@@ -5,13 +5,12 @@ it; meanwhile the requests whose commit is on disk wait, too. That cost a third 
 """
 
 import asyncio
-import marshal
 import socket
 import sqlite3
 import subprocess
 import sys
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from types import TracebackType
@@ -67,10 +66,9 @@ class WriterProcess:
         """Add a statement to the batch."""
         self._batch.append((statement, [tuple(parameters)]))
 
-    def executemany(self, statement: str, parameters: Iterable[Mapping[str, object]]) -> None:
+    def executemany(self, statement: str, parameters: Iterable[Sequence[object]]) -> None:
         """Add a statement to the batch, to be executed with each of these parameters."""
-        plain = orjson.loads(orjson.dumps(list(parameters)))  # ``marshal`` takes no enumerations
-        self._batch.append((statement, plain))
+        self._batch.append((statement, list(parameters)))
 
     def __enter__(self) -> None:
         """Begin a transaction, as with a connection."""
@@ -88,7 +86,7 @@ class WriterProcess:
 
     async def commit(self) -> None:
         """Execute the batch. Returns when it is on disk. Raises ``sqlite3.Error`` or ``OSError``."""
-        batch, self._batch = marshal.dumps(self._batch), []
+        batch, self._batch = orjson.dumps(self._batch), []
         if self._socket is None:
             raise ConnectionError("the writer process has not been started")
         if self._loop is None:
@@ -131,7 +129,7 @@ class WriterProcess:
             end = LENGTH_BYTES + int.from_bytes(self._received[:LENGTH_BYTES], "little")
             if len(self._received) < end:
                 break
-            failure = marshal.loads(self._received[LENGTH_BYTES:end])  # noqa: S302 - from the own process
+            failure = orjson.loads(self._received[LENGTH_BYTES:end])
             self._received = self._received[end:]
             _complete(self._waiting.popleft(), None if failure is None else _error(*failure))
 

@@ -1,11 +1,11 @@
 """Program of a node's writer process: executes statements on an SQLite file. ``writer_process`` starts and describes it.
 
 Called with the file descriptor of its socket, the path of the database, and the connection's pragmas. It imports the standard
-library only, to start within 20 ms.
+library only, to start fast.
 """
 
 import ctypes
-import marshal
+import json
 import signal
 import socket
 import sqlite3
@@ -13,7 +13,7 @@ import sys
 from typing import Any
 
 LENGTH_BYTES = 8
-"""Each message is a value as ``marshal`` writes it, after its length (little-endian)."""
+"""Each message is JSON text, after its length (little-endian)."""
 _PR_SET_PDEATHSIG = 1
 
 
@@ -34,7 +34,7 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
             batch = incoming.read(size)
             if len(batch) < size:
                 break  # the node has ended while it sent this
-            answer = marshal.dumps(_execute(connection, marshal.loads(batch)))  # noqa: S302 - from the node
+            answer = json.dumps(_execute(connection, json.loads(batch))).encode()
             node.sendall(len(answer).to_bytes(LENGTH_BYTES, "little") + answer)
     connection.close()
 
@@ -43,8 +43,10 @@ def _execute(connection: sqlite3.Connection, batch: list[tuple[str, list[Any]]])
     """Execute each statement with each of its parameters; return SQLite's error code and message, or None."""
     try:
         for statement, parameters in batch:
-            for each in parameters:
-                connection.execute(statement, each)
+            if len(parameters) == 1:  # ``executemany`` takes no "begin"
+                connection.execute(statement, parameters[0])
+            else:
+                connection.executemany(statement, parameters)
     except sqlite3.Error as error:
         if connection.in_transaction:
             connection.rollback()

@@ -30,7 +30,6 @@ from nodes.errors import (
 )
 from nodes.records import Answer, Batch, CachedResponse, JournalEvent
 from nodes.store.sql_store import SqlStore
-from nodes.store.sqlite import batch_statement
 from nodes.store.sqlite.file import SqliteFile
 from tests.nodes.small_file_system import small_file_system
 
@@ -307,12 +306,7 @@ async def test_the_death_of_the_writer_fails_the_store(tmp_path: Path, is_writin
     await again.close()
 
 
-@pytest.mark.parametrize("sets_max", [1, 64])
-async def test_a_batch_is_written_with_a_view_of_its_own_and_without(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, sets_max: int
-) -> None:
-    """Views are bounded: sets of changes beyond that share one."""
-    monkeypatch.setattr(batch_statement, "_SETS_MAX", sets_max)
+async def test_batches_with_different_kinds_of_change_are_written(tmp_path: Path) -> None:
     store = store_in(tmp_path)
     store.open(NOW)
     reserved = ReservationReserved("server1.a.r1-1", "ana", NOW, NOW + 60_000, 189, "BRL", NOW)
