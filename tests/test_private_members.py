@@ -65,6 +65,7 @@ def test_uvicorns_http_protocol_has_the_methods_that_are_overridden() -> None:
         "on_headers_complete": [],
         "on_body": ["body"],
         "on_message_complete": [],
+        "on_response_complete": [],
     }
     changed = changed_methods(HttpToolsProtocol, methods)
     assert not changed, f"{UVICORN}: HttpToolsProtocol has changed in {changed}, which BoundedHttp overrides"

@@ -34,11 +34,14 @@ POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault)
 
 _AFFECTED_MAX = 100
 """Most reservations in the response to a change that takes a point out of service. ``GET /v1/reservations`` lists all."""
-_CREATING = (CreatePoint, Reserve, ReserveNow, PrepareStop, StartReservation, PlugIn)
+_PATHS = {Point: "/v1/points/", Reservation: "/v1/reservations/", Session: "/v1/sessions/"}
+_CREATING = (Reserve, CreatePoint, ReserveNow, PrepareStop, StartReservation, PlugIn)
 
 
 def subject_id(action: Action) -> str | None:
     """Return the reservation or session that a request is about, if it is about one."""
+    if isinstance(action, Reserve):  # the most frequent; each class that doesn't match takes time
+        return None
     if isinstance(action, (Cancel, CommitStop, StartReservation, ReadReservation)):
         return action.reservation_id
     if isinstance(action, (Meter, Stop, ReadSession)):
@@ -57,12 +60,8 @@ def success_answer(
     if isinstance(subject, Point) and (isinstance(command, ReportFault) or getattr(command, "maintenance", None)):
         affected = {"affected_reservations": affected_json(subject, _AFFECTED_MAX)}
         return Answer(200, json_bytes(point_json(subject, now_ms) | affected), witness)
-    return Answer(
-        status=201 if created else 200,
-        body=encode(subject, now_ms, point),
-        witness=witness,
-        location=path_of(subject) if created else None,
-    )
+    body = encode(subject, now_ms, point)
+    return Answer(201, body, witness, path_of(subject)) if created else Answer(200, body, witness)
 
 
 def refused_answer(
@@ -128,5 +127,4 @@ def key_reused_answer() -> Answer:
 
 def path_of(subject: Subject) -> str:
     """Return the API path of a point, reservation or session."""
-    kind = {Point: "points", Reservation: "reservations", Session: "sessions"}[type(subject)]
-    return f"/v1/{kind}/{subject.id}"
+    return _PATHS[type(subject)] + subject.id

@@ -5,6 +5,7 @@ from collections.abc import Callable, Generator, Sequence
 from contextlib import contextmanager
 
 from nodes.actors.answers import subject_id
+from nodes.actors.deadlines import Deadlines
 from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.actors.mailbox import Envelope, InjectedBackpressure, RetryLookup
 from nodes.actors.point_actor import ActorContext, PointActor
@@ -58,6 +59,7 @@ class NodeActor:
         self.is_offline: Callable[[str], bool] = lambda _point_id: False
         """Whether a point has a charging station at which nothing can be started now."""
         self._clock = clock
+        self._deadlines = Deadlines(clock)
         self._store = store
         self._on_time = on_time
         self._on_failed = on_failed
@@ -140,7 +142,7 @@ class NodeActor:
             for _ in range(_READS_MAX):
                 asked_s = clock.stopwatch_s() if request.is_timed else 0.0
                 envelope = Envelope(request, self._loop.create_future(), deadline_s)
-                timer = clock.call_later_s(deadline_s - clock.monotonic_s(), envelope.expire)
+                self._deadlines.add(envelope)
                 try:
                     # What the actor, which is synchronous, may need from the store.
                     if request.key is not None:
@@ -163,7 +165,7 @@ class NodeActor:
                 except RetryLookup:
                     continue
                 finally:
-                    timer.cancel()
+                    self._deadlines.remove(envelope)
                     if not envelope.reply.cancel() and not envelope.reply.cancelled():
                         # Retrieve the exception, or asyncio logs it when something else has ended the wait.
                         envelope.reply.exception()

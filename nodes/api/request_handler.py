@@ -97,8 +97,8 @@ class RequestHandler:
             headers.timeout_ms,
             headers.epoch,
             headers.met_epoch,
-            is_timed=headers.is_timed,
-            caller=caller_of(http),
+            headers.is_timed,
+            caller_of(http),
         )
         started_s = time.perf_counter()
         try:
@@ -172,7 +172,7 @@ def respond_with_etag(answer: Answer, action: Action, if_none_match: str, *, is_
 
     ``is_stale``: it is about another node's point, and may be outdated. Then it must not stand for the owner's own response.
     """
-    response = respond(answer)
+    response = _Answered(answer)
     is_weak = isinstance(action, _WITH_TIME)
     if answer.witness is None or answer.status >= 300 or not (is_weak or if_none_match):
         return response

@@ -138,6 +138,9 @@ class Calendar:
         """Add a window that must be free and not empty."""
         assert start_ms < end_ms, f"empty window {start_ms}..{end_ms}"
         leaf = _Node(Entry(start_ms, end_ms, reservation_id))
+        if self._root is not None and self._root.last_ms <= start_ms:
+            self._append(leaf, start_ms - self._root.last_ms)
+            return
         # 1. Find its place. The last turns to the right and to the left are at its neighbours in time.
         path: list[_Node] = []
         node, before, after = self._root, None, None
@@ -151,15 +154,7 @@ class Calendar:
             after is None or end_ms <= after.entry.start_ms
         )
         assert is_free, f"{reservation_id} overlaps another window"
-        # 2. After all others, as most are, it changes what every node of the path knows. That is simple to say in advance,
-        #    and then the repair ends after a step or two.
-        if after is None and before is not None:
-            gap_ms = start_ms - before.entry.end_ms
-            for node in path:
-                node.last_ms = end_ms
-                if node.gap_ms < gap_ms:
-                    node.gap_ms = gap_ms
-        # 3. Add it.
+        # 2. Add it.
         if before is None:
             self._first = leaf.entry
         if not path:
@@ -192,6 +187,21 @@ class Calendar:
         self._repair(path)
         if self._first is not None and self._first.start_ms == start_ms:
             self._first = next(iter(self), None)
+
+    def _append(self, leaf: _Node, gap_ms: int) -> None:
+        """Add a window after all others, as most are. It changes what every node on the way knows. That is simple to say in
+        advance, and then the repair ends after a step or two.
+        """
+        path, node = [], self._root
+        while node is not None:
+            path.append(node)
+            node.last_ms = leaf.last_ms
+            if node.gap_ms < gap_ms:
+                node.gap_ms = gap_ms
+            node = node.right
+        path[-1].right = leaf
+        self._size += 1
+        self._repair(path)
 
     def _repair(self, path: list[_Node]) -> None:
         """Rebalance and summarise the nodes of a path, from its end to the root, or until nothing changes any more.

@@ -4,7 +4,6 @@
 """
 
 import asyncio
-import re
 from collections import Counter
 from collections.abc import Iterable
 from functools import partial
@@ -110,7 +109,7 @@ keep_alive waiting_for_100_continue body bytearray more_body response_started re
 expected_content_length"""
 _IS_KNOWN = {*RequestResponseCycle.__init__.__code__.co_names} == {*_CYCLE.split()}
 """Whether the state of uvicorn's response cycle is the one that ``write_response`` knows. Another version may have more."""
-_NOT_IN_VALUES = re.compile(rb"[\x00-\x08\x0a-\x1f\x7f]")
+_NOT_IN_VALUES = bytes([*range(0x09), *range(0x0A, 0x20), 0x7F])
 
 
 def write_response(send: Send, status: int, headers: Iterable[tuple[bytes, bytes]], body: bytes) -> bool:
@@ -127,10 +126,11 @@ def write_response(send: Send, status: int, headers: Iterable[tuple[bytes, bytes
     )
     if is_unusual or not cycle.keep_alive or cycle.access_log or cycle.scope["method"] == "HEAD":
         return False
-    lines = [b"%b: %b" % header for header in (*cycle.default_headers, *headers)]
-    if _NOT_IN_VALUES.search(b"".join(lines)):
-        return False  # uvicorn raises the error
-    cycle.transport.write_whole(b"%b%b\r\n\r\n%b" % (STATUS_LINE[status], b"\r\n".join(lines), body))
+    lines = [*map(b": ".join, cycle.default_headers), *map(b": ".join, headers)]
+    head = b"\r\n".join(lines)
+    if len(head) - len(head.translate(None, _NOT_IN_VALUES)) != 2 * (len(lines) - 1):
+        return False  # control characters beside the line ends: uvicorn raises the error
+    cycle.transport.write_whole(b"".join((STATUS_LINE[status], head, b"\r\n\r\n", body)))
     cycle.response_started = cycle.response_complete = True
     cycle.message_event.set()
     cycle.on_response()
@@ -151,6 +151,8 @@ _TOO_MANY = _refusal("503 Service Unavailable")
 class LimitedHttpProtocol(HttpToolsProtocol):
     """uvicorn's protocol with limits. Without them it accepts heads and trailers of any length and any number of
     pipelined requests, and never times out.
+
+    Methods that run for every request name the base class: ``super()`` is slow before Python 3.12.
     """
 
     limits = Limits()
@@ -163,6 +165,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     _trailers = 0
     _awaited_s: float | None = None
     """Since when the rest of a head or body is awaited; None: none is."""
+    _idle_s: float | None = None
+    """When the last response was complete, if nothing has arrived since."""
     _in_head = False
     _in_body = False
     _unread: tuple[int, float] | None = None
@@ -197,7 +201,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """
         if self.transport.is_closing():
             return
-        super().data_received(data)
+        self._idle_s = None
+        HttpToolsProtocol.data_received(self, data)
         if self._in_head or self._in_body:
             self._framing_bytes += len(data)
             if self._framing_bytes > self.limits.head_bytes_max:
@@ -226,7 +231,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """See ``httptools.HttpRequestParser``."""
         self._framing_bytes, self._trailers, self._in_head = 0, 0, True
         self._awaited_s = self.loop.time()
-        super().on_message_begin()
+        HttpToolsProtocol.on_message_begin(self)
 
     def on_header(self, name: bytes, value: bytes) -> None:
         """See ``httptools.HttpRequestParser``.
@@ -235,7 +240,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         change them.
         """
         if self._in_head:
-            super().on_header(name, value)
+            HttpToolsProtocol.on_header(self, name, value)
             return
         self._trailers += 1
         if self._trailers > self.limits.headers_max:
@@ -249,22 +254,29 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             self._close(b"")
         self._framing_bytes, self._in_head, self._in_body = 0, False, True
         if not self.transport.is_closing():
-            super().on_headers_complete()
+            HttpToolsProtocol.on_headers_complete(self)
 
     def on_body(self, body: bytes) -> None:
         """See ``httptools.HttpRequestParser``."""
         self._framing_bytes -= len(body)
         if not self.transport.is_closing():
-            super().on_body(body)
+            HttpToolsProtocol.on_body(self, body)
 
     def on_message_complete(self) -> None:
         """See ``httptools.HttpRequestParser``."""
         self._awaited_s, self._in_body = None, False
         if not self.transport.is_closing():
-            super().on_message_complete()
+            HttpToolsProtocol.on_message_complete(self)
+
+    def on_response_complete(self) -> None:
+        """See ``HttpToolsProtocol``. In the usual case that only sets a timer for keep-alive, which ``look_after`` replaces."""
+        if self.pipeline or self.flow.read_paused:
+            super().on_response_complete()
+        else:
+            self._idle_s = self.loop.time()
 
     def look_after(self, now_s: float) -> None:
-        """Close the connection if the client sends or reads too slowly.
+        """Close the connection if the client sends or reads too slowly, or has no more requests.
 
         Called periodically, so that requests need no timers.
         """
@@ -273,6 +285,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             if now_s - self._awaited_s > timeout_s:
                 # Browsers open connections in advance; one on which no request has begun is closed without a response.
                 self._close(_TOO_SLOW if self._in_head or self._in_body else b"")
+        if self._idle_s is not None and now_s - self._idle_s > self.config.timeout_keep_alive:
+            self._close(b"")
         unread = self.transport.get_write_buffer_size()
         if not unread:
             self._unread = None
