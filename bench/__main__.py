@@ -22,6 +22,7 @@ BENCHMARKS = {
     "size": "memory and start time of a node with up to 10,000 points and 200,000 reservations (1 min)",
     "stations": "OCPP messages a second, compared with a server that only answers; 1,000 stations (2 min)",
     "virtual": "speed of virtual time, compared with real time and with runs without nodes, --mode model (6 min)",
+    "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",
     "trip": "a trip of three stops on three nodes, compared with a single reservation (2 min)",
     "rough": "bookings while the broker, nodes and links of a real network fail (3 min)",
