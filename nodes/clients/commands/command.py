@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, Concatenate, NoReturn, TypeVar, get_type_hints
+from typing import TYPE_CHECKING, Annotated, Any, Concatenate, NoReturn, ParamSpec, TypeVar, get_type_hints
 
 import typer
 
@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from nodes.clients.objects import ApiObject
 
 T = TypeVar("T", bound="ApiObject")
+P = ParamSpec("P")
 
 
 class ExitCode(IntEnum):
@@ -295,9 +296,10 @@ class CommandContext:
         return Console(highlight=False, markup=False, emoji=False)
 
 
-def add_command(
-    app: typer.Typer, function: Callable[Concatenate[CommandContext, ...], Awaitable[None]], name: str | None = None
-) -> None:
+CommandFunction = Callable[Concatenate[CommandContext, P], Awaitable[None]]
+
+
+def add_command(app: typer.Typer, function: CommandFunction[...], name: str | None = None) -> None:
     """Add an async function to ``app`` as a command; its docstring is the help text.
 
     typer reads a command's options from its signature. The command gets the function's own parameters, except the first
