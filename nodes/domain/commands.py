@@ -170,6 +170,8 @@ class BeginTransaction:
     """Other drivers whose reservations it may use: those with cards of the same parent."""
     price: tuple[int, str] | None = None
     """What the point cost per kWh when it began, in the minor unit of the currency; None: its present price."""
+    replaces_card: bool = False
+    """Whether this card takes the transaction over from one that hasn't charged."""
 
 
 @statically_frozen

@@ -44,6 +44,27 @@ class ConnectorPoint:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class PendingTransaction:
+    """What a station has reported of a transaction that has no session yet, because its point or its card isn't known.
+
+    Stations of OCPP 2.0.1 name each of them once, in any order.
+    """
+
+    id: str
+    began_ms: int
+    connector: int | None = None
+    id_tag: str | None = None
+    refused_driver: str | None = None
+    """Set if that card was refused: who pays if the station charges nevertheless."""
+    readings: tuple[tuple[int, int], ...] = ()
+    """Times and registers in Wh, in order."""
+    next_seq_no: int | None = None
+    """The first event after the start that is missing; None: the start is."""
+    ended_ms: int | None = None
+    reason: str | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Station:
     """A charging station that the node knows."""
 
@@ -62,6 +83,10 @@ class Station:
     created_ms: Millis
     certificate_name: Annotated[str | None, Layout(since=5)] = None
     """Common name of the client certificate that it must present (security profile 3). Then no password is accepted."""
+    pending: Annotated[tuple[PendingTransaction, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
+    """Oldest first."""
+    inoperative: Annotated[tuple[int, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
+    """Connectors that the node may have switched off for maintenance. Stations keep that until they are told otherwise."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

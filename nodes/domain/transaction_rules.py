@@ -49,6 +49,11 @@ def decide_transaction(
             return _drop(point, command, now_ms)
 
 
+def gets_window(point: Point, command: BeginTransaction, now_ms: int) -> bool:
+    """Whether the point is free for a new transaction."""
+    return not any(isinstance(event, SessionRecorded) for event in _begin(point, command, now_ms))
+
+
 def _begin(point: Point, command: BeginTransaction, now_ms: int) -> Sequence[Event]:
     """Start the session of a transaction.
 
@@ -141,16 +146,16 @@ def _with_beginning(point: Point, session: Session, command: BeginTransaction, b
     first reading that was known.
     """
     whole, start_wh, started_ms = session, session.meter_start_wh, session.started_ms
-    if session.id_tag is None and command.id_tag is not None:
+    if (session.id_tag is None or command.replaces_card) and command.id_tag is not None:
         whole = replace(session, driver_id=command.driver_id, id_tag=command.id_tag)
-    if start_wh is not None and command.meter_start_wh is not None and began_ms < started_ms:
-        beginning = replace(
-            session, started_ms=began_ms, metered_ms=None, meter_stop_wh=command.meter_start_wh, energy_wh=0
-        )
+    first_wh = command.meter_start_wh
+    if start_wh is not None and first_wh is not None and (began_ms < started_ms or first_wh < start_wh):
+        began_ms = min(began_ms, started_ms)
+        beginning = replace(session, started_ms=began_ms, metered_ms=None, meter_stop_wh=first_wh, energy_wh=0)
         missing_wh = with_register(beginning, started_ms, start_wh).energy_wh
         if missing_wh:
             whole = with_energy(whole, session.energy_wh + missing_wh)
-            start_wh, started_ms = command.meter_start_wh, began_ms
+            start_wh, started_ms = first_wh, began_ms
     if whole is session:
         return []
     began = command.station_id, command.transaction_id, whole.id_tag, start_wh, started_ms
@@ -191,7 +196,7 @@ def _attached(session: Session, command: BeginTransaction, started_ms: int) -> S
         id_tag=command.id_tag,
         meter_start_wh=command.meter_start_wh,
         started_ms=started_ms,
-        driver_id=session.driver_id,
+        driver_id=command.driver_id,
     )
 
 

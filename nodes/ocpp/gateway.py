@@ -55,6 +55,8 @@ class _Told:
     """The reservation that it keeps, its number there, and until when it keeps it."""
     has_old_card: bool = False
     """Whether the card of that reservation may have been deleted."""
+    may_have_forgotten: bool = False
+    """Whether it has connected again since it was told of that reservation."""
     refused: str | None = None
     """The reservation that it can't keep, until its connector has another state."""
     timer: Timer | None = None
@@ -149,7 +151,7 @@ class StationGateway:
         """Free a station's points and forget it. The caller holds its ``turn``. Raises ``NodeBusy``."""
         _hang_up(actor)  # so that nothing starts by app
         try:
-            await actor.release_points()
+            await actor.connectors.release_points()
         except TryLater as error:
             raise NodeBusy(f"the points of {actor.id} are busy") from error
         _hang_up(actor)  # it may have connected again
@@ -197,11 +199,12 @@ class StationGateway:
     def on_ready(self, station: Station) -> None:
         """A station has connected and been accepted, or its operator has changed it: tell it what it has to know."""
         for each in station.connectors:
-            told, point = self._told.pop(each.point_id, None), self._server.point(each.point_id)
-            if told is not None and told.timer is not None:
+            told = self._told.get(each.point_id) or _Told()
+            if told.timer is not None:
                 told.timer.cancel()
-            if told is not None and told.is_inoperative is not False and point is not None and not point.maintenance:
-                self._told[each.point_id] = _Told(is_inoperative=True)  # the maintenance ended while it was away
+            # Maintenance may have ended, and a reservation been cancelled, while it was away.
+            is_inoperative = None if each.connector in station.inoperative else False
+            self._told[each.point_id] = _Told(is_inoperative, reservation=told.reservation, may_have_forgotten=True)
             self._sync(each.point_id)
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
@@ -235,7 +238,10 @@ class StationGateway:
         actor = self.actors.get(station_id)
         if point is None or point.session is None or actor is None or actor.connection is None:
             return False
-        return point.session.id_tag == canonical_tag(id_tag) and actor.status.get(connector) != "Available"
+        is_over = (
+            actor.status.get(connector) == "Available" or actor.transactions.stopping.get(point_id) == point.session.id
+        )
+        return point.session.id_tag == canonical_tag(id_tag) and not is_over
 
     def on_status(self, point_id: str) -> None:
         """A connector has a new state, so it may be able to keep a reservation now."""
@@ -277,8 +283,15 @@ class StationGateway:
             await self.call(actor.id, actor.dialect.stop(session.transaction_id))
         if (is_inoperative := point.maintenance) is not told.is_inoperative:  # it may change during the call
             call = actor.dialect.set_available(connector, is_available=not is_inoperative)
+            self._note_inoperative(station_id, connector, may_be=True)
             told.is_inoperative = is_inoperative if await self.call(actor.id, call) else None
+            self._note_inoperative(station_id, connector, may_be=told.is_inoperative is not False)
         await self._tell_reservation(actor, connector, point, told)
+
+    def _note_inoperative(self, station_id: str, connector: int, *, may_be: bool) -> None:
+        if (station := self.registry.find(station_id)) is not None and not self._is_closed:
+            connectors = {*station.inoperative, connector} if may_be else {*station.inoperative} - {connector}
+            self.registry.note(replace(station, inoperative=tuple(sorted(connectors))))
 
     async def _tell_session(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
         """Let the station begin a session that was started through the API."""
@@ -308,6 +321,8 @@ class StationGateway:
             is_used = point.session is not None and point.session.reservation_id == kept[0]
             if not is_used and self._clock.now_ms() < kept[2]:  # a station forgets what is used or over by itself
                 await self.call(actor.id, actor.dialect.cancel_reservation(kept[1]))
+        if told.may_have_forgotten:
+            told.reservation, told.may_have_forgotten = None, False
         if wanted is None or told.reservation is not None or told.refused == wanted.id:
             return
         card = await self.registry.card_of(wanted.driver_id)

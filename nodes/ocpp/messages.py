@@ -39,6 +39,8 @@ class StatusReport:
     """In OCPP's word."""
     fault: str | None
     """Why it is faulty; None: it isn't."""
+    plug: int = 0
+    """Of OCPP 2.0.1, where ``connector`` is an EVSE: which of its plugs; 0: all."""
 
 
 @statically_frozen
@@ -54,6 +56,16 @@ class Phase(Enum):
     STARTED = "started"
     UPDATED = "updated"
     ENDED = "ended"
+
+
+class CardUse(Enum):
+    """Why a report names a card."""
+
+    SHOWN = "shown"
+    """It was shown at the station, to begin."""
+    REMOTE = "remote"
+    """The central system has sent it, to begin."""
+    STOPS = "stops"
 
 
 @statically_frozen
@@ -72,14 +84,12 @@ class TransactionReport:
     """Why it ended."""
     wording: str = ""
     """Of a start in OCPP 1.6: what the station says, word for word. If it repeats the message, it says the same."""
-    seq_nos: frozenset[int] = frozenset()
-    """Of OCPP 2.0.1: the numbers of the events that this report consists of."""
-
-    @property
-    def is_whole(self) -> bool:
-        """Whether it begins with the transaction's start, and no event is known to be missing."""
-        numbers = self.seq_nos
-        return self.phase is Phase.STARTED and (not numbers or max(numbers) - min(numbers) < len(numbers))
+    seq_no: int | None = None
+    """Number of the event; None: OCPP 1.6, where a transaction has one card and one connector from its start."""
+    card_use: CardUse | None = None
+    """None: the report doesn't say it."""
+    has_first_reading: bool = False
+    """Whether the station says that its earliest reading is that of the transaction's beginning."""
 
 
 @statically_frozen

@@ -9,6 +9,7 @@ from nodes.ocpp.messages import (
     Boot,
     Call,
     CardAnswer,
+    CardUse,
     CertificateRequest,
     ChargingNeeds,
     Data,
@@ -26,6 +27,7 @@ from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
 from nodes.ocpp.times import read_time, time_text
 from nodes.ocpp.v16 import CARD_STATUS
 
+_CARD_USES = {"Authorized": CardUse.SHOWN, "RemoteStart": CardUse.REMOTE, "StopAuthorized": CardUse.STOPS}
 _PHASES = {"Started": Phase.STARTED, "Updated": Phase.UPDATED, "Ended": Phase.ENDED}
 _NOTICES: dict[str, Json] = {
     "ClearedChargingLimit": {},
@@ -68,7 +70,8 @@ class Dialect201(Dialect):
                 return TransactionReport(Phase.UPDATED, None, payload["evseId"], None, now_ms, readings)
             case "StatusNotification":
                 status = payload["connectorStatus"]
-                return StatusReport(payload["evseId"], status, "Faulted" if status == "Faulted" else None)
+                fault = "Faulted" if status == "Faulted" else None
+                return StatusReport(payload["evseId"], status, fault, payload["connectorId"])
             case "Authorize":
                 return Authorize(payload["idToken"]["idToken"])
             case "BootNotification":
@@ -96,8 +99,7 @@ class Dialect201(Dialect):
 
     def recorded(self, report: TransactionReport, answer: TransactionAnswer) -> Json:
         """See ``Dialect.recorded``."""
-        if report.transaction_id is None:  # MeterValues
-            return {}
+        del report  # all events have the same response
         response: Json = {}
         if answer.cost is not None:
             amount, currency = answer.cost
@@ -145,6 +147,8 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
     reason = None
     if phase is Phase.ENDED:
         reason = info.get("stoppedReason", "Local")  # which may be left out
+    use = _CARD_USES.get(payload["triggerReason"])
+    samples = (sample for value in payload.get("meterValue", ()) for sample in value["sampledValue"])
     return TransactionReport(
         phase,
         info["transactionId"],
@@ -153,7 +157,9 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
         at_ms,
         registers(payload.get("meterValue", ()), now_ms),
         reason,
-        seq_nos=frozenset({payload["seqNo"]}),
+        seq_no=payload["seqNo"],
+        card_use=CardUse.REMOTE if use is CardUse.SHOWN and "remoteStartId" in info else use,
+        has_first_reading=any(sample.get("context") == "Transaction.Begin" for sample in samples),
     )
 
 

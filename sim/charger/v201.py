@@ -164,8 +164,9 @@ class Dialect201(Dialect):
             "triggerReason": trigger,
             "seqNo": sequence,
             "transactionInfo": {"transactionId": transaction.key, "chargingState": state},
-            "evse": {"id": connector.id, "connectorId": 1},
         }
+        if kind == "Started":  # OCPP has it named only once
+            payload["evse"] = {"id": connector.id, "connectorId": 1}
         if not self.station.uplink.is_online:
             payload["offline"] = True
         return payload

@@ -149,6 +149,8 @@ CREATE TABLE station (
   last_seen_ms BIGINT,
   created_ms BIGINT NOT NULL,
   certificate_name VARCHAR,
+  pending TEXT,
+  inoperative TEXT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

@@ -220,7 +220,7 @@ async def test_late_charges_are_billed_to_who_had_the_card_also_after_restarts(
 async def test_a_clock_that_is_behind_does_not_bill_the_former_driver(
     place: Site, kind: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("nodes.ocpp.station.BACKLOG_MS", 0)
+    monkeypatch.setattr("nodes.ocpp.authorization.BACKLOG_MS", 0)
     async with connected(place.url, kind=kind) as station:
         await station.boot()
         await place.ask("DELETE", CARD)

@@ -133,18 +133,3 @@ async def test_a_charge_that_names_its_evse_once_is_billed_there(
     assert (session["point_id"], session["energy_wh"], session["status"]) == (POINTS[1], 5_000, "COMPLETED")
     assert session["stop_reason"] is not None
     assert [(each["status"], each["energy_wh"]) for each in await place.sessions("bia")] == [("ACTIVE", 0)]
-
-
-@pytest.mark.parametrize(("occupied", "status"), [((2,), "Accepted"), ((1, 2), "Invalid")])
-async def test_a_card_for_an_unknown_beginning_charges_if_the_evse_is_beyond_doubt(
-    place: Site, occupied: tuple[int, ...], status: str
-) -> None:
-    """As when the node has restarted between cable and card."""
-    async with connected(place.url, kind=Station201) as station:
-        await boot(station)
-        for evse in (1, 2):
-            await station.shows("Occupied" if evse in occupied else "Available", evse)
-        shown = event("Updated", 1, 10, ago(), id_token=TOKEN)
-        shown.evse = None
-        assert (await station.call(shown)).id_token_info["status"] == status
-    assert [each["point_id"] for each in await place.sessions("ana")] == [POINTS[1]] * (status == "Accepted")

@@ -1,0 +1,102 @@
+"""Whether a card may charge at a station, and who pays for what it begins."""
+
+from collections.abc import Callable
+from dataclasses import replace
+
+from nodes.domain.commands import BeginTransaction
+from nodes.domain.point import Point
+from nodes.domain.station import CardStatus, PendingTransaction, canonical_tag
+from nodes.ocpp.messages import (
+    CardAnswer,
+)
+from nodes.ocpp.registry import StationRegistry, card_answer
+from nodes.ports import Clock
+
+BACKLOG_MS = 900_000
+"""A station that has been connected for that time has sent what it stored while it was offline."""
+_CALLED_OFF_MS = 900_000
+"""Stations wait for a car for a few minutes after a start by app."""
+_UNKNOWN_DRIVER = "card:"
+_CLOCK_MS = 900_000
+"""How far a station's clock may be behind."""
+_SHOWN_MAX = 100
+
+
+class Authorization:
+    """The cards of one station."""
+
+    def __init__(self, registry: StationRegistry, clock: Clock, is_charging: Callable[[str, str], bool]) -> None:
+        """``is_charging`` takes a point's id and a card."""
+        self.connected_ms = 0
+        """When the station last connected."""
+        self._registry = registry
+        self._clock = clock
+        self._is_charging = is_charging
+        self._shown_ms: dict[str, int] = {}
+        """When each card was last shown."""
+
+    def may_be_backlog(self, at_ms: int) -> bool:
+        """Whether a time may be one at which the station was offline. Otherwise an early one comes from a clock that is behind."""
+        return at_ms < self.connected_ms and self._clock.now_ms() - self.connected_ms < BACKLOG_MS
+
+    def show(self, id_tag: str) -> None:
+        """Note that a driver shows a card now."""
+        self._shown_ms.pop(canonical_tag(id_tag), None)
+        if len(self._shown_ms) >= _SHOWN_MAX:
+            del self._shown_ms[next(iter(self._shown_ms))]
+        self._shown_ms[canonical_tag(id_tag)] = self._clock.now_ms()
+
+    def check(self, id_tag: str, point: Point | None) -> CardAnswer:
+        """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
+        started here by app.
+        """
+        card = self._registry.card(id_tag)
+        answer, session = card_answer(card), None if point is None else point.session
+        if card is None or answer.status is not CardStatus.ACCEPTED or point is None:
+            return answer
+        if session is not None and session.station_id is None and session.driver_id == card.driver_id:
+            return answer
+        if any(self._is_charging(other, id_tag) for other in self._registry.connectors if other != point.id):
+            return replace(answer, status=CardStatus.CONCURRENT_TX)
+        return answer
+
+    def payer(self, point: Point, first: PendingTransaction, *, is_shown: bool) -> tuple[str, bool]:
+        """Return who pays for a transaction, and whether its card is still that driver's. ``is_shown``: at the station."""
+        if (former_driver := self._former_driver(first)) is not None:
+            return former_driver, False
+        card = None if first.id_tag is None else self._registry.card(first.id_tag)
+        if card is None or (not is_shown and self._is_called_off(point, first)):
+            return _UNKNOWN_DRIVER + ("none" if first.id_tag is None else canonical_tag(first.id_tag)), False
+        return card.driver_id, True
+
+    def is_before_reservation(self, point: Point, wanted: BeginTransaction, at_ms: int) -> bool:
+        """Whether a charge is from the station's backlog, and too early for the driver's next reservation, which must stay."""
+        held = point.first()
+        if held is None or point.session is not None or held.driver_id not in (wanted.driver_id, *wanted.group):
+            return False
+        is_early = at_ms + _CLOCK_MS < held.start_ms - point.spec.terms.early_start_s * 1000
+        is_there = self._shown_ms.get(wanted.id_tag or "", 0) >= self.connected_ms
+        return is_early and not is_there and self.may_be_backlog(at_ms + _CLOCK_MS)
+
+    def _former_driver(self, first: PendingTransaction) -> str | None:
+        """Return who had the card when a transaction began, if it has been deleted since and isn't theirs again."""
+        if first.id_tag is None:
+            return None
+        began_ms = min([first.began_ms, *(at_ms for at_ms, _ in first.readings)])
+        driver_id, card = self._registry.former_driver(first.id_tag, began_ms), self._registry.card(first.id_tag)
+        # Without a backlog, an early time comes from a clock that is behind: the card's new driver is charging.
+        is_live = self._clock.now_ms() - self.connected_ms >= BACKLOG_MS
+        return None if card is not None and (is_live or card.driver_id == driver_id) else driver_id
+
+    def _is_called_off(self, point: Point, first: PendingTransaction) -> bool:
+        """Whether a station begins what a driver has started by app and stopped again: OCPP has no message to take a start back.
+        Then the car is somebody else's, unless the driver has shown the card since.
+        """
+        last, tag = point.ended_session, first.id_tag
+        card = None if tag is None else self._registry.card(tag)
+        if last is None or tag is None or card is None or point.session is not None:
+            return False
+        is_it = last.station_id is None and last.driver_id == card.driver_id and last.reason == "driver"
+        ended_ms = last.ended_ms or 0
+        since_ms = first.began_ms - ended_ms
+        return is_it and 0 <= since_ms < _CALLED_OFF_MS and self._shown_ms.get(canonical_tag(tag), 0) < ended_ms
