@@ -16,6 +16,8 @@ BACKLOG_MS = 900_000
 """A station that has been connected for that time has sent what it stored while it was offline."""
 _CALLED_OFF_MS = 900_000
 """Stations wait for a car for a few minutes after a start by app."""
+_SAME_CAR_MS = 10_000
+"""So soon after a stop by app, a start is the driver's own, which the stop has overtaken. Later the car is somebody else's."""
 _UNKNOWN_DRIVER = "card:"
 _CLOCK_MS = 900_000
 """How far a station's clock may be behind."""
@@ -61,13 +63,14 @@ class Authorization:
         return answer
 
     def payer(self, point: Point, first: PendingTransaction, *, is_shown: bool) -> tuple[str, bool]:
-        """Return who pays for a transaction, and whether its card is still that driver's. ``is_shown``: at the station."""
+        """Return who pays for a transaction, and whether its card still stands for that driver. ``is_shown``: at the station."""
         if (former_driver := self._former_driver(first)) is not None:
             return former_driver, False
         card = None if first.id_tag is None else self._registry.card(first.id_tag)
-        if card is None or (not is_shown and self._is_called_off(point, first)):
+        since_ms = None if is_shown else self._since_called_off_ms(point, first)
+        if card is None or (since_ms is not None and since_ms >= _SAME_CAR_MS):
             return _UNKNOWN_DRIVER + ("none" if first.id_tag is None else canonical_tag(first.id_tag)), False
-        return card.driver_id, True
+        return card.driver_id, since_ms is None
 
     def is_before_reservation(self, point: Point, wanted: BeginTransaction, at_ms: int) -> bool:
         """Whether a charge is from the station's backlog, and too early for the driver's next reservation, which must stay."""
@@ -88,15 +91,16 @@ class Authorization:
         is_live = self._clock.now_ms() - self.connected_ms >= BACKLOG_MS
         return None if card is not None and (is_live or card.driver_id == driver_id) else driver_id
 
-    def _is_called_off(self, point: Point, first: PendingTransaction) -> bool:
-        """Whether a station begins what a driver has started by app and stopped again: OCPP has no message to take a start back.
-        Then the car is somebody else's, unless the driver has shown the card since.
+    def _since_called_off_ms(self, point: Point, first: PendingTransaction) -> int | None:
+        """If a station begins what a driver has started by app and stopped again, return how long after the stop: OCPP has no
+        message to take a start back. None: it doesn't, or the driver has shown the card since.
         """
         last, tag = point.ended_session, first.id_tag
         card = None if tag is None else self._registry.card(tag)
         if last is None or tag is None or card is None or point.session is not None:
-            return False
+            return None
         is_it = last.station_id is None and last.driver_id == card.driver_id and last.reason == "driver"
         ended_ms = last.ended_ms or 0
         since_ms = first.began_ms - ended_ms
-        return is_it and 0 <= since_ms < _CALLED_OFF_MS and self._shown_ms.get(canonical_tag(tag), 0) < ended_ms
+        was_shown = self._shown_ms.get(canonical_tag(tag), 0) >= ended_ms
+        return since_ms if is_it and 0 <= since_ms < _CALLED_OFF_MS and not was_shown else None

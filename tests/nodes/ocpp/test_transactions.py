@@ -222,3 +222,18 @@ async def test_the_end_of_maintenance_reaches_a_station_after_a_restart_of_the_n
         async with connected(place.url) as station:
             await station.shows("Unavailable")
             assert (await station.heard("ChangeAvailability"))["type"] == "Operative"
+
+
+async def test_a_start_that_the_stop_by_app_overtakes_is_the_drivers(
+    place: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("nodes.ocpp.authorization._SAME_CAR_MS", 600_000)  # however slow the machine is
+    async with connected(place.url) as station:
+        await station.boot()
+        session = await place.ask("POST", f"/v1/points/{POINTS[0]}/start", 201, driver_id="ana")
+        await station.heard("RemoteStartTransaction")
+        await place.ask("POST", f"/v1/sessions/{session['id']}/stop")
+        begun = await start(station, at=ago(hours=-1))
+        assert begun.id_tag_info["status"] == "Invalid"
+        await stop(station, begun.transaction_id, 1_004)
+    assert sum(each["energy_wh"] for each in await place.sessions("ana")) == 4
