@@ -39,7 +39,7 @@ class Change:
     key: str | None = None
     """Column by which the last of several rows replaces the earlier ones; None: every row is written."""
     row_sql: str = ""
-    """The same for one row, whose members are the parameters ``?1``, ``?2``, …"""
+    """The same for one row, whose members are named parameters: ``:id``."""
 
     @property
     def columns(self) -> list[str]:
@@ -96,9 +96,9 @@ def update_of(name: str, target: Table, *columns: str) -> Change:
     """
     types = {"row_id": target.c.id.type} | {column: target.c[column].type for column in columns}
     of_all = _update(target, {column: f"given.{quoted(column)}" for column in columns})
-    of_one = _update(target, {column: f"?{number}" for number, column in enumerate(columns, 2)})
+    of_one = _update(target, {column: f":{column}" for column in columns})
     sql = f"{of_all} from {{given}} where {target.name}.id = given.row_id"
-    return Change(name, types, sql, key="row_id", row_sql=f"{of_one} where id = ?1")
+    return Change(name, types, sql, key="row_id", row_sql=f"{of_one} where id = :row_id")
 
 
 def _update(target: Table, values: dict[str, str]) -> str:
@@ -123,7 +123,7 @@ def _replace(name: str, target: Table) -> Change:
 
 def _delete(name: str, target: Table) -> Change:
     sql = f"delete from {target.name} where id in (select given.id from {{given}})"
-    return Change(name, {"id": target.c.id.type}, sql, row_sql=f"delete from {target.name} where id = ?1")
+    return Change(name, {"id": target.c.id.type}, sql, row_sql=f"delete from {target.name} where id = :id")
 
 
 def _keep_answers(name: str, target: Table) -> Change:
@@ -148,11 +148,13 @@ def _prune_answers(name: str, target: Table) -> Change:
         return f"delete from {target.name} where id in ({expired})"
 
     sql = delete('coalesce((select "limit" from {given}), 0)', "(select expired_ms from {given})")
-    return Change(name, {"limit": BigInteger(), "expired_ms": BigInteger()}, sql, row_sql=delete("?1", "?2"))
+    return Change(
+        name, {"limit": BigInteger(), "expired_ms": BigInteger()}, sql, row_sql=delete(":limit", ":expired_ms")
+    )
 
 
 def _values(types: dict[str, TypeEngine[Any]]) -> str:
-    return f"values ({', '.join('?' * len(types))})"
+    return f"values ({', '.join(f':{column}' for column in types)})"
 
 
 def _list(columns: Sequence[str] | dict[str, TypeEngine[Any]]) -> str:

@@ -1,5 +1,6 @@
 """A batch as one SQLite transaction, with one prepared statement per kind of change."""
 
+import re
 import sqlite3
 from collections.abc import Callable, Iterable, Sequence
 from operator import itemgetter
@@ -9,6 +10,8 @@ from nodes.store.rows import Row
 from nodes.store.sqlite.writer_process import WriterProcess
 from nodes.store.tables import POINTS
 
+_PARAMETER = re.compile(r":(\w+)")
+
 
 class BatchStatement:
     """Writes rows, each kind of change in the order of ``nodes.store.batch_sql``."""
@@ -17,7 +20,7 @@ class BatchStatement:
         """``connection`` is in autocommit mode."""
         self._connection = connection
         of_points = insert_of(POINT_CREATED, POINTS), update_of(POINT_CHANGED, POINTS, *CHANGED_COLUMNS)
-        self._changes = [(change, _values_of(change.columns)) for change in (*of_points, *changes())]
+        self._changes = [(change, *_positional(change.row_sql)) for change in (*of_points, *changes())]
 
     def run(self, rows: dict[str, list[Row]]) -> None:
         """Execute a batch durably. Takes rows by kind of change; of several updates of one ``row_id`` the last counts."""
@@ -26,14 +29,18 @@ class BatchStatement:
         connection = self._connection
         with connection:
             connection.execute("begin immediate")
-            for change, values_of in self._changes:
+            for change, statement, values_of in self._changes:
                 if change.name in rows:
                     changed: Iterable[Row] = rows[change.name]
                     if change.key == "row_id":
                         changed = {row["row_id"]: row for row in changed}.values()
-                    connection.executemany(change.row_sql, map(values_of, changed))
+                    connection.executemany(statement, map(values_of, changed))
 
 
-def _values_of(columns: list[str]) -> Callable[[Row], Sequence[object]]:
-    """Return the function that puts a row's members in order. (``itemgetter`` returns a single one bare.)"""
-    return itemgetter(*columns) if len(columns) > 1 else lambda row: (row[columns[0]],)
+def _positional(sql: str) -> tuple[str, Callable[[Row], Sequence[object]]]:
+    """Return the statement with ``?`` for each named parameter, and the function that puts a row's members in that order.
+
+    Names would be sent to the writer process with every row, and early releases of Python 3.12 warn of numbers (``?1``).
+    """
+    names = _PARAMETER.findall(sql)
+    return _PARAMETER.sub("?", sql), itemgetter(*names) if len(names) > 1 else lambda row: (row[names[0]],)
