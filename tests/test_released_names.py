@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from pydantic import BaseModel
 
 from nodes.deprecated_names import (
     ARGUMENTS,
@@ -96,6 +97,9 @@ def test_every_released_function_takes_its_released_arguments():
 
 def _bind(function: Callable[..., Any], arguments: list[str], renamed: dict[str, str]) -> None:
     """Raise ``TypeError`` unless a function takes these arguments by name and by position, and needs no others."""
+    if isclass(function) and issubclass(function, BaseModel):
+        # Until a model with ``defer_build`` is used, it shows the signature of a base class, or one that takes anything.
+        function.model_rebuild()
     parameters = signature(function)
     receiver = ["self"] if next(iter(parameters.parameters), "") == "self" else []
     by_position, by_name, needed = list(receiver), dict[str, str](), dict[str, str]()
