@@ -90,6 +90,11 @@ class Station:
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 
+    @property
+    def has_password(self) -> bool:
+        """Whether its operator has set a password."""
+        return self.password_hash is not None or self.next_password_hash is not None
+
     def point_of(self, connector: int) -> str | None:
         """Return the point that a connector is."""
         return next((each.point_id for each in self.connectors if each.connector == connector), None)

@@ -1,17 +1,19 @@
 """WebSocket connections of stations at ``/ocpp/{station id}``: passwords, client certificates, subprotocols, sending."""
 
 import asyncio
+import logging
 import re
 from base64 import b64decode
 from binascii import Error as NotBase64
 from collections import deque
 from collections.abc import Callable
+from contextlib import suppress
 from urllib.parse import unquote
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
-from nodes.domain.station import STATION_ID_PATTERN
+from nodes.domain.station import STATION_ID_PATTERN, Station
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.ocpp.gateway import StationGateway
 from nodes.ocpp.schemas import Version
@@ -22,14 +24,20 @@ PATH = "/ocpp/"
 _STATION_ID = re.compile(STATION_ID_PATTERN)
 _WRONG_PASSWORDS = RateLimit(per_s=0.2, burst=10)
 """Of one address: checking a password takes 15 ms."""
+_OF_ONE_STATION = RateLimit(per_s=1 / 60, burst=5)
+"""Wrong passwords of one station at an address. Less, so that it doesn't lock out the others behind the same router."""
 _CHECKS_MAX = 4
-"""Passwords that are checked at the same time. Fewer than the burst above, so that many stations behind one address can connect
-at once.
+"""Passwords that are checked at the same time. Fewer than the bursts above, so that many stations behind one address can
+connect at once.
 """
+_WARNINGS = RateLimit(per_s=0.1, burst=20)
+"""Refusals in the log: stations try again every few seconds."""
 _UNSENT_MAX = 100
 """Messages to a station that doesn't read; then the connection is closed."""
 _REFUSED = 1008
 """WebSocket close code: policy violation."""
+
+_log = logging.getLogger(__name__)
 
 
 class StationEndpoint:
@@ -60,6 +68,9 @@ class StationEndpoint:
             status, reason = 400, f"expected one of the subprotocols {', '.join(Version)}"
         if status != 200 or version is None:
             self._refused(reason)
+            with suppress(TooManyRequests):
+                self._rates.take("warnings", _WARNINGS)
+                _log.warning("connection to %r from %s refused: %s", scope["path"][:100], _address(scope), reason)
             await _refuse(send, status, reason)
             return
         await send({"type": "websocket.accept", "subprotocol": version.value})
@@ -68,23 +79,35 @@ class StationEndpoint:
     async def _admit(self, station_id: str, scope: Scope) -> tuple[int, str]:
         """Return 200, or the status and reason of a refusal."""
         headers = dict(scope["headers"])
-        if b"origin" in headers:  # a page of any site could make its visitors' browsers play a station
+        if _is_browser(headers):  # a page of any site could make its visitors' browsers play a station
             return 403, "browsers can't connect as stations"
         name = _certificate_name(scope)
         if name == "" or not self._gateway.registry.certificate_fits(station_id, name):
             return 403, "the station needs its certificate" if name is None else "wrong certificate of a station"
         station = self._gateway.registry.find(station_id)
-        if station is None or name is not None:
+        if station is None or name is not None or not station.has_password:
             return 200, ""
-        address = f"station passwords of {address_name(scope['client'][0]) if scope.get('client') else 'unknown'}"
         password = _password(headers.get(b"authorization"), station_id)
+        if password is None:  # not counted: some stations send theirs only after this challenge
+            return 401, "the station needs its password, with its id as user"
+        return await self._check_password(station, password, _address(scope))
+
+    async def _check_password(self, station: Station, password: bytes, address: str) -> tuple[int, str]:
+        """Return 200, or the status and reason of a refusal."""
+        of_station = f"{address} {station.id}"
         async with self._checks:
+            try:
+                self._rates.take(of_station, _OF_ONE_STATION)
+            except TooManyRequests:
+                return 429, "too many wrong passwords"
             try:
                 self._rates.take(address, _WRONG_PASSWORDS)
             except TooManyRequests:
+                self._rates.give_back(of_station)
                 return 429, "too many wrong passwords"
             if not await self._gateway.registry.is_authentic(station, password):
                 return 401, "wrong password of a station"
+            self._rates.give_back(of_station)
             self._rates.give_back(address)
         return 200, ""
 
@@ -145,6 +168,18 @@ class _WebSocketLink:
     def _put(self, message: dict[str, object]) -> None:
         self._unsent.append(message)
         self._has_more.set()
+
+
+def _is_browser(headers: dict[bytes, bytes]) -> bool:
+    """Whether a web page opens the connection. ``Origin`` alone doesn't show it: the WebSocket libraries of many stations send
+    one, too. Pages can neither change nor leave out the browser's other headers.
+    """
+    looks_like_one = headers.get(b"user-agent", b"").startswith(b"Mozilla/") or b"accept-language" in headers
+    return b"origin" in headers and looks_like_one
+
+
+def _address(scope: Scope) -> str:
+    return address_name(scope["client"][0]) if scope.get("client") else "unknown"
 
 
 def _certificate_name(scope: Scope) -> str | None:

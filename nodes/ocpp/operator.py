@@ -258,7 +258,7 @@ class StationOperator:
             "registration": station.registration,
             "certificate_name": station.certificate_name,
             "certificate_request": None if actor is None else actor.certificate_request,
-            "has_password": station.password_hash is not None or station.next_password_hash is not None,
+            "has_password": station.has_password,
             "connectors": {
                 str(number): {"point_id": station.point_of(number), "status": status.get(number)} for number in numbers
             },

@@ -174,13 +174,9 @@ class StationRegistry:
         """Return the id of the stored station whose certificate has that common name."""
         return next((each.id for each in self.stations.values() if each.certificate_name == name), None)
 
-    async def is_authentic(self, station: Station, password: bytes | None) -> bool:
-        """Whether a station that connects shows its password. It needs none if the operator has set none."""
+    async def is_authentic(self, station: Station, password: bytes) -> bool:
+        """Whether a password is the station's."""
         stored = [each for each in (station.password_hash, station.next_password_hash) if each is not None]
-        if not stored:
-            return True
-        if password is None:
-            return False
         digest = hashlib.sha256(password + "".join(stored).encode()).digest()
         if self._verified.get(station.id) == digest:
             return True

@@ -35,7 +35,8 @@ def basic(user: str, password: str) -> dict[str, dict[str, str]]:
         ("CP1", basic("CP2", PASSWORD), 401),
         ("CP1", {"additional_headers": {"Authorization": "Basic %%"}}, 401),
         ("CP1", {"additional_headers": {"Authorization": "Bearer x"}}, 401),
-        ("CP1", {"origin": "https://example.org"}, 403),
+        ("CP1", {"origin": "https://example.org", "user_agent_header": "Mozilla/5.0 (X11; Linux x86_64)"}, 403),
+        ("CP2", {"origin": "null", "additional_headers": {"Accept-Language": "pt-BR"}}, 403),
         ("", {}, 404),
         ("a/b", {}, 404),
         ("%20", {}, 404),
@@ -48,6 +49,24 @@ async def test_strangers_are_refused_before_the_handshake(place: Site, path: str
         async with websockets.connect(f"{place.url}/{path}", subprotocols=["ocpp1.6"], **options):
             pass
     assert refusal.value.response.status_code == status
+
+
+@pytest.mark.parametrize(
+    ("origin", "agent"),
+    [("file://", "arduino-WebSocket-Client"), ("https://example.org/library", "Tiny"), ("http://127.0.0.1", None)],
+)
+async def test_a_station_may_send_an_origin(place: Site, origin: str, agent: str | None) -> None:
+    async with connected(place.url, origin=origin, user_agent_header=agent) as station:
+        assert (await station.boot()).status == "Pending"
+
+
+async def status_of(place: Site, name: str, password: str | None) -> int:
+    """Return the HTTP status of a handshake."""
+    try:
+        async with connected(place.url, name, **({} if password is None else basic(name, password))):
+            return 101
+    except InvalidStatus as refusal:
+        return refusal.response.status_code
 
 
 async def test_a_password_is_changed_by_ocpp(place: Site) -> None:
@@ -68,14 +87,40 @@ async def test_a_password_is_changed_by_ocpp(place: Site) -> None:
 
 async def test_many_wrong_passwords_are_not_checked(place: Site) -> None:
     await place.accept(password=PASSWORD)
-    statuses = []
-    for _ in range(14):
-        with pytest.raises(InvalidStatus) as refusal:
-            async with connected(place.url, **basic("CP1", "wrong")):
-                pass
-        statuses.append(refusal.value.response.status_code)
-    assert statuses[0] == 401
-    assert statuses[-1] == 429
+    statuses = [await status_of(place, "CP1", "wrong") for _ in range(14)]
+    assert (statuses[0], statuses[-1]) == (401, 429)
+
+
+async def test_wrong_passwords_of_many_stations_at_one_address_are_not_checked(place: Site) -> None:
+    names = [f"CP{number}" for number in range(20)]
+    for name in names:
+        await place.ask("PUT", f"/v1/stations/{name}", password=PASSWORD)
+    assert {await status_of(place, name, "wrong") for name in names} == {401, 429}
+
+
+async def test_a_station_with_a_wrong_password_locks_out_no_other(place: Site) -> None:
+    for name in ("CP1", "CP2"):
+        await place.ask("PUT", f"/v1/stations/{name}", password=PASSWORD)
+    for _ in range(30):
+        await status_of(place, "CP1", "wrong")
+    assert await status_of(place, "CP2", PASSWORD) == 101
+
+
+async def test_a_station_may_wait_for_the_challenge_each_time(place: Site) -> None:
+    await place.accept(password=PASSWORD)
+    statuses = [await status_of(place, "CP1", password) for password in (None, PASSWORD) * 12]
+    assert statuses == [401, 101] * 12
+
+
+async def test_the_log_says_why_a_station_is_refused_but_not_each_time(
+    place: Site, caplog: pytest.LogCaptureFixture
+) -> None:
+    await place.accept(password=PASSWORD)
+    for _ in range(40):
+        await status_of(place, "CP1", "wrong")
+    lines = [each.getMessage() for each in caplog.records if each.name == "nodes.ocpp.endpoint"]
+    assert lines[0] == "connection to '/ocpp/CP1' from 127.0.0.1 refused: wrong password of a station"
+    assert len(lines) < 30
 
 
 async def test_many_stations_behind_one_address_connect_at_once(place: Site) -> None:
