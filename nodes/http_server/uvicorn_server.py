@@ -83,7 +83,7 @@ def uvicorn_config(
         ws=LimitedWebSocket if has_websockets else "none",
         ws_max_size=MESSAGE_BYTES_MAX,
         ws_ping_interval=PING_S,
-        ws_ping_timeout=PING_S,
+        ws_ping_timeout=None,  # ``LimitedWebSocket`` has its own
         ws_per_message_deflate=False,  # it would take more memory than all the rest of a station
         lifespan="off",
         access_log=False,

@@ -12,6 +12,8 @@ MESSAGE_BYTES_MAX = 4 * 1024 * 1024
 several hours in one message: 1 MB."""
 PING_S = 30.0
 """Interval of pings, and how long a station may take to answer one."""
+SILENT_S = 660.0
+"""How long a station that has never answered a ping may send nothing: two heartbeats, and a minute."""
 
 
 class LimitedWebSocket(WebSocketsSansIOProtocol):
@@ -22,6 +24,22 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self._leave = leave
         self._stalled_timeout_s = stalled_timeout_s
         self._unread: tuple[int, float] | None = None
+        self._silent_since_s: float | None = None
+        self._silent_s_max = SILENT_S
+
+    def data_received(self, data: bytes) -> None:
+        """See ``asyncio.Protocol``."""
+        self._silent_since_s = None
+        super().data_received(data)
+
+    def handle_pong(self, event: Any) -> None:
+        """Expect an answer to every ping from now on.
+
+        uvicorn's own timeout wants each ping's payload back. Some stations answer without it, or not at all, and would be
+        disconnected every minute.
+        """
+        del event
+        self._silent_s_max = 2 * PING_S
 
     async def run_asgi(self) -> None:
         """See ``WebSocketsSansIOProtocol``, which tells the application nothing about a client's certificate."""
@@ -36,7 +54,12 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         super().connection_lost(exc)
 
     def look_after(self, now_s: float) -> None:
-        """Close the connection if the client reads nothing (``LimitedHttpProtocol.look_after``)."""
+        """Close the connection if the client sends or reads nothing (``LimitedHttpProtocol.look_after``)."""
+        if self._silent_since_s is None:
+            self._silent_since_s = now_s
+        elif now_s - self._silent_since_s > self._silent_s_max:
+            self.transport.abort()
+            return
         unread = self.transport.get_write_buffer_size()
         if not unread:
             self._unread = None
