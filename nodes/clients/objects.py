@@ -215,6 +215,7 @@ class Card(ApiObject):
     status: str
     expires_ms: int | None = None
     parent: str | None = None
+    concurrent: bool = False
 
 
 def order_in_lists(item: Reservation | Session | Trip) -> tuple[int, int, str]:

@@ -174,10 +174,19 @@ class Stations:
         return ListResult(sorted(distinct.values(), key=lambda card: card.id_tag), found.errors)
 
     async def put_card(
-        self, id_tag: str, driver_id: str, status: str, expires_ms: int | None = None, parent: str | None = None
+        self,
+        id_tag: str,
+        driver_id: str,
+        status: str,
+        expires_ms: int | None = None,
+        parent: str | None = None,
+        *,
+        concurrent: bool = False,
     ) -> ListResult:
         """Add or change a card on all nodes. Returns each node's answer."""
-        body = {"driver_id": driver_id, "status": status, "expires_ms": expires_ms, "parent": parent}
+        body: Json = {"driver_id": driver_id, "status": status, "expires_ms": expires_ms, "parent": parent}
+        if concurrent:  # older nodes refuse the member
+            body["concurrent"] = True
 
         async def put(node_id: str) -> Sequence[Card]:
             path = _card_path(id_tag, node_id)

@@ -122,6 +122,8 @@ TEXTS: dict[str, tuple[str, str]] = {
     "card": ("card", "cartão"),
     "expires": ("expires", "validade"),
     "card_group": ("group", "grupo"),
+    "card_at_once": ("at once", "simultâneas"),
+    "card_several": ("several", "várias"),
     "no_point": ("no point", "sem ponto"),
     "station.online": ("online", "conectada"),
     "station.offline": ("offline", "desconectada"),

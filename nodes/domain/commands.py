@@ -171,7 +171,7 @@ class BeginTransaction:
     price: tuple[int, str] | None = None
     """What the point cost per kWh when it began, in the minor unit of the currency; None: its present price."""
     replaces_card: bool = False
-    """Whether this card takes the transaction over from one that hasn't charged."""
+    """Whether this card takes the transaction over from one that hasn't charged, or from none."""
 
 
 @statically_frozen

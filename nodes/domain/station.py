@@ -128,6 +128,9 @@ class Card:
     deletions: Annotated[tuple[CardDeletion, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
     """Oldest first. A station that was offline may still report charges from before them."""
 
+    concurrent: Annotated[bool, Layout(is_nullable=True, since=5)] = False
+    """Whether it may charge at several points at once, as the identifier of stations that start without a card must."""
+
     def at(self, now_ms: int) -> "Card":
         """Return the card as it is at that time: it may have expired."""
         is_over = self.expires_ms is not None and self.expires_ms <= now_ms and self.status is CardStatus.ACCEPTED

@@ -50,11 +50,11 @@ class Authorization:
 
     def check(self, id_tag: str, point: Point | None) -> CardAnswer:
         """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
-        started here by app.
+        started here by app or the operator allows it.
         """
         card = self._registry.card(id_tag)
         answer, session = card_answer(card), None if point is None else point.session
-        if card is None or answer.status is not CardStatus.ACCEPTED or point is None:
+        if card is None or card.concurrent or answer.status is not CardStatus.ACCEPTED or point is None:
             return answer
         if session is not None and session.station_id is None and session.driver_id == card.driver_id:
             return answer

@@ -59,13 +59,15 @@ class Phase(Enum):
 
 
 class CardUse(Enum):
-    """Why a report names a card."""
+    """Why a report names a card, or none."""
 
     SHOWN = "shown"
     """It was shown at the station, to begin."""
     REMOTE = "remote"
     """The central system has sent it, to begin."""
     STOPS = "stops"
+    NOT_NEEDED = "not needed"
+    """It names none, and says that the station charges without one (``NoAuthorization``)."""
 
 
 @statically_frozen

@@ -41,6 +41,12 @@ def counted_wh(transaction: PendingTransaction) -> int:
     return max(registers) - min(registers)
 
 
+def needs_no_card(transaction: PendingTransaction, last: TransactionReport) -> bool:
+    """Whether a station charges without a card: it says so, or energy flows and no event that could name one is missing."""
+    is_charging = transaction.next_seq_no == (last.seq_no or 0) + 1 and counted_wh(transaction) > STANDBY_WH
+    return transaction.id_tag is None and (last.card_use is CardUse.NOT_NEEDED or is_charging)
+
+
 def is_whole(transaction: PendingTransaction, last: TransactionReport) -> bool:
     """Whether a report is the end, and all before it have come."""
     return last.phase is Phase.ENDED and transaction.next_seq_no == (last.seq_no or 0) + 1

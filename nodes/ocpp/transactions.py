@@ -1,6 +1,6 @@
 """Turns what one station reports of its transactions into sessions of its points.
 
-A transaction is *pending*, and stored with its station, until its point and an accepted card are known, or it has to be billed
+A transaction is *pending*, and stored with its station, until its point and an accepted card are known, or it charges
 without one. Then it is a session. Either is on disk before the station is answered.
 """
 
@@ -26,13 +26,17 @@ from nodes.ocpp.messages import (
     TransactionReport,
     number_for,
 )
-from nodes.ocpp.pending import STANDBY_WH, authorizes, counted_wh, is_whole, joined, with_pending
+from nodes.ocpp.pending import STANDBY_WH, authorizes, counted_wh, is_whole, joined, needs_no_card, with_pending
 from nodes.ocpp.registry import StationRegistry
 from nodes.ports import Clock, Store
 
 _REFUSED_MS = 7 * 86_400_000
 """Some stations don't report the end of a transaction that was refused at its start. After that time it is closed, if it took no
 energy.
+"""
+_NO_CARD = "NoAuthorization"
+"""``id_tag`` of a session that needs no card. No card has it, because theirs are in upper case. None would mean that the card
+is still to be reported.
 """
 _NO_IDS = ("-1", "0")
 """What stations of OCPP 1.6 send that never heard the id of their transaction."""
@@ -113,17 +117,20 @@ class Transactions:
     ) -> tuple[CardAnswer | None, PendingTransaction | None]:
         """Start the session. Returns whether the card may charge, and the transaction if it stays pending."""
         is_over = known.ended_ms is not None
-        if known.id_tag is None and not is_over:
+        is_free = not is_over and needs_no_card(known, report)
+        if known.id_tag is None and not is_over and not is_free:
             return None, known
         await self._end_earlier(point, known)
         await self._connectors.clear_fault(point)  # it charges
         wanted, card = await self._beginning(point, known, report)
+        if is_free:
+            wanted = replace(wanted, id_tag=_NO_CARD, is_permitted=True)
         is_late = point.session is not None and point.session.station_id == self._id  # a later transaction is known
         if is_late or self._cards.is_before_reservation(point, wanted, report.at_ms):
             wanted = replace(wanted, is_permitted=False)
         elif wanted.is_permitted and not gets_window(point, wanted, point_time_ms(point, self._clock.now_ms())):
             card = _blocked(card)
-        is_refused = card is None or card.status is not CardStatus.ACCEPTED
+        is_refused = not is_free and (card is None or card.status is not CardStatus.ACCEPTED)
         if is_refused and report.seq_no is not None and not is_over and counted_wh(known) <= STANDBY_WH:
             return card, replace(known, refused_driver=wanted.driver_id)  # another card may follow
         answer = await self._connectors.command(point.id, wanted)
@@ -145,7 +152,8 @@ class Transactions:
             self.stopping[point.id] = session.id if report.card_use is CardUse.STOPS else ""
         is_start, was_nameless = report.phase is Phase.STARTED, session.id_tag is None
         is_named = was_nameless and report.id_tag is not None
-        takes_over = authorizes(report) and report.id_tag is not None and session.energy_wh <= STANDBY_WH
+        has_no_payer = session.energy_wh <= STANDBY_WH or session.id_tag == _NO_CARD
+        takes_over = authorizes(report) and report.id_tag is not None and has_no_payer
         is_earlier = (
             report.has_first_reading and known.readings and known.readings[0][1] < (session.meter_start_wh or 0)
         )
@@ -172,6 +180,8 @@ class Transactions:
             record = self._registry.card(known.id_tag)
         elif known.id_tag is not None:
             card = CardAnswer(CardStatus.INVALID)
+        else:
+            card = self._check(report, None)
         if known.refused_driver is not None:
             driver_id, card = known.refused_driver, None if report.id_tag is None else _blocked(card)
         wanted = BeginTransaction(
@@ -228,6 +238,8 @@ class Transactions:
 
     def _check(self, report: TransactionReport, point: Point | None) -> CardAnswer | None:
         """Return whether a report's card may charge. One that stops may be charging elsewhere."""
+        if report.card_use is CardUse.NOT_NEEDED:
+            return CardAnswer(CardStatus.ACCEPTED)  # C02.FR.02
         stops = report.phase is Phase.ENDED or report.card_use is CardUse.STOPS
         return None if report.id_tag is None else self._cards.check(report.id_tag, None if stops else point)
 

@@ -147,13 +147,16 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
     reason = None
     if phase is Phase.ENDED:
         reason = info.get("stoppedReason", "Local")  # which may be left out
+    token = payload.get("idToken", {})
     use = _CARD_USES.get(payload["triggerReason"])
+    if token.get("type") == "NoAuthorization":
+        token, use = {}, CardUse.NOT_NEEDED
     samples = (sample for value in payload.get("meterValue", ()) for sample in value["sampledValue"])
     return TransactionReport(
         phase,
         info["transactionId"],
         payload.get("evse", {}).get("id"),
-        payload.get("idToken", {}).get("idToken") or None,
+        token.get("idToken") or None,
         at_ms,
         registers(payload.get("meterValue", ()), now_ms),
         reason,

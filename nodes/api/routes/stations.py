@@ -174,6 +174,7 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
             status=body.status,
             expires_ms=body.expires_ms,
             parent=body.parent,
+            concurrent=body.concurrent,
             created_ms=node.clock.now_ms(),
         )
         return await run(http, "putCard", asked, lambda: operator.put_card(card))

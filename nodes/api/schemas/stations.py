@@ -3,7 +3,7 @@
 from enum import StrEnum
 from typing import Annotated, Any
 
-from pydantic import BeforeValidator, Field
+from pydantic import BeforeValidator, Field, StrictBool
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, response_field
 from nodes.api.schemas.responses import AnswerModel
@@ -116,6 +116,11 @@ class CardBody(Body):
     parent: Annotated[str, Field(pattern=ID_TAG_PATTERN)] | None = Field(
         default=None,
         description="its group: cards of one group use one another's reservations, and stop one another's sessions",
+    )
+    concurrent: StrictBool = Field(
+        default=False,
+        description="whether it may charge at several points at once, as the identifier of stations that start without a "
+        "card must",
     )
 
 

@@ -217,6 +217,7 @@ async def set_card(
     parent: Annotated[
         str | None, typer.Option(metavar="TAG", help="Its group: cards of a group use one another's reservations.")
     ] = None,
+    concurrent: Annotated[bool, typer.Option("--concurrent", help="Let it charge at several points at once.")] = False,
 ) -> None:
     """Add or change a card on all nodes. --driver says who pays; what isn't given is reset."""
     if context.settings.driver is None:
@@ -224,7 +225,8 @@ async def set_card(
     if status.lower() not in _CARD_STATUSES:
         raise BadInput("bad.card_status", typed=status[:40], known=", ".join(_CARD_STATUSES))
     expires_ms = None if expires is None else parse_time_ms(expires, context.now_ms)
-    saved = await _stations(context).put_card(tag, context.settings.driver, status.upper(), expires_ms, parent)
+    driver = context.settings.driver
+    saved = await _stations(context).put_card(tag, driver, status.upper(), expires_ms, parent, concurrent=concurrent)
     if not saved.items:
         raise saved.errors[0]
     card = saved.items[0]

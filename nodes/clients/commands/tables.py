@@ -112,7 +112,7 @@ def stations_table(stations: "Iterable[Station]", localizer: Localizer, now_ms: 
 
 def cards_table(cards: "Iterable[Card]", localizer: Localizer, now_ms: int) -> Table:
     """Return a table of drivers' cards."""
-    table = _table(localizer, "card", "driver", "status", "expires", "card_group")
+    table = _table(localizer, "card", "driver", "status", "expires", "card_group", "card_at_once")
     for card in cards:
         table.add_row(
             Text(plain(card.id_tag)),
@@ -120,6 +120,7 @@ def cards_table(cards: "Iterable[Card]", localizer: Localizer, now_ms: int) -> T
             Text(localizer.named("card", card.status), "green" if card.status == "ACCEPTED" else "red"),
             Text("–" if card.expires_ms is None else localizer.moment(card.expires_ms, now_ms)),
             Text(plain(card.parent or "–")),
+            Text(localizer("card_several") if card.concurrent else "1"),
         )
     return table
 

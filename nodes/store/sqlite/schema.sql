@@ -8,6 +8,7 @@ CREATE TABLE card (
   created_ms BIGINT NOT NULL,
   is_deleted BOOLEAN,
   deletions TEXT,
+  concurrent BOOLEAN,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

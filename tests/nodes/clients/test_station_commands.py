@@ -127,6 +127,8 @@ def test_cards_are_the_same_on_all_nodes(card: CommandRunner, nodes: Nodes) -> N
         assert "AA11" in [each["id_tag"] for each in get(node, "/v1/cards")["items"]]
     assert [each["id_tag"] for each in card.lines("list")].count("AA11") == 1
     assert "blocked" in card.run("list").stdout
+    assert card.one("set", "FREE", "--driver", "guests", "--concurrent")["concurrent"] is not saved["concurrent"]
+    assert "several" in card.run("list").stdout
     assert "is not one of" in card.run("set", "AA11", "--status", "lost", code=2).stderr
 
 

@@ -146,7 +146,7 @@ async def test_a_deleted_station_is_gone_and_a_deleted_card_keeps_its_driver(wor
     store = world.new()
     store.open(NOW)
     first, second = (Station(id=name, created_ms=NOW, certificate_name=f"SN-{name}") for name in ("CP1", "CP2"))
-    card = Card(id_tag="TAG", driver_id="ana", created_ms=NOW)
+    card = Card(id_tag="TAG", driver_id="ana", created_ms=NOW, concurrent=True)
     deleted = replace(card, is_deleted=True, deletions=(CardDeletion(NOW, "ana"),))
     for records in ((first, second, card), (replace(first, is_deleted=True), deleted)):
         batch = Batch()

@@ -39,7 +39,9 @@ async def next_kind(station: Socket) -> aiohttp.WSMsgType:
 
 
 @pytest.mark.parametrize("answers", [True, False])
-async def test_a_station_stays_that_answers_pings_without_their_payload_or_never(station: Socket, answers: bool) -> None:
+async def test_a_station_stays_that_answers_pings_without_their_payload_or_never(
+    station: Socket, answers: bool
+) -> None:
     for _ in range(20):
         assert (await station.receive()).type is aiohttp.WSMsgType.PING
         if answers:

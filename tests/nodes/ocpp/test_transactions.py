@@ -99,6 +99,56 @@ async def test_a_restart_of_the_node_loses_nothing(tmp_path: Path, order: str, r
         assert place.node.stations.registry.stations["CP1"].pending == ()
 
 
+def without_card(event: call.TransactionEvent) -> call.TransactionEvent:
+    event.id_token = {"id_token": "", "type": "NoAuthorization"}
+    return event
+
+
+async def test_a_station_starts_without_a_card_at_all_its_points(place: Site) -> None:
+    one, other = Transaction("one"), Transaction("other")
+    starts = [without_card(event("Authorized", evse, wh=1_000)) for evse, event in enumerate((one, other), 1)]
+    async with connected(place.url, kind=Station201) as station:
+        assert [await status(station, each) for each in (*starts, *starts)] == ["Accepted"] * 4
+        assert [(await place.ask("GET", f"/v1/points/{each}"))["status"] for each in POINTS] == ["CHARGING"] * 2
+        await station.call(one("EVDeparted", wh=3_000))
+        await station.call(other("EVDeparted", wh=4_000))
+    sessions = await place.sessions("card:none")
+    assert sorted((each["energy_wh"], each["stop_reason"]) for each in sessions) == [(2_000, "Local"), (3_000, "Local")]
+
+
+@pytest.mark.parametrize(("card", "payer"), [("", "card:none"), ("TAG1", "ana"), ("BLOCKED", "card:none")])
+async def test_a_point_is_taken_when_energy_flows_and_a_later_card_pays(place: Site, card: str, payer: str) -> None:
+    event = Transaction()
+    async with connected(place.url, kind=Station201) as station:
+        await station.call(event("CablePluggedIn", 1, wh=1_000))
+        await station.call(event("MeterValuePeriodic", wh=1_500))
+        assert (await place.ask("GET", f"/v1/points/{POINTS[0]}"))["status"] == "CHARGING"
+        await station.call(event("Authorized", card=card))
+        await station.call(event("EVDeparted", wh=6_000))
+    assert await bills(place) == {payer: 5_000}
+
+
+async def test_a_charge_without_a_card_leaves_a_reservation_and_is_billed(place: Site) -> None:
+    event = Transaction()
+    reservation = await reserve(place, "bia")
+    first = without_card(event("Authorized", 1, wh=1_000))
+    async with connected(place.url, kind=Station201) as station:
+        assert [await status(station, first) for _ in range(2)] == ["Blocked"] * 2
+        await station.call(event("EVDeparted", wh=1_200))
+    assert await bills(place) == {"card:none": 200}
+    assert (await place.ask("GET", f"/v1/reservations/{reservation['id']}"))["status"] == "RESERVED"
+
+
+async def test_a_concurrent_card_charges_at_all_points(place: Site) -> None:
+    """Stations of OCPP 1.6 that start without a card send the same identifier each time."""
+    assert (await place.ask("PUT", "/v1/cards/FREEVEND", driver_id="guests", concurrent=True))["concurrent"]
+    async with connected(place.url) as station:
+        for connector in (1, 2):
+            begin = call16.StartTransaction(connector, "FreeVend", 0, ago(seconds=0))
+            assert (await station.call(begin)).id_tag_info["status"] == "Accepted"
+    assert [each["status"] for each in await place.sessions("guests")] == ["ACTIVE"] * 2
+
+
 async def test_a_reserved_point_refuses_another_card_each_time(place: Site) -> None:
     event = Transaction()
     await reserve(place, "bia")

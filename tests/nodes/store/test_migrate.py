@@ -129,7 +129,7 @@ async def test_stations_and_cards_of_schema_4_stay_as_they_are(tmp_path: Path) -
     (station,) = recovered.stations
     assert (station.id, len(station.connectors), station.certificate_name) == ("CP1", 2, None)
     assert station.next_password_hash is not None
-    assert [(card.is_deleted, card.deletions) for card in recovered.cards] == [(False, ())] * 4
+    assert [(card.is_deleted, card.deletions, card.concurrent) for card in recovered.cards] == [(False, (), False)] * 4
     session = recovered.points["server1.centro-01"].session
     assert session is not None and session.is_open
     assert (head(tmp_path), shape(tmp_path)) == ((SCHEMA_VERSION, 2), shape(tmp_path / "new"))

@@ -226,7 +226,7 @@ async def test_stations_and_cards_of_schema_4_stay_as_they_are(postgres_server: 
     await filled(url)
     as_schema_4 = """
         alter table station drop certificate_name, drop pending, drop inoperative;
-        alter table card drop is_deleted, drop deletions;
+        alter table card drop is_deleted, drop deletions, drop concurrent;
         update node set schema_version = 4;
         insert into station (id, registration, connectors, created_ms) values ('CP1', 'PENDING', '[]', 1);
         insert into card (id, driver_id, status, is_app, created_ms) values ('TAG', 'ana', 'ACCEPTED', false, 1)"""

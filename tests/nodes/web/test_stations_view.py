@@ -74,6 +74,19 @@ def test_a_card_is_blocked_with_a_switch(network: Network, user: BrowserUser) ->
         assert [card["status"] for card in cards if card["id_tag"] == "LOST"] == ["BLOCKED"]
 
 
+def test_a_card_stays_concurrent_when_it_is_blocked(network: Network, user: BrowserUser) -> None:
+    page = user.open(network.client_1.url, "/#/operator")
+    page.get_by_label("Card number").fill("FREEVEND")
+    page.get_by_label("Driver", exact=True).fill("Guests")
+    page.get_by_label("Charges at once").select_option("several")
+    page.get_by_role("button", name="Save card").click()
+    page.wait_for_selector(".rfid >> text=Guests · several charges at once")
+    page.get_by_role("switch", name="FREEVEND may charge").click()
+    page.wait_for_selector(".toast >> text=FREEVEND is blocked")
+    cards = ask(f"{network.server2.url}/v1/cards").json["items"]
+    assert [card["concurrent"] for card in cards if card["id_tag"] == "FREEVEND"] == [True]
+
+
 def test_a_card_is_deleted_on_the_nodes_that_have_it(network: Network, user: BrowserUser) -> None:
     assert ask(f"{network.server2.url}/v1/cards/OLD", "PUT", {"driver_id": "Eva"}).status == 200
     page = user.open(network.client_1.url, "/#/operator", expects=lambda text: "404" in text)

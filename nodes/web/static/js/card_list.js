@@ -26,16 +26,17 @@ export function cardList({ present, down }) {
     tag: formField({ id: "card-tag", label: t("card.tag"), check: (text) => (TAG.test(text.trim()) ? { value: text.trim() } : { flaw: t("card.tag_rule") }), maxlength: 36, class: "mono", spellcheck: "false", autocapitalize: "characters", oninput: draw }),
     driver: formField({ id: "card-driver", label: t("card.driver"), check: filled("card.driver_rule"), maxlength: 100 }),
     expires: formField({ id: "card-expires", label: t("card.expires"), type: "date" }),
+    atOnce: formField({ id: "card-at-once", label: t("card.at_once"), options: [["", t("card.one")], ["several", t("card.several")]] }),
   };
   const form = h("form", { class: "card new-point", novalidate: true, onsubmit: submit }, h("div", { class: "fields" }, Object.values(fields).map((each) => each.element)), h("div", { class: "buttons" }, h("button", { type: "submit", class: "primary" }, icon("plus"), t("card.save"))));
   const element = h("section", { "aria-labelledby": "op-cards" }, h("h2", { id: "op-cards" }, t("card.title")), list, note, form);
 
   async function submit(event) {
     event.preventDefault();
-    const { tag, driver, expires } = Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, field.read()]));
+    const { tag, driver, expires, atOnce } = Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, field.read()]));
     if (tag.flaw ?? driver.flaw) return;
     const expiresMs = expires.value === "" ? null : new Date(`${expires.value}T23:59:59`).getTime();
-    if (await save({ id_tag: tag.value, driver_id: driver.value, status: "ACCEPTED", expires_ms: expiresMs, parent: null })) {
+    if (await save({ id_tag: tag.value, driver_id: driver.value, status: "ACCEPTED", expires_ms: expiresMs, parent: null, concurrent: atOnce.value === "several" })) {
       for (const field of Object.values(fields)) field.fill("");
       draw();
     }
@@ -96,7 +97,7 @@ export function cardList({ present, down }) {
     const [what, toggle, bin] = row.children;
     setText(what.firstChild, card.id_tag);
     const until = card.expires_ms === null ? null : t(card.expires_ms < now() ? "card.expired" : "card.until", { day: day(card.expires_ms, now()) });
-    setText(what.lastChild, [card.driver_id, until].filter(Boolean).join(" · "));
+    setText(what.lastChild, [card.driver_id, until, card.concurrent && t("card.concurrent")].filter(Boolean).join(" · "));
     setProp(toggle, "aria-checked", String(card.status === "ACCEPTED"));
     setProp(toggle, "aria-label", t("card.may", { tag: card.id_tag }));
     setProp(bin, "aria-label", t("card.delete_of", { tag: card.id_tag }));

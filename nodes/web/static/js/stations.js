@@ -65,8 +65,8 @@ export async function readCards(nodes) {
 }
 
 /** Add or change a card on all these nodes. */
-export async function saveCard(nodes, { id_tag: tag, driver_id, status, expires_ms, parent }) {
-  const body = { driver_id, status, expires_ms, parent };
+export async function saveCard(nodes, { id_tag: tag, driver_id, status, expires_ms, parent, concurrent }) {
+  const body = { driver_id, status, expires_ms, parent, ...(concurrent && { concurrent }) }; // older nodes refuse the member
   const answers = await Promise.all(nodes.map((node) => call("PUT", `/v1/cards/${encodeURIComponent(tag)}${query({ node })}`, { body })));
   return answers[0].data;
 }
