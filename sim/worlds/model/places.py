@@ -2,7 +2,7 @@
 
 import math
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from nodes.domain.point import Point
 from nodes.points.places import EARTH_RADIUS_M, on_sphere
@@ -32,20 +32,22 @@ class Places:
         )
         self._lats = [lat for lat, _ in located]
         self._points: list[_Located] = [point for _, point in located]
-        self._cells: dict[tuple[float, float, float], list[_Located]] = {}
-        """By radius, row and column: the points within the radius of any place in the cell, and some more."""
+        self._by_id = {point[3]: point for point in self._points}
+        self._cells: dict[tuple[float, float, float], tuple[list[_Located], set[str]]] = {}
+        """By radius, row and column: the points within the radius of any place in the cell, and some more; and their ids."""
 
-    def within(self, lat: float, lon: float, radius_m: float) -> list[str]:
-        """Return the points within the radius, nearest first."""
+    def within(self, lat: float, lon: float, radius_m: float, without: Collection[set[str]] = ()) -> list[str]:
+        """Return the points within the radius, nearest first, except those in any set of ``without``."""
         size = radius_m / _DEGREE_M / _CELLS_PER_RADIUS
         cell = radius_m, lat // size, lon // size
-        candidates = self._cells.get(cell)
-        if candidates is None:
+        known = self._cells.get(cell)
+        if known is None:
             if len(self._cells) == _CELLS_MAX:
                 self._cells.clear()
             reach_m = radius_m * (1 + 0.75 / _CELLS_PER_RADIUS)  # no place is more than 0.71 cells from the middle
-            candidates = self._around((cell[1] + 0.5) * size, (cell[2] + 0.5) * size, reach_m)
-            self._cells[cell] = candidates
+            around = self._around((cell[1] + 0.5) * size, (cell[2] + 0.5) * size, reach_m)
+            known = self._cells[cell] = around, {point[3] for point in around}
+        candidates = map(self._by_id.__getitem__, known[1].difference(*without)) if without else known[0]
         x, y, z = on_sphere(lat, lon)
         longest = _squared_chord(radius_m)
         found = [

@@ -1,6 +1,6 @@
 """The charging points of a scenario, changed by the nodes' own rules (``nodes.domain``), without a node around them."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import fields
 from typing import cast
 
@@ -23,6 +23,7 @@ from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.target import PointSearch
 from sim.history import Json
 from sim.worlds.model.places import Places
+from sim.worlds.model.taken import TakenPoints
 
 _TICK = Tick()
 _NEVER = 2**63
@@ -36,13 +37,14 @@ OnEnd = Callable[[Reservation | Session], None]
 class ModelPoint:
     """One point. What is due by time alone takes effect when somebody looks at the point."""
 
-    __slots__ = ("_on_end", "due_ms", "state")
+    __slots__ = ("_on_end", "_taken", "due_ms", "state")
 
-    def __init__(self, state: Point, on_end: OnEnd) -> None:
+    def __init__(self, state: Point, on_end: OnEnd, taken: TakenPoints) -> None:
         self.state = state
         self.due_ms = _NEVER
         """When time next changes what is in force. Call ``catch_up`` before looking at the state then."""
         self._on_end = on_end
+        self._taken = taken
 
     def execute(self, command: Command, now_ms: int) -> Subject | Refusal | None:
         """Carry out a command. Return what it changed, or the refusal; None: nothing changed."""
@@ -51,8 +53,10 @@ class ModelPoint:
         decision = decide(self.state, command, now_ms)
         if isinstance(decision, Refusal):
             return decision
-        subject = self._apply(decision, now_ms)
+        subject, due_ms = self._apply(decision, now_ms), self.due_ms
         self._set_due()
+        if self.due_ms < due_ms:  # the cache knows the later time
+            self._taken.forget(self.state.id)
         return subject
 
     def catch_up(self, now_ms: int) -> None:
@@ -68,6 +72,7 @@ class ModelPoint:
             if kind is SessionStopped or kind is ReservationReleased:
                 ending = state.reservations[event.reservation_id]  # type: ignore[union-attr] # both have one
                 subject = apply(state, event, now_ms)
+                self._taken.forget(state.id)
                 self._on_end(ending)
             else:
                 subject = apply(state, event, now_ms)
@@ -92,12 +97,13 @@ class ModelPoints:
         self._ended: dict[str, Reservation | Session] = {}
         """What ended without its driver, oldest first."""
         self._by_id: dict[str, ModelPoint] = {}
+        self._taken = TakenPoints()
         for node_id, file in files.items():
             for entry in file["points"]:
                 model = EntryModel.model_validate_json(orjson.dumps(entry))
                 state = Point(id=point_id(node_id, model.id), spec=model.spec(), epoch=1)
                 apply(state, PointCreated(state.spec), now_ms)
-                self._by_id[state.id] = ModelPoint(state, self._end)
+                self._by_id[state.id] = ModelPoint(state, self._end, self._taken)
         self._places = Places(self)
 
     def __iter__(self) -> Iterator[Point]:
@@ -121,22 +127,28 @@ class ModelPoints:
 
     def search(self, search: PointSearch, now_ms: int) -> list[str]:
         """Return points nearby, nearest first; with a window, those that are free then."""
-        near = self._places.within(search.lat, search.lon, search.radius_m)
-        if search.connector is not None:
-            near = [each for each in near if self._by_id[each].state.spec.connector is search.connector]
         start_ms, end_ms = search.free_from_ms, search.free_until_ms
         if start_ms is None or end_ms is None:
-            return near[: search.limit]
+            return self._near(search)[: search.limit]
+        taken = self._taken.during(start_ms, end_ms, now_ms)
         free: list[str] = []
-        for identifier in near:
+        for identifier in self._near(search, taken.values()):
             point = self._by_id[identifier]
             if point.due_ms <= now_ms:
                 point.catch_up(now_ms)
-            if point.state.out_of_service is None and point.state.calendar.conflict(start_ms, end_ms) is None:
+            if (held := point.state.calendar.conflict(start_ms, end_ms)) is not None:
+                self._taken.add(taken, identifier, held.start_ms, held.end_ms, point.due_ms)
+            elif point.state.out_of_service is None:
                 free.append(identifier)
                 if len(free) == search.limit:
                     break
         return free
+
+    def _near(self, search: PointSearch, without: Collection[set[str]] = ()) -> list[str]:
+        near = self._places.within(search.lat, search.lon, search.radius_m, without)
+        if search.connector is None:
+            return near
+        return [each for each in near if self._by_id[each].state.spec.connector is search.connector]
 
     def catch_up(self, now_ms: int) -> None:
         """Apply what is due by now at every point."""
