@@ -2,6 +2,7 @@
 
 import atexit
 import gc
+import os
 import sys
 from collections.abc import Generator
 from contextlib import contextmanager
@@ -28,7 +29,10 @@ def run_program(app: typer.Typer) -> None:
     _hide_types_of_flags(command)
     *names, last = sys.argv[1:] or [""]
     if last == "--help" and (context := _context_of(command, names)) is not None:
-        typer.echo(context.get_help())
+        try:
+            typer.echo(context.get_help())
+        except BrokenPipeError:  # as after ``| head``
+            os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # Python flushes it again at its exit
         sys.exit()
     command(prog_name="recarga")
 
