@@ -124,7 +124,7 @@ class Driver:
             if plan.connectors is not None:
                 fitting = frozenset(self._fitting(item["id"] for item in outcome.body["items"]))
                 outcome.body["items"] = [item for item in outcome.body["items"] if item["id"] in fitting]
-            if plan.site is not None:
+            if plan.site is not None and outcome.body["items"]:
                 own = frozenset(plan.site.points)
                 outcome.body["items"] = [item for item in outcome.body["items"] if (item["id"] in own) != elsewhere]
             now_ms = client.civil_ms()

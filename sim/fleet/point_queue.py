@@ -1,8 +1,9 @@
 """The queue of drivers who have no reservation and wait for an occupied point."""
 
-from bisect import insort_right
+from bisect import bisect_left, insort_right
 from collections.abc import Collection
 from dataclasses import dataclass
+from itertools import count
 
 from simpy import Environment
 from simpy.events import Event
@@ -18,6 +19,10 @@ class QueuePosition:
     """Triggers with a point's id when it is the driver's turn. ``PointQueue.keep_position`` renews it."""
     priority: int = 0
     """Drivers with a higher one are called first."""
+    number: int = 0
+    """Order of arrival."""
+    at_front: Event | None = None
+    """See ``PointQueue.reaching_front``."""
 
     @property
     def called_to(self) -> str | None:
@@ -25,28 +30,46 @@ class QueuePosition:
         return self.turn.value if self.turn.triggered else None
 
 
+_Lane = list[QueuePosition]
+"""Drivers who accept the same points, in the order in which they are called."""
+
+
 class PointQueue:
-    """Drivers without a reservation who wait for an occupied point: by priority, then first come, first served.
+    """A first-come-first-served queue, by priority, which drivers keep among themselves; the nodes don't know it.
 
     One queue serves all points. A point that a vehicle leaves goes to the first driver who accepts it; if all accept
     the same points, this is the FCFS queue of queueing theory. The queue only learns of points that vehicles leave.
-    Drivers find other free points, such as those of no-shows, by searching.
+
+    It is kept in lanes, of which only the front is ever looked at, so a long queue costs no more per driver than a short one.
     """
 
     def __init__(self) -> None:
-        self._positions: list[QueuePosition] = []
+        self._lanes: dict[frozenset[str], _Lane] = {}
+        self._lanes_at: dict[str, dict[frozenset[str], _Lane]] = {}
+        """The lanes that accept each point."""
+        self._numbers = count()
         self._vacated: dict[str, None] = {}
         """Points that were left while no waiting driver accepted them, oldest first, and that are still free."""
 
     def __len__(self) -> int:
-        return len(self._positions)
+        return sum(map(len, self._lanes.values()))
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether nobody waits."""
+        return not self._lanes
 
     def join(self, environment: Environment, wanted: Collection[str], priority: int = 0) -> QueuePosition:
         """Join the queue behind all drivers with at least the same priority. If an acceptable point was left before, the
         driver is called at once.
         """
-        position = QueuePosition(wanted, environment.event(), priority)
-        insort_right(self._positions, position, key=lambda other: -other.priority)
+        points = frozenset(wanted)
+        position = QueuePosition(points, environment.event(), priority, next(self._numbers))
+        if (lane := self._lanes.get(points)) is None:
+            lane = self._lanes[points] = []
+            for point_id in points:
+                self._lanes_at.setdefault(point_id, {})[points] = lane
+        insort_right(lane, position, key=_rank)
         self._call_to_vacated(position)
         return position
 
@@ -60,18 +83,25 @@ class PointQueue:
 
     def leave(self, position: QueuePosition, took: str | None) -> None:
         """Leave the queue, after plugging in at ``took`` or giving up. An unused call passes to the next driver."""
-        self._positions.remove(position)
+        points = frozenset(position.wanted)
+        lane = self._lanes[points]
+        del lane[bisect_left(lane, _rank(position), key=_rank)]
+        if not lane:
+            del self._lanes[points]
+            for point_id in points:
+                del self._lanes_at[point_id][points]
+        _advance(lane)
         called_to = position.called_to
         if called_to is not None and called_to != took:
             self.freed(called_to)
 
     def freed(self, point_id: str) -> None:
         """Report that a vehicle has left a point."""
-        for position in self._positions:
-            if not position.turn.triggered and point_id in position.wanted:
-                position.turn.succeed(point_id)
-                return
-        self._vacated[point_id] = None
+        lanes = self._lanes_at.get(point_id)
+        if lanes and (first := min(filter(None, map(_front, lanes.values())), key=_rank, default=None)):
+            self._call(first, point_id)
+        else:
+            self._vacated[point_id] = None
 
     def taken(self, point_id: str) -> None:
         """Report that a vehicle has plugged in at a point."""
@@ -81,15 +111,45 @@ class PointQueue:
         """Whether a driver further ahead was called to the point or would accept it. Without ``position``: any
         driver.
         """
-        for other in self._positions:
-            if other is position:
-                return False
-            if other.called_to == point_id or (not other.turn.triggered and point_id in other.wanted):
-                return True
+        for lane in self._lanes_at.get(point_id, {}).values():
+            for other in lane:
+                if position is not None and _rank(other) >= _rank(position):
+                    break
+                if other.called_to in (None, point_id):
+                    return True
         return False
+
+    def reaching_front(self, environment: Environment, position: QueuePosition) -> Event | None:
+        """Return an event that triggers when nobody ahead waits for the same points any more. Until then all of them are
+        claimed. None: nobody does, or the driver has been called.
+        """
+        if position.turn.triggered or _front(self._lanes[frozenset(position.wanted)]) is position:
+            return None
+        position.at_front = environment.event()
+        return position.at_front
 
     def _call_to_vacated(self, position: QueuePosition) -> None:
         point_id = next((each for each in self._vacated if each in position.wanted), None)
         if point_id is not None:
             del self._vacated[point_id]
-            position.turn.succeed(point_id)
+            self._call(position, point_id)
+
+    def _call(self, position: QueuePosition, point_id: str) -> None:
+        position.turn.succeed(point_id)
+        _advance(self._lanes[frozenset(position.wanted)])
+
+
+def _rank(position: QueuePosition) -> tuple[int, int]:
+    return -position.priority, position.number
+
+
+def _front(lane: _Lane) -> QueuePosition | None:
+    """Return the first driver who hasn't been called."""
+    return next((each for each in lane if not each.turn.triggered), None)
+
+
+def _advance(lane: _Lane) -> None:
+    """Wake the driver who is at the front now."""
+    if (first := _front(lane)) is not None and first.at_front is not None:
+        first.at_front.succeed()
+        first.at_front = None

@@ -16,7 +16,7 @@ from sim.history import Json
 _DRIVE_M_PER_S = 6.4
 """Of the straight line to another point: 30 km/h, on streets that are 1.3 times as long."""
 _SEARCH_INTERVAL_S = 300.0
-"""How often waiting drivers search again: a no-show or a repair frees a point without a vehicle leaving it."""
+"""How often drivers at the front of the queue search again: a no-show or a repair frees a point without a vehicle leaving it."""
 
 
 class WalkIn:
@@ -86,7 +86,9 @@ class WalkIn:
         outcome = yield from self._driver.search_points(start_s)
         seen = [item["id"] for item in outcome.body["items"]] if outcome.kind == "ok" else []
         queue = self._driver.client.queue
-        return seen if start_s is None else [each for each in seen if not queue.is_claimed_before(each, position)]
+        if start_s is None or queue.is_empty:
+            return seen
+        return [each for each in seen if not queue.is_claimed_before(each, position)]
 
     def _plug_in_at(self, point_id: str) -> Generator[Event, Any, RequestOutcome]:
         driver = self._driver
@@ -113,25 +115,35 @@ class WalkIn:
         try:
             while not driver.client.closing.triggered:
                 point_id = yield from self._next_point(position, until_s)
-                if point_id is not None:
+                if point_id is not None and not driver.client.closing.triggered:
                     started = yield from self._plug_in_at(point_id)
                     if started.kind == "ok":
                         took = point_id
                         return started
                     if position.called_to == point_id:
                         queue.keep_position(driver.client.environment, position)
-                has_tried_all = driver.plan.site is None and driver.attempts >= driver.plan.attempts_max
-                if driver.now_s >= until_s or has_tried_all:
+                if driver.now_s >= until_s or self._has_tried_all:
                     return None
             return CLOSING
         finally:
             queue.leave(position, took)
 
+    @property
+    def _has_tried_all(self) -> bool:
+        return self._driver.plan.site is None and self._driver.attempts >= self._driver.plan.attempts_max
+
     def _next_point(self, position: QueuePosition, until_s: float) -> Generator[Event, Any, str | None]:
-        """Wait until called, or for ``_SEARCH_INTERVAL_S``; return the point to try next, if there is one."""
+        """Wait until called, or until it is time to search again; return the point to try next, if there is one."""
         driver, environment = self._driver, self._driver.client.environment
-        wait_s = min(_SEARCH_INTERVAL_S, max(0.0, until_s - driver.now_s))
-        yield position.turn | environment.timeout(wait_s) | driver.client.closing
+        since_s = driver.now_s
+        at_front = None if self._has_tried_all else driver.client.queue.reaching_front(environment, position)
+        if at_front is not None:
+            # A search would find nothing that isn't claimed. When the run closes, those ahead leave, which wakes this driver.
+            yield environment.any_of((position.turn, at_front, environment.timeout(max(0.0, until_s - since_s))))
+        if position.called_to is None:
+            search_in_s = _SEARCH_INTERVAL_S - (driver.now_s - since_s) % _SEARCH_INTERVAL_S
+            wait_s = min(search_in_s, max(0.0, until_s - driver.now_s))
+            yield environment.any_of((position.turn, environment.timeout(wait_s), driver.client.closing))
         if position.called_to is None and driver.now_s < until_s and not driver.client.closing.triggered:
             seen = yield from self._visible_points(driver.now_s, position)
             free = [each for each in seen if each in position.wanted]

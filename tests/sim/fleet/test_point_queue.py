@@ -194,3 +194,36 @@ def test_a_higher_priority_is_served_first() -> None:
         queue.freed("a")
         assert position.called_to == "a"
         queue.leave(position, "a")
+
+
+def test_drivers_who_accept_different_points_are_called_in_order_of_arrival(queue: PointQueue) -> None:
+    positions = [join(queue, A, B), join(queue, A), join(queue, A, B), join(queue, A)]
+    for number in range(4):
+        queue.freed(A)
+        assert [position.called_to for position in positions] == [A] * (number + 1) + [None] * (3 - number)
+
+
+@pytest.mark.parametrize("is_called", [False, True])
+def test_a_driver_searches_only_at_the_front_of_the_queue(is_called: bool) -> None:
+    """Otherwise a run's time would grow with the square of the queue's length."""
+    city = queueing_city(free_from_s=10_000)
+    queue = city.client.queue
+    ahead = queue.join(city.environment, {A})
+
+    def move_on() -> Generator[Event, Any, None]:
+        yield city.environment.timeout(10_000)
+        if is_called:
+            queue.freed(A)
+        queue.leave(ahead, ahead.called_to)
+
+    city.environment.process(move_on())
+    lines = city.drive(walks_up=True, queues=True, patience_s=20_000.0)
+    assert started_s(city, lines) == [10_200.0]
+    assert sum(line["f"] == "read" and line["type"] == "invoke" for line in lines) == 3
+
+
+def test_patience_also_ends_the_waiting_behind_others() -> None:
+    city = queueing_city()
+    city.client.queue.join(city.environment, {A})
+    city.drive(walks_up=True, queues=True, patience_s=1_000.0)
+    assert (city.fate, city.environment.now) == ("gave_up", 1_000.0)

@@ -10,6 +10,7 @@ from rich.console import Console
 from bench.compare_worlds import SCENARIOS, figures
 from sim.audit import audit
 from sim.experiments.measuring import read_records
+from sim.history import read_history
 from sim.report.build import build_report
 from sim.report.html import render
 from sim.report.model import Report
@@ -125,3 +126,14 @@ def test_everybody_is_recorded_once(tmp_path):
     sessions = [session for database in read_records(folder).databases for session in database.sessions]
     assert len(fates) == 60
     assert sum(each.cost_minor for each in sessions) == sum(fate.get("cost_minor", 0) for fate in fates) > 0
+
+
+@pytest.mark.parametrize("world", [ModelRun, VirtualRun])
+def test_a_whole_queue_leaves_when_the_run_closes(world, tmp_path):
+    waits = {"name": "waits", "walk_up_share": 1, "queue_share": 1, "stay_s": 20_000, "patience_s": 100_000}
+    data = {
+        "network": SITE | {"points_per_node": 1, "area": {"radius_m": 10}},
+        "fleet": {"vehicles": 20, "classes": [waits]},
+    }
+    lines = [line for line in read_history(played(world, data, tmp_path) / "history.jsonl") if line["f"] == "fate"]
+    assert sorted(line["value"]["fate"] for line in lines) == ["left"] * 19 + ["served"]
