@@ -39,6 +39,8 @@ class Terminal:
         await self.pilot.pause()
 
     async def press(self, *keys: str) -> None:
+        if "enter" in keys:  # a button ignores it while it still shows the press before
+            await self.until(lambda: not self.app.screen.query("Button.-active"), "buttons at rest")
         await self.pilot.press(*keys)
         await self.pilot.pause()
 
