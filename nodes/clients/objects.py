@@ -199,6 +199,9 @@ class Station(Identified):
     last_seen_ms: int | None = None
     registration: str
     certificate_name: str | None = None
+    lenient: bool = False
+    warning: str | None = None
+    warning_ms: int | None = None
     connectors: dict[str, StationConnector]
 
     @property

@@ -382,6 +382,11 @@ def station_sheet(station: "Station", localizer: Localizer, now_ms: int) -> Text
     sheet.append("\n" + " · ".join(plain(fact) for fact in facts if fact))
     if station.certificate_name is not None:
         sheet.append(f"\n{localizer('certificate')}: {plain(station.certificate_name)}")
+    if station.lenient:
+        sheet.append(f"\n{localizer('station_lenient')}")
     for number, connector in station.connectors.items():
         sheet.append(f"\n{connector_text(number, connector, localizer)}")
+    if station.warning is not None and station.warning_ms is not None:
+        when = localizer.moment(station.warning_ms, now_ms)
+        sheet.append(f"\n{localizer('station_warning')}, {when}: {plain(station.warning)}", "yellow")
     return sheet

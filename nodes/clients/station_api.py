@@ -129,14 +129,17 @@ class Stations:
         connectors: Mapping[str, str] | None = None,
         password: str | None = None,
         certificate_name: str | None = None,
+        lenient: bool | None = None,
     ) -> Station:
         """Accept, reject or change a station; what is None stays as it is."""
-        body = {
+        body: Json = {
             "registration": registration,
             "connectors": connectors,
             "password": password,
             "certificate_name": certificate_name,
         }
+        if lenient is not None:  # older nodes refuse the member
+            body["lenient"] = lenient
         path = _path(station_id, node_id)
         if password is None:
             return Station.read((await self._client.ask("PUT", path, body=body)).data)

@@ -118,6 +118,8 @@ TEXTS: dict[str, tuple[str, str]] = {
     "connector_no": ("connector {n}", "conector {n}"),
     "connectors": ("connectors", "conectores"),
     "model": ("model", "modelo"),
+    "station_lenient": ("deviations from OCPP are accepted", "desvios do OCPP são aceitos"),
+    "station_warning": ("warning", "aviso"),
     "certificate": ("certificate", "certificado"),
     "card": ("card", "cartão"),
     "expires": ("expires", "validade"),

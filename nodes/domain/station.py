@@ -78,7 +78,9 @@ class Station:
     firmware: str | None = None
     password_hash: Annotated[str | None, INTERNAL] = None
     next_password_hash: Annotated[str | None, INTERNAL] = None
-    """Hash of a new password that the station may already use, until it does."""
+    """Hash of a new password that the station may already use. Until it does, the old one is valid; without one, none is
+    needed.
+    """
     last_seen_ms: Millis | None = None
     created_ms: Millis
     certificate_name: Annotated[str | None, Layout(since=5)] = None
@@ -87,13 +89,10 @@ class Station:
     """Oldest first."""
     inoperative: Annotated[tuple[int, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
     """Connectors that the node may have switched off for maintenance. Stations keep that until they are told otherwise."""
+    lenient: Annotated[bool, Layout(is_nullable=True, since=5)] = False
+    """Whether its messages are accepted although they violate the standard, as far as their meaning is clear."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
-
-    @property
-    def has_password(self) -> bool:
-        """Whether its operator has set a password."""
-        return self.password_hash is not None or self.next_password_hash is not None
 
     def point_of(self, connector: int) -> str | None:
         """Return the point that a connector is."""

@@ -217,6 +217,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             leave=partial(self.visitors.leave, address),
             stalled_timeout_s=self.limits.stalled_timeout_s,
         )
+        # Some stations send it, and websockets 15 takes it for a body.
+        self.headers[:] = [each for each in self.headers if each != (b"content-length", b"0")]
         self.transport = self.transport.unwrapped()  # type: ignore[attr-defined] # ``connection_made`` has wrapped it
         super().handle_websocket_upgrade()
 

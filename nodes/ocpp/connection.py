@@ -47,6 +47,10 @@ Answer = Callable[[str, Json], Awaitable[Json]]
 """Answers a call: takes action and payload, returns the payload of the response. May raise ``CallFailed`` or ``TryLater``."""
 
 
+AnswerInvalid = Callable[[str, object, CallFailed], Awaitable[Json]]
+"""Like ``Answer``, for a call that violates its schema; also takes the error that the standard wants."""
+
+
 class Connection:
     """Calls and responses of one connection.
 
@@ -61,13 +65,21 @@ class Connection:
     to the one before, as the standard demands.
     """
 
-    def __init__(self, version: Version, link: Link, answer: Answer, new_id: Callable[[], str]) -> None:
-        """``new_id`` returns message ids, each only once for a station."""
+    def __init__(
+        self,
+        version: Version,
+        link: Link,
+        answer: Answer,
+        new_id: Callable[[], str],
+        answer_invalid: AnswerInvalid | None = None,
+    ) -> None:
+        """``new_id`` returns message ids, each only once for a station. Without ``answer_invalid`` such calls are refused."""
         self.version = version
         self.ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when the connection has ended."""
         self._link = link
         self._answer = answer
+        self._answer_invalid = answer_invalid
         self._new_id = new_id
         self._turn = asyncio.Lock()
         self._response: tuple[str, asyncio.Future[Any]] | None = None
@@ -96,8 +108,11 @@ class Connection:
                 self._refuse(_id_of(frame), CallFailed(ErrorCode.FRAMEWORK_ERROR, expected))
         return None
 
-    async def call(self, action: str, payload: Json, timeout_s: float, message_id: str | None = None) -> Json:
-        """Send a call and return the payload of the response. ``message_id``: by default a new one.
+    async def call(
+        self, action: str, payload: Json, timeout_s: float, message_id: str | None = None, *, is_lenient: bool = False
+    ) -> Json:
+        """Send a call and return the payload of the response. ``message_id``: by default a new one. ``is_lenient``: any object
+        is a valid response.
 
         Raises ``CallFailed`` if the response is an error or invalid, ``TimeoutError`` and ``Disconnected`` if there is none.
         """
@@ -112,7 +127,8 @@ class Connection:
                 result = await response
             finally:
                 self._response = None
-        check(self.version, action, result, is_response=True)
+        if not (is_lenient and isinstance(result, dict)):
+            check(self.version, action, result, is_response=True)
         checked: Json = result
         return checked
 
@@ -142,8 +158,7 @@ class Connection:
         while self._waiting:
             message_id, action, payload = self._waiting.popleft()
             try:
-                check(self.version, action, payload)
-                response = await self._answer(action, payload)
+                response = await self._answer_one(action, payload)
             except CallFailed as error:
                 self._refuse(message_id, error)
             except TryLater as reason:
@@ -155,6 +170,15 @@ class Connection:
             else:
                 self._send([_RESULT, message_id, response])
         self._answering = None
+
+    def _answer_one(self, action: str, payload: Any) -> Awaitable[Json]:
+        try:
+            check(self.version, action, payload)
+        except CallFailed as error:
+            if self._answer_invalid is None:
+                raise
+            return self._answer_invalid(action, payload, error)
+        return self._answer(action, payload)
 
     def _settle(self, message_id: str, result: object) -> None:
         """Pass a response to the call that waits for it. Others are late: their call has timed out."""

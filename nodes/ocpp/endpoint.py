@@ -17,6 +17,7 @@ from nodes.domain.station import STATION_ID_PATTERN, Station
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.ocpp.gateway import StationGateway
 from nodes.ocpp.schemas import Version
+from nodes.ocpp.station_warnings import CONNECTION_REFUSED
 from nodes.ports import CLIENT_CERTIFICATE, Clock
 from nodes.util.tasks import end
 
@@ -58,22 +59,26 @@ class StationEndpoint:
             return
         await receive()  # ``websocket.connect``
         status, reason = 404, "expected /ocpp/{station id}"
-        _, found, name = scope["path"].rpartition(PATH)
-        if found and _STATION_ID.fullmatch(name):
+        if name := _station_id(scope["path"]):
             status, reason = await self._admit(name, scope)
         version = next((Version(each) for each in scope["subprotocols"] if each in set(Version)), None)
+        subprotocol, station = version, self._gateway.registry.find(name)
+        if not scope["subprotocols"] and station is not None and station.lenient:
+            version = Version.V1_6
         if status == 200 and version is None:
             # The standard completes the handshake and then closes the connection (1.6 J, 3.1.2), but the test cases of its
             # authors demand that it isn't completed (TC_088, TC_B_58).
             status, reason = 400, f"expected one of the subprotocols {', '.join(Version)}"
         if status != 200 or version is None:
             self._refused(reason)
+            if station is not None:
+                self._gateway.actor(name).warnings.keep(f"{CONNECTION_REFUSED}: {reason}")
             with suppress(TooManyRequests):
                 self._rates.take("warnings", _WARNINGS)
                 _log.warning("connection to %r from %s refused: %s", scope["path"][:100], _address(scope), reason)
             await _refuse(send, status, reason)
             return
-        await send({"type": "websocket.accept", "subprotocol": version.value})
+        await send({"type": "websocket.accept", "subprotocol": subprotocol and subprotocol.value})
         await self._serve(name, version, _certificate_name(scope), receive, send)
 
     async def _admit(self, station_id: str, scope: Scope) -> tuple[int, str]:
@@ -85,9 +90,15 @@ class StationEndpoint:
         if name == "" or not self._gateway.registry.certificate_fits(station_id, name):
             return 403, "the station needs its certificate" if name is None else "wrong certificate of a station"
         station = self._gateway.registry.find(station_id)
-        if station is None or name is not None or not station.has_password:
+        if station is None or name is not None:
             return 200, ""
         password = _password(headers.get(b"authorization"), station_id)
+        if station.password_hash is None:
+            if password is not None and station.next_password_hash is not None:
+                await self._check_password(
+                    station, password, _address(scope)
+                )  # if it is right, it is demanded from now on
+            return 200, ""
         if password is None:  # not counted: some stations send theirs only after this challenge
             return 401, "the station needs its password, with its id as user"
         return await self._check_password(station, password, _address(scope))
@@ -122,6 +133,7 @@ class StationEndpoint:
             link.close(1013, str(error))
             await sending
             return
+        self._gateway.actor(station_id).warnings.withdraw(CONNECTION_REFUSED)
         try:
             while (message := await receive())["type"] == "websocket.receive":
                 connection.receive(message.get("text") or message.get("bytes") or b"")
@@ -168,6 +180,16 @@ class _WebSocketLink:
     def _put(self, message: dict[str, object]) -> None:
         self._unsent.append(message)
         self._has_more.set()
+
+
+def _station_id(path: str) -> str:
+    """Return the station that a path names, or an empty text. Stations append a slash and their id to what was entered, which
+    may end with either.
+    """
+    _, found, rest = path.rpartition(PATH)
+    names = set(rest.split("/")) - {""}
+    name = names.pop() if found and len(names) == 1 else ""
+    return name if _STATION_ID.fullmatch(name) else ""
 
 
 def _is_browser(headers: dict[bytes, bytes]) -> bool:

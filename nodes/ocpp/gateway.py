@@ -16,7 +16,7 @@ from nodes.domain.session import Session
 from nodes.domain.station import Registration, Station, canonical_tag
 from nodes.errors import NodeBusy, RequestError, StoreError
 from nodes.ocpp.connection import Connection, Disconnected, Link, TryLater
-from nodes.ocpp.messages import Call, Dialect, is_accepted, number_for
+from nodes.ocpp.messages import ACCEPTING, Call, Dialect, number_for, status_in
 from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.schemas import CallFailed, Version
 from nodes.ocpp.station import StationActor
@@ -103,19 +103,24 @@ class StationGateway:
         """
         if not self.registry.certificate_fits(station_id, certificate_name):
             raise NodeBusy("the station's certificate name has changed during the handshake")
-        station = replace(self.registry.welcome(station_id, self.connected()), certificate_name=certificate_name)
+        station = self.registry.welcome(station_id, self.connected(), self._forget)
+        station = replace(station, certificate_name=certificate_name)
         actor = self.actor(station_id)
         if actor.connection is not None:
             actor.connection.close(1000, "the station has connected again")
         dialect: Dialect = Dialect16() if version is Version.V1_6 else Dialect201(version)
         actor.dialect, actor.certificate_name = dialect, certificate_name
-        connection = actor.connection = Connection(version, link, actor.answering(dialect), self.new_id)
+        answer, answer_invalid = partial(actor.answer, dialect), partial(actor.answer_invalid, dialect)
+        connection = actor.connection = Connection(version, link, answer, self.new_id, answer_invalid)
         actor.knows = None
-        now_ms = self._clock.now_ms()
+        now_ms = actor.cards.connected_ms = self._clock.now_ms()
         self.registry.note(replace(station, protocol=version.value, last_seen_ms=now_ms))
         if station.registration is Registration.ACCEPTED:
             self._clock.call_at_ms(now_ms + QUIET_MS, lambda: self._after_quiet(actor, connection))
         return connection
+
+    def _forget(self, station_id: str) -> None:
+        self.actors.pop(station_id).is_deleted = True
 
     def _after_quiet(self, actor: StationActor, connection: Connection) -> None:
         """A station has had the time to boot and to report by itself."""
@@ -160,8 +165,7 @@ class StationGateway:
                 told = self._told.pop(each.point_id, None)
                 if told is not None and told.timer is not None:
                     told.timer.cancel()
-        actor.is_deleted = True
-        del self.actors[actor.id]
+        self._forget(actor.id)
         self._seen_before.discard(actor.id)
         await self.registry.delete(actor.id)
 
@@ -351,14 +355,19 @@ class StationGateway:
 
     async def outcome(self, station_id: str, call: Call) -> bool | None:
         """Send a call to a station. Returns whether it has accepted; None: it may have, but didn't answer."""
+        status = await self.status_of(station_id, call)
+        return None if status is None else status in ACCEPTING
+
+    async def status_of(self, station_id: str, call: Call) -> str | None:
+        """Send a call to a station. Returns the status in its response, or the code of its error; None: it didn't answer."""
         actor, (action, payload) = self.actors.get(station_id), call
         if actor is None or (connection := actor.connection) is None:
-            return False
+            return "Disconnected"
         try:
-            return is_accepted(await connection.call(action, payload, CALL_TIMEOUT_S))
+            return status_in(await connection.call(action, payload, CALL_TIMEOUT_S, is_lenient=actor.record.lenient))
         except (CallFailed, TimeoutError, Disconnected) as error:
             _log.warning("station %s: %s: %s", actor.id, action, str(error) or type(error).__name__)
-            return False if isinstance(error, CallFailed) else None
+            return f"error {error.code}" if isinstance(error, CallFailed) else None
 
     def check_history(self) -> None:
         """See ``StationHost.check_history``."""

@@ -12,6 +12,8 @@ from nodes.ocpp.times import time_text
 
 Call = tuple[str, Json]
 """Action and payload."""
+ACCEPTING = ("Accepted", "Scheduled", "RebootRequired")
+"""Statuses with which a station accepts a call."""
 
 
 @statically_frozen
@@ -195,6 +197,9 @@ class Dialect(Protocol):
     def ask_status(self, connector: int) -> Call:
         """Return the call that makes the station report a connector's state."""
 
+    def restart(self) -> Call:
+        """Return the call that restarts the station in an orderly way."""
+
     def set_password(self, password: str) -> Call:
         """Return the call that changes the station's password."""
 
@@ -207,9 +212,9 @@ def number_for(text: str) -> int:
     return 1 + int.from_bytes(hashlib.sha256(text.encode()).digest()[:4]) % (2**31 - 2)
 
 
-def is_accepted(response: Mapping[str, object]) -> bool:
-    """Whether a station has accepted a call."""
+def status_in(response: Mapping[str, object]) -> str:
+    """Return the status with which a station has answered a call; empty if there is none."""
     match response:
         case {"setVariableResult": [{"attributeStatus": status}, *_]} | {"status": status}:
-            return status in ("Accepted", "Scheduled", "RebootRequired")
-    return False
+            return str(status)
+    return ""

@@ -10,9 +10,10 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.station import Card, CardStatus, ConnectorPoint, Registration, Station
 from nodes.ocpp.connection import Disconnected
 from nodes.ocpp.gateway import CALL_TIMEOUT_S, StationGateway
-from nodes.ocpp.messages import is_accepted
+from nodes.ocpp.messages import ACCEPTING, status_in
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, check
 from nodes.ocpp.station import PENDING_S, StationActor
+from nodes.ocpp.station_warnings import MAKE_LENIENT
 from nodes.ports import Clock
 from nodes.problems import (
     CARD_IN_USE,
@@ -63,25 +64,31 @@ class StationOperator:
         connectors: Mapping[str, str] | None,
         password: str | None,
         certificate_name: str | None = None,
+        lenient: bool | None = None,
     ) -> Answer:
         """Change a station, or add one. An empty ``certificate_name``: it needs no certificate any more."""
         if (flaw := self._flaw(station_id, connectors or {}, certificate_name)) is not None:
             return flaw
         changes: dict[str, Any] = {}
+        status: str | None = None
         if password is not None:
             new_hash = await self._registry.hash_of(password)
             actor = self._gateway.actors.get(station_id)
             if actor is None or actor.connection is None:
                 changes |= {"password_hash": new_hash, "next_password_hash": None}
+            elif (status := await self._gateway.status_of(station_id, actor.dialect.set_password(password))) is None:
+                await self._allow_password(station_id, new_hash, None)
+                detail = "didn't answer: it may use the old password or the new one. Nothing else was changed"
+                return problem(STATION_REFUSED, f"{station_id} {detail}")
+            elif status in ACCEPTING:
+                changes |= _new_password(actor.record, new_hash, status)
             else:
-                is_set = await self._gateway.outcome(station_id, actor.dialect.set_password(password))
-                if is_set is False:
-                    return problem(STATION_REFUSED, f"{station_id} didn't accept the new password; nothing was changed")
-                changes["next_password_hash"] = new_hash
-                if is_set is None:
-                    await self._allow_password(station_id, new_hash)
-                    detail = "didn't answer: it may use the old password or the new one. Nothing else was changed"
-                    return problem(STATION_REFUSED, f"{station_id} {detail}")
+                advice = "nothing was changed. Enter it at the station, and set it here while the station is offline"
+                return problem(
+                    STATION_REFUSED, f"{station_id} didn't accept the new password ({status[:60]}); {advice}"
+                )
+        if lenient is not None:
+            changes["lenient"] = lenient
         if connectors is not None:
             points = sorted((int(connector), point_id) for connector, point_id in connectors.items())
             changes["connectors"] = tuple(ConnectorPoint(*each) for each in points)
@@ -93,11 +100,15 @@ class StationOperator:
         station = replace(station, registration=registration or (Registration.ACCEPTED if is_new else was), **changes)
         await self._registry.save(station)
         actor = self._gateway.actors.get(station_id)
+        if actor is not None and lenient:
+            actor.warnings.withdraw(MAKE_LENIENT)
         if actor is not None and actor.connection is not None:
             if station.certificate_name not in (None, actor.certificate_name):
                 actor.connection.close(1008, "the station needs its certificate")
             elif station.registration is not was:
                 self._gateway.later(BOOT_AGAIN_S, lambda: self._boot_again(station_id))
+            if status == "RebootRequired":
+                self._restart_for_password(actor)
         self._gateway.on_ready(station)
         return self.station(station_id)
 
@@ -123,7 +134,7 @@ class StationOperator:
 
     async def command(self, station_id: str, action: str, payload: Json) -> Answer:
         """Send a call to a station, and return its response."""
-        if self._registry.find(station_id) is None:
+        if (station := self._registry.find(station_id)) is None:
             return _unknown(station_id)
         actor = self._gateway.actors.get(station_id)
         connection = None if actor is None else actor.connection
@@ -142,7 +153,7 @@ class StationOperator:
         command_id = self._gateway.new_id()
         status, response, is_lost = "ANSWERED", dict[str, object](), False
         try:
-            response = await connection.call(action, payload, CALL_TIMEOUT_S, command_id)
+            response = await connection.call(action, payload, CALL_TIMEOUT_S, command_id, is_lenient=station.lenient)
         except CallFailed as error:
             status = "FAILED"
             response = {"code": str(error.code), "description": error.description, "details": error.details}
@@ -151,8 +162,8 @@ class StationOperator:
             response = {"code": "Disconnected", "description": "the connection was lost", "details": {}}
         except TimeoutError:
             status, is_lost = "TIMED_OUT", True
-        if new_password is not None and (is_lost or is_accepted(response)):
-            await self._allow_password(station_id, await self._registry.hash_of(new_password))
+        if new_password is not None and (is_lost or status_in(response) in ACCEPTING):
+            await self._allow_password(station_id, await self._registry.hash_of(new_password), status_in(response))
         return Answer(200, orjson.dumps({"id": command_id, "status": status, "response": response}))
 
     def cards(self, after: str, limit: int) -> Json:
@@ -212,10 +223,17 @@ class StationOperator:
             return "has connected or reported only seconds ago"
         return None
 
-    async def _allow_password(self, station_id: str, new_hash: str) -> None:
-        """Let a station use a new password beside its old one."""
+    async def _allow_password(self, station_id: str, new_hash: str, status: str | None) -> None:
+        """Let a station use a new password, which it has answered with that status."""
         if (station := self._registry.find(station_id)) is not None:
-            await self._registry.save(replace(station, next_password_hash=new_hash))
+            await self._registry.save(replace(station, **_new_password(station, new_hash, status)))
+
+    def _restart_for_password(self, actor: StationActor) -> None:
+        """Restart a station that uses its new password only afterwards, unless that would end a charge."""
+        if actor.may_be_charging or self._point_in_use(actor) is not None:
+            actor.warnings.warn("it uses its new password only after a restart. Restart it when nobody charges")
+        else:
+            self._gateway.send_later(actor.id, actor.dialect.restart())
 
     async def _boot_again(self, station_id: str) -> None:
         """Let a station learn its new registration, if it hasn't asked for it by itself."""
@@ -258,11 +276,23 @@ class StationOperator:
             "registration": station.registration,
             "certificate_name": station.certificate_name,
             "certificate_request": None if actor is None else actor.certificate_request,
-            "has_password": station.has_password,
+            "has_password": station.password_hash is not None,
+            "lenient": station.lenient,
+            "warning": None if actor is None else actor.warnings.last,
+            "warning_ms": None if actor is None else actor.warnings.last_ms,
             "connectors": {
                 str(number): {"point_id": station.point_of(number), "status": status.get(number)} for number in numbers
             },
         }
+
+
+def _new_password(station: Station, new_hash: str, status: str | None) -> dict[str, Any]:
+    """Return the changes for a password that was sent to a station. The old one stays valid until the station uses the new
+    one. A first password is demanded at once, unless the station may not use it yet.
+    """
+    if station.password_hash is None and status == "Accepted":
+        return {"password_hash": new_hash, "next_password_hash": None}
+    return {"next_password_hash": new_hash}
 
 
 def _unknown(station_id: str) -> Answer:

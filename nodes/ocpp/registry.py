@@ -3,7 +3,7 @@
 import asyncio
 import hashlib
 from base64 import b32encode
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from nodes.domain.station import Card, CardDeletion, CardStatus, Registration, Station, canonical_tag
@@ -53,8 +53,11 @@ class StationRegistry:
         """Return a station, also one that nobody has accepted."""
         return self.stations.get(station_id) or self.unknown.get(station_id)
 
-    def welcome(self, station_id: str, connected: Iterable[str]) -> Station:
-        """Return a station that connects; a new one is ``PENDING``. Raises ``NodeBusy`` if too many such are connected."""
+    def welcome(self, station_id: str, connected: Iterable[str], forget: Callable[[str], object]) -> Station:
+        """Return a station that connects; a new one is ``PENDING``. Raises ``NodeBusy`` if too many such are connected.
+
+        ``forget`` is called with the id of one that makes room.
+        """
         known = self.find(station_id)
         if known is not None:
             return known
@@ -64,6 +67,7 @@ class StationRegistry:
             if away is None:
                 raise NodeBusy(f"{UNKNOWN_MAX} unknown stations are connected")
             del self.unknown[away]
+            forget(away)
         station = self.unknown[station_id] = Station(id=station_id, created_ms=self._clock.now_ms())
         return station
 
@@ -135,7 +139,7 @@ class StationRegistry:
         if id_tag is not None and self.cards[id_tag].at(now_ms).status is CardStatus.ACCEPTED:
             return self.cards[id_tag]
         digest = hashlib.sha256(driver_id.encode()).digest()
-        id_tag = f"APP{b32encode(digest).decode()[:17]}"  # 20 characters, the most in OCPP 1.6
+        id_tag = f"APP{b32encode(digest).decode()[:13]}"  # some stations garble one of OCPP's full 20 characters
         return self.cards.get(id_tag) or await self.save_card(
             Card(id_tag=id_tag, driver_id=driver_id, is_app=True, created_ms=now_ms)
         )

@@ -100,6 +100,12 @@ def is_known(version: Version, action: str) -> bool:
     return _validator(version, _name_of(version, action, is_response=False)) is not None
 
 
+def request_schema(version: Version, action: str) -> Json | None:
+    """Return the JSON schema of a call; None: that version has no such action."""
+    name = _name_of(version, action, is_response=False)
+    return _schema(version, name) if name in _names(version) else None
+
+
 def _name_of(version: Version, action: str, *, is_response: bool) -> str:
     if is_response:
         return f"{action}Response"
@@ -118,6 +124,12 @@ def _names(version: Version) -> frozenset[str]:
 
 @cache
 def _load(version: Version, name: str) -> Draft4Validator | Draft6Validator:
-    text = (files("ocpp") / _FOLDERS[version] / "schemas" / f"{name}.json").read_text("utf-8-sig")
     kind = Draft4Validator if version is Version.V1_6 else Draft6Validator
-    return kind(orjson.loads(text), validate_formats=False)
+    return kind(_schema(version, name), validate_formats=False)
+
+
+@cache
+def _schema(version: Version, name: str) -> Json:
+    text = (files("ocpp") / _FOLDERS[version] / "schemas" / f"{name}.json").read_text("utf-8-sig")
+    schema: Json = orjson.loads(text)
+    return schema

@@ -4,7 +4,7 @@ The messages of a station are handled one after the other, also if it connects a
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import replace
 from typing import Protocol
 
@@ -29,7 +29,9 @@ from nodes.ocpp.messages import (
     TransactionReport,
 )
 from nodes.ocpp.registry import StationRegistry
+from nodes.ocpp.repair import repaired
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json
+from nodes.ocpp.station_warnings import MAKE_LENIENT, StationWarnings
 from nodes.ocpp.transactions import Transactions
 from nodes.ocpp.v16 import Dialect16
 from nodes.ports import Clock, Store
@@ -38,6 +40,7 @@ from nodes.request import Ask
 HEARTBEAT_S = 300
 PENDING_S = 10
 """How often a station that isn't accepted asks again, and so how long it takes until it knows that it is."""
+_WITH_ENERGY = ("MeterValues", "StopTransaction", "TransactionEvent")
 
 
 class StationHost(Protocol):
@@ -93,7 +96,8 @@ class StationActor:
         self.connectors = Connectors(station_id, registry, server, clock, ask)
         self.status = self.connectors.status
         self.cards = Authorization(registry, clock, host.is_charging)
-        self.transactions = Transactions(self.connectors, self.cards, registry, server, store, clock)
+        self.warnings = StationWarnings(station_id, registry, clock)
+        self.transactions = Transactions(self.connectors, self.cards, self.warnings, registry, server, store, clock)
         self.status_ms = 0
         """When it last reported the state of a connector that had none."""
         self.has_booted = False
@@ -109,25 +113,41 @@ class StationActor:
         """The station's record."""
         return self.connectors.record
 
-    def answering(self, dialect: Dialect) -> Callable[[str, Json], Awaitable[Json]]:
-        """Return the function that answers calls of a new connection."""
-        self.cards.connected_ms = self._clock.now_ms()
+    async def answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
+        """Answer a call. Raises ``CallFailed`` and ``TryLater``."""
+        async with self.turn:
+            if self.is_deleted:
+                raise TryLater(f"{self.id} was deleted")
+            self._host.check_history()
+            try:
+                response = await self._answer(dialect, action, payload)
+            except StoreError as error:
+                raise TryLater(str(error)) from error
+            except CallFailed as error:
+                if error.code is not ErrorCode.SECURITY_ERROR:  # which the registration says
+                    self.warnings.warn_of_message(f"{action} was refused: {error.description}")
+                raise
+            self._host.check_history()
+        if self.record.registration is Registration.ACCEPTED:
+            self.be_ready(self.connection)
+        return response
 
-        async def answer(action: str, payload: Json) -> Json:
-            async with self.turn:
-                if self.is_deleted:
-                    raise TryLater(f"{self.id} was deleted")
-                self._host.check_history()
-                try:
-                    response = await self._answer(dialect, action, payload)
-                except StoreError as error:
-                    raise TryLater(str(error)) from error
-                self._host.check_history()
-            if self.record.registration is Registration.ACCEPTED:
-                self.be_ready(self.connection)
-            return response
+    async def answer_invalid(self, dialect: Dialect, action: str, payload: object, error: CallFailed) -> Json:
+        """Answer a call that violates its schema: with that error, unless the station is lenient.
 
-        return answer
+        Energy that it reports is billed either way, because a station drops a message after a few errors.
+        """
+        self.heard_ms = self._clock.now_ms()
+        readable = repaired(dialect.version, action, payload)
+        if readable is not None and self.record.lenient:
+            return await self.answer(dialect, action, readable)
+        advice = "" if readable is None else f". {MAKE_LENIENT}"
+        name = "a call" if error.code is ErrorCode.NOT_IMPLEMENTED else action
+        self.warnings.warn_of_message(f"{name} was refused: {error.description}{advice}")
+        if readable is not None and action in _WITH_ENERGY:
+            with suppress(CallFailed):
+                await self.answer(dialect, action, readable)
+        raise error
 
     @property
     def is_ready(self) -> bool:

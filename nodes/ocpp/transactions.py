@@ -28,6 +28,7 @@ from nodes.ocpp.messages import (
 )
 from nodes.ocpp.pending import STANDBY_WH, authorizes, counted_wh, is_whole, joined, needs_no_card, with_pending
 from nodes.ocpp.registry import StationRegistry
+from nodes.ocpp.station_warnings import StationWarnings
 from nodes.ports import Clock, Store
 
 _REFUSED_MS = 7 * 86_400_000
@@ -51,6 +52,7 @@ class Transactions:
         self,
         connectors: Connectors,
         cards: Authorization,
+        warnings: StationWarnings,
         registry: StationRegistry,
         server: NodeActor,
         store: Store,
@@ -61,6 +63,7 @@ class Transactions:
         self._id = connectors.id
         self._connectors = connectors
         self._cards = cards
+        self._warnings = warnings
         self._registry = registry
         self._server = server
         self._store = store
@@ -68,7 +71,7 @@ class Transactions:
 
     async def record(self, report: TransactionReport) -> TransactionAnswer:
         """Record a report, whatever has been recorded of its transaction before. Raises ``TryLater`` and ``StoreError``."""
-        name = report.transaction_id or _new_transaction_id(self._id, report)
+        name = report.transaction_id or self._begun_again(report) or _new_transaction_id(self._id, report)
         # 1. The session, if there is one: in memory while its end is awaited, or else in the store
         session, point = self._in_memory(name)
         if session is None and name in _NO_IDS and report.seq_no is None:
@@ -200,7 +203,11 @@ class Transactions:
     async def _report(self, point: Point, known: PendingTransaction) -> None:
         """Record readings, and the end."""
         command = ReportTransaction(self._id, known.id, known.readings, known.ended_ms, known.reason)
+        session = None if known.ended_ms is None else transaction_of(point, self._id, known.id)
+        before_wh = session.energy_wh if session is not None and session.is_open else None
         await self._connectors.command(point.id, command)
+        if session is not None and before_wh is not None and (doubt := _doubt(session, before_wh)) is not None:
+            self._warnings.warn(f"session {session.id} is billed {session.energy_wh} Wh, but {doubt}")
         if known.ended_ms is not None:
             await self._connectors.apply_waiting_fault(point)
 
@@ -227,6 +234,7 @@ class Transactions:
         if is_to_come and known.next_seq_no is not None and known.ended_ms is None:
             return TransactionAnswer(known.id, self._check(report, None))
         _log.error("station %s: connector %s has no point; not billed: %s", self._id, known.connector, report)
+        self._warnings.keep(f"transaction {known.id} is not billed: no charging point is known for it")
         return TransactionAnswer(known.id, CardAnswer(CardStatus.INVALID))
 
     async def _set_pending(self, name: str, pending: PendingTransaction | None) -> None:
@@ -259,6 +267,21 @@ class Transactions:
                 return session, point
         return None, None
 
+    def _begun_again(self, start: TransactionReport) -> str | None:
+        """Return the id of the running transaction that a start of OCPP 1.6 repeats with another time. A new one can't begin
+        at the same register after energy has flowed, unless the meter counts each from 0.
+        """
+        point = self._connectors.point(start.connector)
+        session = None if point is None else point.session
+        if session is None or session.station_id != self._id or not (session.meter_start_wh and session.energy_wh):
+            return None
+        has_same_register = [register_wh for _, register_wh in start.readings] == [session.meter_start_wh]
+        return (
+            session.transaction_id
+            if has_same_register and session.id_tag == canonical_tag(start.id_tag or "")
+            else None
+        )
+
     def _only_open(self, report: TransactionReport) -> tuple[Session | None, Point | None]:
         """Return the session that a station ends without knowing its id, if there is no doubt which it is: by its card, or
         because its connector is the only one, or no longer in use.
@@ -278,6 +301,17 @@ class Transactions:
 def _blocked(card: CardAnswer | None) -> CardAnswer | None:
     """Return the answer for a card that can't have the point."""
     return replace(card, status=CardStatus.BLOCKED) if card is not None and card.status is CardStatus.ACCEPTED else card
+
+
+def _doubt(ended: Session, before_wh: int) -> str | None:
+    """Return why an operator should look at a bill. ``before_wh``: its energy before the closing reading."""
+    if ended.meter_stop_wh is None:
+        return "the station has sent no energy register. Let it sample Energy.Active.Import.Register"
+    if ended.implausible_wh is not None:
+        return "its last reading is implausible"
+    if ended.meter_peak_wh is not None or ended.energy_wh < before_wh - STANDBY_WH:
+        return "the meter's register went back"
+    return None
 
 
 def _new_transaction_id(station_id: str, report: TransactionReport) -> str:

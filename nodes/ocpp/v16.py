@@ -116,6 +116,10 @@ class Dialect16(Dialect):
         """See ``Dialect.ask_status``."""
         return "TriggerMessage", {"requestedMessage": "StatusNotification", "connectorId": connector}
 
+    def restart(self) -> Call:
+        """See ``Dialect.restart``."""
+        return "Reset", {"type": "Soft"}
+
     def set_password(self, password: str) -> Call:
         """See ``Dialect.set_password``: the key is sent in hexadecimal."""
         return "ChangeConfiguration", {"key": "AuthorizationKey", "value": in_hexadecimal(password)}

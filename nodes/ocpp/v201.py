@@ -128,6 +128,10 @@ class Dialect201(Dialect):
         """See ``Dialect.ask_status``. Stations reject it unless it names one of the EVSE's connectors (F06.FR.12)."""
         return "TriggerMessage", {"requestedMessage": "StatusNotification", "evse": {"id": connector, "connectorId": 1}}
 
+    def restart(self) -> Call:
+        """See ``Dialect.restart``."""
+        return "Reset", {"type": "OnIdle"}
+
     def set_password(self, password: str) -> Call:
         """See ``Dialect.set_password``."""
         where = {"component": {"name": "SecurityCtrlr"}, "variable": {"name": "BasicAuthPassword"}}

@@ -102,7 +102,9 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
             http,
             "putStation",
             asked,
-            lambda: operator.put(station_id, body.registration, body.connectors, body.password, body.certificate_name),
+            lambda: operator.put(
+                station_id, body.registration, body.connectors, body.password, body.certificate_name, body.lenient
+            ),
         )
 
     @router.delete(

@@ -41,6 +41,10 @@ class StationBody(Body):
         description="common name (CN) of the client certificate that it must present, by OCPP its serial number. Then no "
         "password is accepted. Empty: it needs no certificate any more",
     )
+    lenient: StrictBool | None = Field(
+        default=None,
+        description="whether its messages are accepted although they violate OCPP, as far as their meaning is clear",
+    )
 
 
 class ConnectorAnswer(AnswerModel):
@@ -63,7 +67,13 @@ class StationAnswer(AnswerModel):
     connected: bool
     last_seen_ms: Millis | None
     registration: Registration
-    has_password: bool
+    has_password: bool = Field(description="whether it must send one")
+    lenient: bool = False
+    warning: str | None = Field(
+        default=None,
+        description="the last thing since the node's start that its operator should look at, such as a refused message",
+    )
+    warning_ms: Millis | None = None
     certificate_name: str | None = Field(
         description="common name of the client certificate that it must present; null: it needs none"
     )

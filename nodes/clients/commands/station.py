@@ -49,7 +49,7 @@ async def list_stations(context: CommandContext) -> None:
 
 
 async def show(context: CommandContext, station: StationArgument) -> None:
-    """Show a station with its connectors."""
+    """Show a station with its connectors, and its last warning."""
     _print(context, await _stations(context).get(station))
 
 
@@ -78,6 +78,12 @@ async def accept(
             help="Demand a client certificate with this common name, usually the serial number. '' ends the demand.",
         ),
     ] = None,
+    lenient: Annotated[
+        bool | None,
+        typer.Option(
+            "--lenient/--strict", help="Accept messages that violate OCPP, or refuse them (a new station's default)."
+        ),
+    ] = None,
 ) -> None:
     """Let a station charge, or change its points, password or certificate. It need not have connected before."""
     points = _parse_connectors(connectors)
@@ -97,6 +103,7 @@ async def accept(
             connectors=points or None,
             password=password,
             certificate_name=certificate_name,
+            lenient=lenient,
         ),
     )
 

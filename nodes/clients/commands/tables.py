@@ -101,6 +101,8 @@ def stations_table(stations: "Iterable[Station]", localizer: Localizer, now_ms: 
         status = station_status(station, localizer)
         if not station.connected and station.last_seen_ms is not None:
             status.append(f"\n{localizer('since')} {localizer.moment(station.last_seen_ms, now_ms)}")
+        if station.warning is not None:
+            status.append(f"\n{localizer('station_warning')}", "yellow")
         table.add_row(
             Text(plain(station.id)),
             status,

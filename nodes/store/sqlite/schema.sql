@@ -152,6 +152,7 @@ CREATE TABLE station (
   certificate_name VARCHAR,
   pending TEXT,
   inoperative TEXT,
+  lenient BOOLEAN,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

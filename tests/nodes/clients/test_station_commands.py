@@ -113,6 +113,13 @@ def test_a_station_can_be_accepted_before_it_connects(station: CommandRunner) ->
     assert station.one("reject", "LATER")["registration"] == "REJECTED"
 
 
+def test_a_station_is_lenient_until_it_is_made_strict(station: CommandRunner, nodes: Nodes) -> None:
+    assert ask(f"{nodes[1].url}/v1/stations/ODD", "PUT", {"registration": "ACCEPTED"}).status == 200
+    assert "deviations from OCPP are accepted" in station.run("accept", "ODD", "--lenient").stdout
+    assert station.one("accept", "ODD")["lenient"]
+    assert not station.one("accept", "ODD", "--strict")["lenient"]
+
+
 def test_a_certificate_is_demanded_until_its_name_is_emptied(station: CommandRunner, nodes: Nodes) -> None:
     assert ask(f"{nodes[1].url}/v1/stations/SAFE", "PUT", {"registration": "ACCEPTED"}).status == 200
     assert "certificate: SN-1" in station.run("accept", "SAFE", "--certificate-name", "SN-1").stdout

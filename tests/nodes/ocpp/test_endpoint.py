@@ -12,7 +12,7 @@ from ocpp.v16 import call
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
 from nodes.ocpp import registry
-from tests.nodes.ocpp.stations import Site, connected, site
+from tests.nodes.ocpp.stations import Site, connected, site, strict
 
 PASSWORD = "a-long-password-1"
 
@@ -83,6 +83,39 @@ async def test_a_password_is_changed_by_ocpp(place: Site) -> None:
     with pytest.raises(InvalidStatus):
         async with connected(place.url, **basic("CP1", PASSWORD)):
             pass
+
+
+@pytest.mark.parametrize(("status", "without"), [("Accepted", 401), ("RebootRequired", 101)])
+async def test_a_first_password_is_demanded_when_the_station_has_it(place: Site, status: str, without: int) -> None:
+    """One that needs a restart for it is restarted, and may connect without it until then."""
+    await place.accept()
+    async with connected(place.url) as station:
+        station.answers["ChangeConfiguration"] = status
+        assert (await place.ask("PUT", "/v1/stations/CP1", password=PASSWORD))["has_password"] is (without == 401)
+        if status == "RebootRequired":
+            assert await station.heard("Reset") == {"type": "Soft"}
+    assert [await status_of(place, "CP1", password) for password in (None, PASSWORD, None)] == [without, 101, 401]
+
+
+async def test_a_station_that_charges_is_not_restarted_for_its_password(place: Site) -> None:
+    await place.accept()
+    async with strict(place) as station:
+        await station.shows("Charging")
+        station.answers["ChangeConfiguration"] = "RebootRequired"
+        assert "only after a restart" in (await place.ask("PUT", "/v1/stations/CP1", password=PASSWORD))["warning"]
+        await station.heard("ChangeConfiguration")
+
+
+@pytest.mark.parametrize("path", ["/CP1", "CP1/", "CP1/CP1"])
+async def test_the_address_at_the_station_may_end_with_a_slash_or_its_id(place: Site, path: str) -> None:
+    await place.accept()
+    async with connected(place.url, path) as station:
+        assert (await station.boot()).status == "Accepted"
+
+
+async def test_a_handshake_may_say_that_it_has_no_body(place: Site) -> None:
+    async with connected(place.url, additional_headers={"Content-Length": "0"}) as station:
+        assert (await station.boot()).status == "Pending"
 
 
 async def test_many_wrong_passwords_are_not_checked(place: Site) -> None:
@@ -174,7 +207,7 @@ async def test_strangers_cannot_fill_the_memory(place: Site, monkeypatch: pytest
         async with connected(place.url, f"X{number}") as station:
             assert (await station.boot()).status == "Pending"
     await asyncio.sleep(0)
-    assert len((await place.ask("GET", "/v1/stations"))["items"]) == 5
+    assert len((await place.ask("GET", "/v1/stations"))["items"]) == len(place.node.stations.actors) == 5
 
 
 async def test_a_flood_of_boots_writes_nothing(place: Site) -> None:

@@ -225,7 +225,7 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 async def test_stations_and_cards_of_schema_4_stay_as_they_are(postgres_server: Postgres, url: URL) -> None:
     await filled(url)
     as_schema_4 = """
-        alter table station drop certificate_name, drop pending, drop inoperative;
+        alter table station drop certificate_name, drop pending, drop inoperative, drop lenient;
         alter table card drop is_deleted, drop deletions, drop concurrent;
         update node set schema_version = 4;
         insert into station (id, registration, connectors, created_ms) values ('CP1', 'PENDING', '[]', 1);

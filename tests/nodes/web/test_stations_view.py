@@ -1,8 +1,10 @@
 """Charging stations and cards on the operator's page, and what their drivers see."""
 
+import json
 import re
 
 import pytest
+from websockets.sync.client import connect
 
 from tests.nodes.charging_station import charging_station
 from tests.nodes.web.browser_user import BrowserUser, press_and_confirm, wait_until
@@ -62,6 +64,28 @@ def test_a_driver_sees_what_the_station_measures(network: Network, user: Browser
         page.wait_for_selector("text=/R.?[0-9]/")
         ended = ask(f"{url}/v1/sessions?driver_id=Rui").json["items"][0]
         assert re.fullmatch(r"COMPLETED|ACTIVE", ended["status"])
+
+
+@pytest.mark.parametrize("width", [1280, 390])
+def test_a_refused_message_is_shown_as_text_and_the_station_is_made_lenient(
+    network: Network, user: BrowserUser, width: int
+) -> None:
+    url, name = network.server1.url, f"ODD-{width}"
+    boot = {"chargePointVendor": "<b>A Vendor With A Long Name</b>", "chargePointModel": "M"}
+    with connect(f"{url.replace('http', 'ws')}/ocpp/{name}", subprotocols=["ocpp1.6"]) as connection:
+        connection.send(json.dumps([2, "1", "BootNotification", boot]))
+        assert json.loads(connection.recv())[0] == 4
+        page = user.open(network.client_1.url, "/#/operator", width=width)
+        station = page.locator(".station", has_text=name)
+        station.get_by_text(boot["chargePointVendor"]).wait_for()
+        station.get_by_role("button", name="Accept").click()
+        page.get_by_role("dialog").get_by_label("Connector 1").select_option(index=1)
+        page.get_by_label("Messages that violate OCPP").select_option("lenient")
+        page.locator("dialog .primary").click()
+        page.wait_for_selector(f".toast >> text={name} has been accepted")
+        connection.send(json.dumps([2, "2", "BootNotification", boot]))
+        assert json.loads(connection.recv())[2]["status"] == "Accepted"
+    assert ask(f"{url}/v1/stations/{name}?force=true", "DELETE").status == 200
 
 
 def test_a_card_is_blocked_with_a_switch(network: Network, user: BrowserUser) -> None:

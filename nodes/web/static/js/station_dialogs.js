@@ -35,15 +35,18 @@ export async function askForPoints(station, stations) {
   const certificate = formField({ id: "station-certificate", label: t("station.certificate_name"), check: (text) => (text.trim() === nameBefore ? {} : /^[ -~]*$/.test(text) ? { value: text.trim() } : { flaw: t("station.certificate_rule") }), maxlength: 64, spellcheck: "false" });
   certificate.fill(nameBefore);
   certificate.element.append(h("small", { class: "soft" }, t("station.certificate_hint")));
+  const deviations = formField({ id: "station-lenient", label: t("station.deviations"), options: [["", t("station.strict")], ["lenient", t("station.lenient")]] });
+  deviations.fill(station.lenient ? "lenient" : "");
   const title = t(station.registration === "ACCEPTED" ? "station.points_of" : "station.accept_ask", { id: station.id });
   const yes = t(station.registration === "ACCEPTED" ? "save" : "station.accept");
-  return ask(title, [fields, more, password.element, certificate.element, error], yes, () => {
+  return ask(title, [fields, more, password.element, certificate.element, deviations.element, error], yes, () => {
     const connectors = Object.fromEntries(selects.map((select, at) => [at + 1, select.value]).filter(([, id]) => id !== ""));
     const ids = Object.values(connectors);
     const { value, flaw } = password.read();
     const name = certificate.read();
+    const lenient = deviations.input.value === "lenient";
     setChildren(error, ids.length === 0 ? t("station.choose") : new Set(ids).size < ids.length ? t("station.twice") : "");
-    return error.textContent !== "" || (flaw ?? name.flaw) !== undefined ? null : { connectors, password: value, certificate_name: name.value };
+    return error.textContent !== "" || (flaw ?? name.flaw) !== undefined ? null : { connectors, password: value, certificate_name: name.value, lenient: lenient === Boolean(station.lenient) ? undefined : lenient };
   });
 }
 

@@ -88,7 +88,7 @@ export function stationList({ cards, down }) {
       reject: button("reject", async (station) => (await confirm(t("station.reject_ask", { id: station.id }), t("station.reject"), t("cancel"))) && run(card, () => changeStation(station, { registration: "REJECTED" }), t("station.rejected", { id: station.id }))),
       remove: h("button", { type: "button", class: "small", title: t("station.delete"), "aria-label": t("station.delete"), onclick: () => askToRemove(card.station) }, icon("trash")),
     };
-    const card = h("li", { class: "card node station" }, h("div", { class: "body" }, h("p", { class: "line" }, h("strong", {}), h("span", { class: "tag state" })), h("p", { class: "reason" }), h("ul", { class: "connectors" }), h("div", { class: "buttons" }, Object.values(actions))));
+    const card = h("li", { class: "card node station" }, h("div", { class: "body" }, h("p", { class: "line" }, h("strong", {}), h("span", { class: "tag state" })), h("div", {}, h("p", { class: "reason" }), h("p", { class: "error" })), h("ul", { class: "connectors" }), h("div", { class: "buttons" }, Object.values(actions))));
     card.actions = actions;
     card.isBusy = false;
     return card;
@@ -104,7 +104,8 @@ export function stationList({ cards, down }) {
     const model = [station.vendor, station.model].filter(Boolean).join(" ");
     const seen = station.connected || station.last_seen_ms === null ? null : t("station.seen", { ago: ago(now() - station.last_seen_ms) });
     const certificate = station.certificate_name && t("station.certificate", { name: station.certificate_name });
-    setText(facts, [model, station.protocol?.replace("ocpp", "OCPP "), certificate, station.node, seen].filter(Boolean).join(" · "));
+    setText(facts.lastChild, station.warning ? t("station.warning", { ago: ago(now() - station.warning_ms), text: station.warning }) : "");
+    setText(facts.firstChild, [model, station.protocol?.replace("ocpp", "OCPP "), certificate, station.node, seen].filter(Boolean).join(" · "));
     keyed(connectors, Object.entries(station.connectors), ([number]) => number, ([number]) => newConnector(card, Number(number)), (row, [, connector]) => fillConnector(row, connector, card));
     const { accept, points: choose, restart: again, reject } = card.actions;
     accept.hidden = isAccepted;

@@ -1,0 +1,186 @@
+"""Stations whose firmware deviates from OCPP: nothing is lost, the operator is told, and can let them."""
+
+import asyncio
+import json
+from collections.abc import AsyncIterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+import websockets
+from hypothesis import given
+from hypothesis import strategies as st
+from websockets.exceptions import InvalidStatus
+
+from nodes.ocpp.repair import repaired
+from nodes.ocpp.schemas import Version, check
+from tests.nodes.ocpp.stations import POINTS, Site, Station201, ago, connected, site, site_with_cards
+from tests.nodes.ocpp.test_gateway_16 import reading, start, stop
+from tests.nodes.ocpp.test_transactions import Transaction
+
+BOOT = {"chargePointVendor": "A Vendor With A Long Name GmbH", "chargePointModel": "M", "iccid": None}
+ENERGY = {"value": "6000"}
+TIME = "2026-12-18T10:00:00Z"
+
+
+@pytest.fixture
+async def place(tmp_path: Path) -> AsyncIterator[Site]:
+    async with site_with_cards(tmp_path) as running:
+        yield running
+
+
+def raw(place: Site, name: str = "CP1", protocol: str | None = "ocpp1.6") -> Any:
+    return websockets.connect(f"{place.url}/{name}", subprotocols=protocol and [protocol])
+
+
+async def send(connection: Any, action: str, payload: object) -> Any:
+    """Return the payload of the response, or the code of the error."""
+    await connection.send(json.dumps([2, "1", action, payload]))
+    return json.loads(await connection.recv())[2]
+
+
+async def warning(place: Site, name: str = "CP1") -> str:
+    return (await place.ask("GET", f"/v1/stations/{name}"))["warning"]
+
+
+async def test_a_station_that_cannot_boot_is_listed_with_the_reason_and_boots_when_lenient(tmp_path: Path) -> None:
+    async with site(tmp_path) as place, raw(place) as station:
+        assert await send(station, "BootNotification", BOOT | {"iccid": ""}) == "PropertyConstraintViolation"
+        assert (await warning(place)).startswith("BootNotification was refused: chargePointVendor: ")
+        assert (await warning(place)).endswith("Make the station lenient to accept it")
+        assert (await place.accept(lenient=True))["warning"] is None
+    async with site(tmp_path) as place, raw(place) as station:
+        assert (await send(station, "BootNotification", BOOT))["status"] == "Accepted"
+        assert (await place.ask("GET", "/v1/stations/CP1"))["vendor"] == BOOT["chargePointVendor"]
+        assert await send(station, "Authorize", {}) == "OccurenceConstraintViolation"
+        assert await send(station, "Dance", {}) == "NotImplemented"
+
+
+@pytest.mark.parametrize("lenient", [False, True])
+@pytest.mark.parametrize(
+    "deviation",
+    [
+        {"idTag": "X" * 21},
+        {"transactionData": None},
+        {"reason": "Bored"},
+        {"connectorId": 1},
+        {"meterStop": 7_000.4},
+        {"meterStop": "7000"},
+        {"transactionData": [{"timestamp": TIME, "sampledValue": [{"value": "50", "unit": "Hz"}]}]},
+    ],
+    ids=str,
+)
+async def test_a_stop_that_violates_its_schema_is_billed_once(place: Site, deviation: Any, lenient: bool) -> None:
+    await place.accept(lenient=lenient)
+    async with raw(place) as station:
+        begin = {"connectorId": 1, "idTag": "TAG1", "meterStart": 1_000, "timestamp": ago(minutes=30)}
+        number = (await send(station, "StartTransaction", begin))["transactionId"]
+        end = {"transactionId": number, "meterStop": 7_000, "timestamp": ago(seconds=1)} | deviation
+        assert [isinstance(await send(station, "StopTransaction", end), dict) for _ in range(2)] == [lenient] * 2
+    assert [(each["energy_wh"], each["status"]) for each in await place.sessions("ana")] == [(6_000, "COMPLETED")]
+
+
+async def test_a_refused_start_takes_no_point(place: Site) -> None:
+    async with raw(place) as station:
+        begin = {"connectorId": 1, "idTag": "TAG1", "meterStart": "0", "timestamp": ago(seconds=0)}
+        assert await send(station, "StartTransaction", begin) == "TypeConstraintViolation"
+    assert await place.sessions("ana") == []
+
+
+async def test_refusals_are_logged_now_and_then_and_not_for_strangers(
+    place: Site, caplog: pytest.LogCaptureFixture
+) -> None:
+    for name in ("CP1", "STRANGER"):
+        async with raw(place, name) as station:
+            for _ in range(5):
+                await send(station, "Heartbeat", {"a\nb": 1})
+    (line,) = (each.getMessage() for each in caplog.records if each.name == "nodes.ocpp.station_warnings")
+    assert line.startswith("station CP1: Heartbeat was refused")
+    assert "\n" not in line
+
+
+async def test_a_lenient_station_needs_no_subprotocol_and_may_answer_anything(place: Site) -> None:
+    with pytest.raises(InvalidStatus):
+        await raw(place, protocol=None)
+    assert "subprotocols" in await warning(place)
+    await place.accept(lenient=True)
+    async with raw(place, protocol=None) as station:
+        assert (await send(station, "BootNotification", BOOT))["status"] == "Accepted"
+        assert await warning(place) is None
+        keys = {"configurationKey": [{"key": "K", "readonly": True, "value": "x" * 551}]}
+        asking = asyncio.ensure_future(place.ask("POST", "/v1/stations/CP1/commands", action="GetConfiguration"))
+        await station.send(json.dumps([3, json.loads(await station.recv())[1], keys]))
+        assert (await asking)["response"] == keys
+
+
+async def test_the_identifier_of_an_app_is_shorter_than_ocpp_allows(place: Site) -> None:
+    async with connected(place.url) as station:
+        await station.boot()
+        await place.ask("POST", f"/v1/points/{POINTS[0]}/start", 201, driver_id="guest")
+        assert len((await station.heard("RemoteStartTransaction"))["id_tag"]) == 16
+
+
+async def test_a_start_that_is_repeated_with_another_time_is_billed_once(place: Site) -> None:
+    async with connected(place.url) as station:
+        first = await start(station, at=ago(minutes=50))
+        await station.call(reading(first.transaction_id, 4_000, ago(minutes=30)))
+        second = await start(station, at=ago(minutes=20))
+        assert (second.transaction_id, second.id_tag_info["status"]) == (first.transaction_id, "Accepted")
+        await stop(station, second.transaction_id, 7_000)
+    assert [each["energy_wh"] for each in await place.sessions("ana")] == [6_000]
+    assert await warning(place) is None
+
+
+@pytest.mark.parametrize("last_wh", [20_000, 6_000])
+async def test_a_register_that_goes_back_at_the_end_is_pointed_out(place: Site, last_wh: int) -> None:
+    async with connected(place.url) as station:
+        begun = await start(station, register=20_000, at=ago(minutes=50))
+        await station.call(reading(begun.transaction_id, 25_900, ago(minutes=5)))
+        await stop(station, begun.transaction_id, last_wh)
+    (session,) = await place.sessions("ana")
+    assert await warning(place) == (
+        f"session {session['id']} is billed {session['energy_wh']} Wh, but the meter's register went back"
+    )
+
+
+async def test_a_charge_without_any_reading_is_pointed_out(place: Site) -> None:
+    event = Transaction()
+    async with connected(place.url, kind=Station201) as station:
+        await station.call(event("Authorized", 1, "TAG1"))
+        await station.call(event("EVDeparted"))
+    assert "is billed 0 Wh, but the station has sent no energy register" in await warning(place)
+
+
+@pytest.mark.parametrize(
+    ("sample", "kept"),
+    [
+        ({"value": "50", "measurand": "Frequency", "unit": "Hz"}, None),
+        ({"value": "50", "measurand": "Mood"}, None),
+        ({"value": "50", "phase": "L4"}, None),
+        ({"value": 1.5, "unit": "KWH", "context": "Sample.Other"}, {"value": "1.5", "unit": "kWh", "context": "Other"}),
+    ],
+)
+def test_a_sample_of_unknown_meaning_is_not_taken_for_energy(sample: Any, kept: Any) -> None:
+    payload = {"connectorId": 1, "meterValue": [{"timestamp": TIME, "sampledValue": [sample, ENERGY]}]}
+    (value,) = repaired(Version.V1_6, "MeterValues", payload)["meterValue"]
+    assert value["sampledValue"] == [*filter(None, [kept]), ENERGY]
+
+
+VALUES = st.recursive(
+    st.none() | st.booleans() | st.integers() | st.floats(allow_nan=False) | st.text(max_size=10),
+    lambda inner: st.lists(inner, max_size=2) | st.dictionaries(st.sampled_from(["id", "type", "value"]), inner),
+    max_leaves=4,
+)
+
+
+@given(st.data())
+def test_a_repaired_payload_fits_its_schema(data: st.DataObject) -> None:
+    sample = {"value": 1, "unitOfMeasure": {"unit": "Wh"}}
+    meter_value = {"timestamp": TIME, "sampledValue": [sample]}
+    info, evse = {"transactionId": "t", "stoppedReason": "Local"}, {"id": 1}
+    payload = {"eventType": "Ended", "timestamp": TIME, "triggerReason": "EVDeparted", "seqNo": 1, "offline": True}
+    payload |= {"transactionInfo": info, "evse": evse, "meterValue": [meter_value]}
+    part = data.draw(st.sampled_from(range(5)).map([payload, info, evse, meter_value, sample].__getitem__))
+    part[data.draw(st.sampled_from([*part, "unknown"]))] = data.draw(VALUES)
+    if (found := repaired(Version.V2_0_1, "TransactionEvent", payload)) is not None:
+        check(Version.V2_0_1, "TransactionEvent", found)
