@@ -128,8 +128,8 @@ def sweep(
 
     ::
 
-        sweep = recarga.sweep("supermarket.yaml", {"network.points_per_node": [2, 4, 8]}, mode="model")
-        sweep.figures[["network.points_per_node", "served_share", "waiting_mean_s"]]
+        sweep = recarga.sweep("supermarket.yaml", {"network.sites.0.chargers.count": [2, 4, 8]}, mode="model")
+        sweep.figures[["network.sites.0.chargers.count", "served_share", "waiting_mean_s"]]
     """
     if mode not in ("virtual", "model"):
         raise ScenarioError(f"mode: expected virtual or model, found {mode!r}")

@@ -67,6 +67,7 @@ class Sweeping(SweepPlan):
                 verdict=report.verdict,
                 explanation=report.explanation,
                 answer=report.answer,
+                warnings=report.warnings,
                 cells=len(report.cells),
                 runs=report.runs,
                 reused=played.reused,
@@ -75,6 +76,8 @@ class Sweeping(SweepPlan):
             )
             return
         console().print(_table(report))
+        for message in report.warnings:  # beside the figures: what was printed at the start has scrolled away
+            console().print(Text(f"WARNING: {message}", style="bold yellow"))
         if report.answer:
             console().print(report.answer, markup=False)
         console().print(f"{report.verdict}: {f'{report.scope} ' if report.scope else ''}{report.explanation}")

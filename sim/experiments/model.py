@@ -111,6 +111,8 @@ class SweepReport:
     """``virtual``, or ``model``: without nodes."""
     answer: str = ""
     """From which value on the limits hold, where one numeric setting varies; else empty."""
+    warnings: list[str] = field(default_factory=list)
+    """What to know before reading the figures, such as that a setting has no effect."""
 
     @property
     def runs(self) -> int:

@@ -2,9 +2,9 @@
 
 import os
 import shlex
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from hashlib import sha256
 from pathlib import Path
@@ -25,6 +25,8 @@ from sim.experiments.summary import SweepOptions, summarise
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import load_sweep
 from sim.scenario.modes import warnings_without_nodes, without_effect
+from sim.scenario.overridden import overriding
+from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
 
 Warn = Callable[[Iterable[str]], None]
@@ -68,11 +70,13 @@ class SweepPlan:
         first one.
         """
         axes = axes_of(self.settings.set, self.changes)
-        self._check_effect(axes, warn)
+        varied = [axis.path for axis in axes if len(axis.values) > 1]
+        no_effect = list(self._check_effect_in_mode(varied))
         cells = cells_of(self.scenario, axes)
+        no_effect += self._check_effect_in_scenario(varied, cells)
         city = Fleet(cells[0].loaded.scenario).city  # reads the files that the scenario names
         ignored = [] if self.has_nodes else warnings_without_nodes(cells[0].loaded.scenario)
-        warn([*repeated(self.changes), *cells[0].loaded.warnings(), *city.warnings, *ignored])
+        warn([*no_effect, *repeated(self.changes), *cells[0].loaded.warnings(), *city.warnings, *ignored])
         chosen = self.settings.warm_up
         warm_up = _usual_warm_up(cells) if chosen is None else chosen
         _check_length(warm_up, cells)
@@ -88,18 +92,33 @@ class SweepPlan:
                 again = f"the results are in {folder}, and the same command goes on from there"
                 raise SweepInterrupted(f"interrupted; {again}") from None
         report = summarise(options, schedule, lambda result: _link(results, folder, result))
+        if no_effect:  # an answer would ascribe the result to the setting
+            report = replace(report, answer="", warnings=[*no_effect, *report.warnings])
         write_sweep(report, folder)
         return PlayedSweep(report, folder, schedule.reused)
 
-    def _check_effect(self, axes: Sequence[Axis], warn: Warn) -> None:
-        """Raise ``BadSweep`` if a setting that varies has no effect without nodes; in virtual time, warn."""
-        varied = [axis.path for axis in axes if len(axis.values) > 1]
+    def _check_effect_in_mode(self, varied: Sequence[str]) -> Iterator[str]:
+        """Raise ``BadSweep`` if a setting that varies has no effect without nodes; in virtual time, yield a warning."""
         for path in without_effect(varied, has_nodes=self.has_nodes):
             where = "in virtual time" if self.has_nodes else "without nodes (--mode model)"
             message = f"{path}: has no effect {where}, so all its values give the same figures"
             if not self.has_nodes:
                 raise BadSweep(message)
-            warn([message])
+            yield message
+
+    def _check_effect_in_scenario(self, varied: Sequence[str], cells: Sequence[Cell]) -> Iterator[str]:
+        """Raise ``BadSweep`` if other parts of the scenario override a setting that varies, in all cells. Yield a warning
+        instead if the sweep is one that has to keep working.
+        """
+        scenarios = [cell.loaded.scenario for cell in cells]
+        for path in varied:
+            found = overriding(scenarios[0], path, has_nodes=self.has_nodes)
+            if found is None or not all(overriding(each, path, has_nodes=self.has_nodes) for each in scenarios):
+                continue
+            message = f"{path}: has no effect in this scenario, because {found.reason}; {found.advice}"
+            if not self.has_nodes or not all(map(_is_released, scenarios)):
+                raise BadSweep(message)
+            yield message
 
     def _folder_name(self, cell: Cell, axes: Sequence[Axis], warm_up: WarmUp) -> str:
         """Return the default folder. It is the same for the same sweep with more replications, so that it is resumed."""
@@ -174,6 +193,14 @@ def settings_of(scenario: Path, given: dict[str, object]) -> Sweep:
 def cores() -> int:
     """Return the default number of parallel processes."""
     return os.cpu_count() or 1
+
+
+def _is_released(scenario: Scenario) -> bool:
+    """Whether the release (``docs/compatibility.md``) may have swept the scenario: it had no sites, and replayed ACN-Data
+    only.
+    """
+    replay = scenario.fleet.replay
+    return not scenario.network.sites and (replay is None or replay.format == "acn")
 
 
 def _usual_warm_up(cells: Sequence[Cell]) -> WarmUp:

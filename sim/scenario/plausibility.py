@@ -23,6 +23,7 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     yield from _powers(scenario)
     yield from _durations(scenario)
     yield from _places(scenario)
+    yield from _beside_replay(scenario)
     for number, limit in enumerate(scenario.slo):
         if (share := _share_in_percent(limit.comparison)) is not None:
             name, value = share
@@ -91,6 +92,18 @@ def _places(scenario: Scenario) -> Iterator[Finding]:
         if seen < min(points, _FEW_POINTS) and any(kind.walk_up_share >= 0.5 for kind in fleet.classes):
             message = f"a driver sees {seen:.1g} of {points} points on average, as they are scattered over network.area"
             yield ("network",), f"{message}; for chargers at one place, use network.sites"
+
+
+def _beside_replay(scenario: Scenario) -> Iterator[Finding]:
+    """Yield chargers that a replay doesn't use."""
+    network = scenario.network
+    if scenario.fleet.replay is None:
+        return
+    if any(site.chargers is not None for site in network.sites):
+        message = "replayed vehicles use only their recorded stations, so the chargers of sites stay unused"
+        yield ("network", "sites"), f"{message} and lower the occupancy; remove the sites, or fleet.replay"
+    if "points_per_node" in network.model_fields_set and network.points_per_node is not None:
+        yield ("network", "points_per_node"), "has no effect, because fleet.replay makes one point per recorded station"
 
 
 def _share_in_percent(limit: Comparison) -> tuple[str, float] | None:

@@ -277,3 +277,40 @@ def test_a_setting_that_is_given_twice_is_a_warning(tmp_path: Path) -> None:
     )
     assert said.code == 0
     assert "for several values write --set network.points_per_node=3,4" in " ".join(said.err.split())
+
+
+def _replay(folder: Path, file_format: str) -> Path:
+    (folder / "acn.csv").write_text(
+        "arrival,departure,delivered_energy (kWh),station_id\n2026-05-04 07:01:00+00:00,2026-05-04 07:11:00+00:00,1,A\n"
+    )
+    fleet = f"fleet: {{replay: {{path: acn.csv, format: {file_format}}}}}"
+    return scenario_file(folder, f"name: x\ntime: {{duration_s: 600}}\n{fleet}\nslo: [served_share >= 95 %]\n")
+
+
+ONCE = ("--replications", "1", "--workers", "1", "--keep-reports", "none", "--out", "out")
+
+
+@pytest.mark.parametrize(("file_format", "mode"), [("auto", "model"), ("auto", "virtual"), ("acn", "model")])
+def test_a_sweep_over_points_that_a_replay_ignores_is_an_error(tmp_path: Path, file_format: str, mode: str) -> None:
+    said = recarga(
+        "sweep", _replay(tmp_path, file_format), "--mode", mode, "--set", "network.points_per_node=4,8", *ONCE
+    )
+    assert said.code == 2
+    assert "one point per recorded station" in said.err
+    assert "vary network.sites.0.chargers.count" in said.err
+    assert not (tmp_path / "out").exists()
+
+
+def test_a_released_sweep_without_effect_runs_with_a_warning_and_no_answer(tmp_path: Path) -> None:
+    said = recarga("sweep", _replay(tmp_path, "acn"), "--set", "network.points_per_node=4,8", *ONCE)
+    warning = "network.points_per_node: has no effect in this scenario"
+    assert said.code == 0
+    assert f"WARNING: {warning}" in said.out
+    assert warning in (tmp_path / "out" / "sweep.html").read_text()
+    report = json.loads((tmp_path / "out" / "sweep.json").read_bytes())
+    assert (report["answer"], len(report["warnings"])) == ("", 1)
+
+
+def test_a_setting_with_an_effect_in_some_cells_is_swept(tmp_path: Path) -> None:
+    grid = ("--set", "fleet.rate_per_h=60,null", "--set", "fleet.vehicles=2,4")
+    assert recarga("sweep", scenario_file(tmp_path), "--mode", "model", *grid, *ONCE).code == 0

@@ -1,0 +1,103 @@
+"""Settings that have no effect because of other parts of the same scenario, such as a replay or sites.
+
+Those that have none in a mode are in ``sim.scenario.modes``.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from sim.scenario.schema import Scenario
+
+_GENERATED_VEHICLES = ("vehicles", "rate_per_h", "arrivals", "classes", "candidates", "look_radius_m")
+"""Keys of ``fleet`` that only generated vehicles use."""
+_RESERVING = ("lead_s", "insists_share", "no_show_share", "cancel_share", "lateness_s", "overstay_share")
+"""Keys of a class that, at a site, only drivers with a reservation use."""
+_SITE_INSTEAD = "replace fleet.replay by a site with chargers and vehicles_per_day (recarga init writes one)"
+
+
+@dataclass(frozen=True, slots=True)
+class Overridden:
+    """Settings that don't change how vehicles fare, each with all its parts."""
+
+    paths: tuple[str, ...]
+    reason: str
+    advice: str
+    """What to do instead."""
+
+
+def overriding(scenario: Scenario, path: str, *, has_nodes: bool) -> Overridden | None:
+    """Return why the setting at a path, as ``--set`` takes it, has no effect in a scenario; None if it may have one."""
+    found = _overridden(scenario, has_nodes=has_nodes)
+    return next((each for each in found if any(f"{path}.".startswith(f"{own}.") for own in each.paths)), None)
+
+
+def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
+    network, fleet, virtual = scenario.network, scenario.fleet, scenario.virtual
+    # these clients choose among all points by popularity, also those that no vehicle comes to
+    has_others = has_nodes and bool(
+        virtual.crowds_per_hour or virtual.operator_acts_per_hour or virtual.nuisance_per_hour
+    )
+    has_stations = has_nodes and network.stations.per_node > 0
+    kinds = () if has_stations else ("network.kinds",)  # the points of stations are of these kinds, too
+    has_only_files = all(node in network.points_files for node in network.node_ids)
+    if has_only_files:
+        yield Overridden(
+            ("network.points_per_node", *kinds),
+            "every node has a points file, so no points are generated",
+            "vary network.points_files over several files",
+        )
+    if fleet.replay is not None:
+        yield from _by_replay(scenario, has_others=has_others, has_only_files=has_only_files)
+        return
+    if fleet.rate_per_h is not None:
+        yield Overridden(("fleet.vehicles",), "fleet.rate_per_h takes precedence", "vary that, or remove it")
+    if network.points_per_node is None and kinds:
+        yield Overridden(kinds, "sites have their own chargers", "vary those, such as network.sites.0.chargers")
+    if not fleet.mean_vehicles(scenario.time.duration_s):
+        yield from _by_sites(scenario, () if has_others else ("network.points_per_node", *kinds))
+
+
+def _by_replay(scenario: Scenario, *, has_others: bool, has_only_files: bool) -> Iterator[Overridden]:
+    chargers = f"to try numbers of chargers, {_SITE_INSTEAD}, and vary network.sites.0.chargers.count"
+    yield Overridden(("network.points_per_node",), "fleet.replay makes one point per recorded station", chargers)
+    if not has_others and not has_only_files:  # with files only, a site may supply a point that a station lacks
+        yield Overridden(("network.sites",), "replayed vehicles use only their recorded stations", chargers)
+    connectors = (f"network.kinds.{number}.connector" for number in range(len(scenario.network.kinds)))
+    yield Overridden(
+        (
+            *(f"fleet.{key}" for key in _GENERATED_VEHICLES),
+            *(() if has_others else ("fleet.popularity_zipf_s",)),
+            "network.area",
+            *connectors,
+        ),
+        "fleet.replay makes one vehicle per recorded session, with its station, times and energy",
+        f"vary fleet.replay.from and to, or {_SITE_INSTEAD}",
+    )
+
+
+def _by_sites(scenario: Scenario, scattered: tuple[str, ...]) -> Iterator[Overridden]:
+    """Yield what is overridden if all vehicles come to sites. ``scattered``: the settings of points outside of sites."""
+    network, classes, sites = scenario.network, scenario.fleet.classes, scenario.visited_sites
+    first = f"network.sites.{network.sites.index(sites[0])}"
+    yield Overridden(
+        ("fleet.arrivals",), "all vehicles come to sites, which have their own times", f"vary {first}.arrivals"
+    )
+    coming = [each for each in classes if any(site.classes is None or each.name in site.classes for site in sites)]
+    if not any(each.elsewhere_share for each in coming):
+        yield Overridden(
+            (*scattered, "network.area", "fleet.look_radius_m"),
+            "all vehicles come to sites, and use only the chargers there",
+            f"vary {first}.chargers.count, or let drivers go to other places with elsewhere_share",
+        )
+    walk_up = "all these drivers come without a reservation"
+    if all(each.walk_up_share == 1 for each in coming):
+        yield Overridden(("fleet.candidates",), walk_up, "set walk_up_share of their class below 1")
+    is_only_place = len(network.sites) == 1 and network.points_per_node is None and not network.points_files
+    for number, each in enumerate(classes):
+        own = f"fleet.classes.{number}"
+        if each not in coming:
+            yield Overridden((own,), f"the class {each.name} comes to no site", f"add it to {first}.classes")
+        if each.walk_up_share == 1:
+            yield Overridden(tuple(f"{own}.{key}" for key in _RESERVING), walk_up, f"set {own}.walk_up_share below 1")
+        if is_only_place:
+            yield Overridden((f"{own}.elsewhere_share",), "there are no chargers elsewhere", "add a second site")
