@@ -40,7 +40,8 @@ class Comparison:
     def figures(self) -> Any:
         """A row per figure, and per setting of a sweep. ``verdict`` is ``better``, ``same``, ``worse`` or ``unclear``.
 
-        ``difference`` ± ``half_width`` is the 95 % confidence interval; single runs have none.
+        ``difference`` ± ``half_width`` is the 95 % confidence interval; single runs have none. Revenue is in the minor unit of
+        ``currency``; it has no row if the currencies differ.
 
         ::
 
@@ -56,6 +57,7 @@ class Comparison:
                 "difference": change.difference.value,
                 "half_width": change.difference.half_width,
                 "verdict": change.verdict,
+                "currency": change.measure.currency,
             }
             for change in self._found.changes
         )

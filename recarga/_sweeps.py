@@ -54,6 +54,7 @@ class Sweep:
         """A row per combination of settings: the means over all seeds, with units in their names.
 
         ``…_low`` and ``…_high`` are the ends of the 95 % confidence interval. ``docs/experiments.md`` explains the figures.
+        ``revenue_minor_per_h`` is in the minor unit of ``currency``, such as cents.
 
         ::
 
@@ -71,7 +72,7 @@ class Sweep:
             sweep.runs.query("verdict != 'PASS'")
         """
         return frame_of_rows(
-            self._settings(cell) | {"seed": run.seed, "verdict": run.verdict} | run.figures
+            self._settings(cell) | {"seed": run.seed, "verdict": run.verdict} | run.figures | {"currency": run.currency}
             for cell in self._report.cells
             for run in cell.runs
         )
@@ -210,4 +211,4 @@ def _estimates(cell: "CellRow", measures: Sequence[str]) -> dict[str, Any]:
             f"{name}_low": None if each is None else each.low,
             f"{name}_high": None if each is None else each.high,
         }
-    return found
+    return found | {"currency": cell.currency}

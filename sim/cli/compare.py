@@ -84,6 +84,7 @@ def _say(found: "Comparison", page: Path | None) -> None:
             setting=change.cell,
             measure=change.measure.name,
             unit=change.measure.unit,
+            currency=change.measure.currency,
             before=change.before,
             after=change.after,
             difference=change.difference.value,
@@ -105,6 +106,7 @@ def _say(found: "Comparison", page: Path | None) -> None:
         left_out=found.left_out,
         left_out_failed=found.left_out_failed,
         without_nodes=found.without_nodes,
+        notes=found.notes,
         page=page,
     )
 
@@ -126,12 +128,15 @@ def _print(found: "Comparison") -> None:
         runs = count(found.left_out, "replication")
         failed = f"; {found.left_out_failed} failed" if found.left_out_failed else ""
         console().print(f"{runs} not compared: the other side has none with the same seed{failed}")
+    for note in found.notes:
+        console().print(note)
     _print_verdicts(found)
     if found.has_regressed:
         console().print(f"regressions: {len(found.regressions) + len(found.newly_broken)}")
     else:
         same = all(change.verdict == SAME for change in found.changes)
-        console().print("all figures are the same" if same else "no regression")
+        which = "all other figures" if found.notes else "all figures"
+        console().print(f"{which} are the same" if same else "no regression")
 
 
 def _print_verdicts(found: "Comparison") -> None:
@@ -150,6 +155,7 @@ def _print_verdicts(found: "Comparison") -> None:
 def _table(changes: "list[Change]") -> "Table":
     from rich.table import Table
 
+    from sim.experiments.comparison_page import result_words
     from sim.experiments.figures import format_difference, format_value
     from sim.experiments.model import Interval
 
@@ -158,5 +164,5 @@ def _table(changes: "list[Change]") -> "Table":
         measure, found = change.measure, change.difference
         values = (format_value(measure, change.before), format_value(measure, change.after))
         size = Interval(found.value, None, None, found.half_width, found.count)
-        table.add_row(change.cell, measure.title, *values, format_difference(measure, size), change.verdict)
+        table.add_row(change.cell, measure.title, *values, format_difference(measure, size), result_words(change))
     return table

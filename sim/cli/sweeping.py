@@ -9,9 +9,9 @@ from rich.text import Text
 
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
-from sim.experiments.figures import format_interval, format_range
+from sim.experiments.figures import format_estimate, format_range
 from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import MEASURES
+from sim.experiments.measuring import MEASURES, REVENUE
 from sim.experiments.model import SweepReport
 from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
 from sim.experiments.running import OnProgress
@@ -20,7 +20,7 @@ from sim.experiments.sweeping import PlayedSweep, SweepInterrupted, SweepPlan, c
 
 __all__ = ["Sweeping", "cores", "settings_of"]
 
-_IN_TABLE = ("served_share", "waiting_mean_s", "refused_share", "reserve_p99_ms", "busy_share")
+_IN_TABLE = ("served_share", "waiting_mean_s", "refused_share", "reserve_p99_ms", "busy_share", REVENUE)
 _WITH_RANGE = "served_share"
 """Of this figure the lowest and the highest run are shown, too: how much days differ."""
 _EXIT_CODES = {
@@ -99,8 +99,7 @@ def _table(report: SweepReport) -> Table:
     for cell in report.cells:
         row = [cell.label if only is None else yaml_text(cell.settings[only.path]), str(len(cell.runs))]
         for measure in shown:
-            found = cell.estimates.get(measure.name)
-            row.append("" if found is None else format_interval(measure, found))
+            row.append(format_estimate(measure, cell) if measure.name in cell.estimates else "")
             if measure.name == _WITH_RANGE:
                 row.append(format_range(measure, cell))
         table.add_row(*row)

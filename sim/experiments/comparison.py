@@ -16,7 +16,7 @@ from nodes.documents import DocumentError
 from sim.audit import audit
 from sim.errors import ExperimentError, MeasureError, ReportError
 from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import MEASURES, Measure, measure, records_of
+from sim.experiments.measuring import MEASURES, REVENUE, Measure, measure, records_of
 from sim.experiments.model import CellRow, RunRow
 from sim.experiments.page import JSON_FILE, read_sweep
 from sim.experiments.replication import read_result
@@ -71,6 +71,12 @@ class Side:
         return self if len(runs) == len(self.runs) else replace(self, runs=runs, pooled={})
 
     @property
+    def currency(self) -> str | None:
+        """Currency of the runs' revenue; None if none has that figure, or if they differ."""
+        found = {run.currency for run in self.runs} - {None}
+        return found.pop() if len(found) == 1 else None
+
+    @property
     def failed(self) -> dict[int, RunRow]:
         """Failed runs by seed: a promise was broken, a strict limit did not hold, or an error ended the run."""
         return {run.seed: run for run in self.runs if run.verdict in _FAILED}
@@ -117,6 +123,7 @@ def _cell_side(cell: CellRow, folder: Path, *, has_nodes: bool) -> Side:
 def _run_side(folder: Path) -> Side:
     files = read_run_files(folder)
     begin, report = files.recording.begin, report_of(files, audit(folder).to_json())
+    measured = measure(records_of(files))
     run = RunRow(
         seed=begin.seed,
         verdict=report.verdict,
@@ -126,7 +133,8 @@ def _run_side(folder: Path) -> Side:
         settled=True,
         report=None,
         command=begin.command,
-        figures=measure(records_of(files)).figures,
+        figures=measured.figures,
+        currency=measured.currency,
     )
     resolved = load_scenario(RunFolder(folder).scenario).resolved
     played = {name: value for name, value in resolved.items() if name not in _IGNORED_KEYS}
@@ -191,6 +199,8 @@ class Comparison:
     """Which sides ran without nodes: ``before``, ``after``."""
     settings: dict[str, tuple[str | None, str | None]] = field(default_factory=dict)
     """Of two single runs: both values at the paths at which their scenarios differ; None: it has none."""
+    notes: list[str] = field(default_factory=list)
+    """Figures that were not compared, with the reason."""
 
     @property
     def regressions(self) -> list[Change]:
@@ -215,7 +225,7 @@ def compare(before: Path, after: Path, tolerance: float) -> Comparison:
     if not common:
         raise ExperimentError(f"{before} and {after} have no setting in common")
     matched = [_matched(one[key], other[key]) for key in common]
-    pairs = [(*both, each) for both in matched for each in MEASURES.values()]
+    pairs = [(*both, each) for both in matched for each in _comparable(*both)]
     confidence = 1 - (1 - CONFIDENCE) / max(1, len(pairs))  # Bonferroni correction
     found = (_change(first, second, each, tolerance, confidence) for first, second, each in pairs)
     failed = ((second.label, second.newly_failed(first)) for first, second in matched)
@@ -241,7 +251,25 @@ def compare(before: Path, after: Path, tolerance: float) -> Comparison:
             for first, second in matched
             for path in _scenario_differences(first, second)
         },
+        notes=list(dict.fromkeys(note for both in matched if (note := _revenue_note(*both)))),
     )
+
+
+def _comparable(before: Side, after: Side) -> list[Measure]:
+    """Return the measures to compare: revenue only within one currency."""
+    currency = before.currency if before.currency == after.currency else None
+    return [each.in_currency(currency) for each in MEASURES.values() if currency is not None or each.name != REVENUE]
+
+
+def _revenue_note(before: Side, after: Side) -> str:
+    """Return why revenue is not compared; empty if it is, or if neither side has that figure."""
+    if before.currency == after.currency:
+        return ""
+    if before.currency is not None and after.currency is not None:
+        return f"revenue is not compared: it is in {before.currency} before, and in {after.currency} after"
+    name, side = ("before", before) if before.currency is None else ("after", after)
+    why = "has several currencies" if any(REVENUE in run.figures for run in side.runs) else "did not measure it"
+    return f"revenue is not compared: the side {name} {why}"
 
 
 def _shared(one: Collection[int], other: Collection[int]) -> set[int] | None:

@@ -10,12 +10,12 @@ from markupsafe import Markup
 from sim.errors import ExperimentError
 from sim.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison, is_sweep
 from sim.experiments.figures import format_difference, format_value
-from sim.experiments.measuring import SHARE
+from sim.experiments.measuring import REVENUE, SHARE
 from sim.experiments.model import Interval
 from sim.experiments.page import page_environment, style_of_pages
 from sim.files import replace_file
 from sim.report.figures.canvas import Scale, element, line
-from sim.report.wording import count, listed, visible
+from sim.report.wording import count, listed, sentence, visible
 from sim.runs.run_folder import RunFolder
 
 _ORDER = (WORSE, BETTER, UNCLEAR, SAME)
@@ -81,7 +81,7 @@ def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapp
         "word": word,
         "css": css,
         "reasons": _reasons(found),
-        "headlines": [by_name[name] for name in _HEADLINES if name in by_name][:_HEADLINES_MAX],
+        "headlines": [by_name[name] for name in _main_figures(found, _HEADLINES_MAX) if name in by_name],
         "by_setting": _by_setting(found, settings) if len(settings) > 1 else [],
         "result": result_words,
         "changed": [change for change in changes if change.verdict != SAME],
@@ -96,11 +96,20 @@ def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapp
     }
 
 
+def _main_figures(found: Comparison, most: int) -> list[str]:
+    """Return the names of the figures at the top. Revenue is one if it differs: a new price changes no other."""
+    names = [name for name in _HEADLINES if any(change.measure.name == name for change in found.changes)]
+    differing = {change.measure.name for change in found.changes if change.verdict != SAME}
+    if REVENUE not in differing:
+        return names[:most]
+    others = names[:_BY_SETTING_MAX]
+    return [REVENUE, *others] if differing == {REVENUE} else [*others, REVENUE]
+
+
 def _by_setting(found: Comparison, settings: Sequence[str]) -> list[tuple[str, list[Change]]]:
     """Return the most important changes of each setting."""
-    names = [name for name in _HEADLINES if any(change.measure.name == name for change in found.changes)]
     by_name = {(change.cell, change.measure.name): change for change in found.changes}
-    shown = names[:_BY_SETTING_MAX]
+    shown = _main_figures(found, _BY_SETTING_MAX)
     return [(cell, [by_name[cell, name] for name in shown if (cell, name) in by_name]) for cell in settings]
 
 
@@ -122,13 +131,14 @@ def _verdict(found: Comparison) -> tuple[str, str]:
         return "INVALID", "invalid"
     if any(change.verdict == BETTER for change in found.changes):
         return "BETTER", "pass"
-    return ("SAME" if all(change.verdict == SAME for change in found.changes) else "UNCLEAR"), "pass"
+    results = {result_words(change) for change in found.changes} - {SAME}
+    return ("UNCLEAR" if UNCLEAR in results else "CHANGED" if results else "SAME"), "pass"
 
 
 def _reasons(found: Comparison) -> list[Reason]:
     reasons = [Reason("fail", f"{name} fails, and did not before: {why}") for name, why in found.newly_broken.items()]
-    for verdict, mark, words in ((WORSE, "fail", "worse"), (BETTER, "pass", "better")):
-        titles = list(dict.fromkeys(change.measure.title for change in found.changes if change.verdict == verdict))
+    for words, mark in ((WORSE, "fail"), (BETTER, "pass"), ("higher", "no-data"), ("lower", "no-data")):
+        titles = list(dict.fromkeys(change.measure.title for change in found.changes if result_words(change) == words))
         if titles:
             more = f"{len(titles) - _NAMED_MAX} more" if len(titles) > _NAMED_MAX else ""
             reasons.append(Reason(mark, f"{words.capitalize()}: {listed([*titles[:_NAMED_MAX], more])}."))
@@ -136,6 +146,7 @@ def _reasons(found: Comparison) -> list[Reason]:
     unclear = sum(result_words(change) == UNCLEAR for change in found.changes)
     if unclear:
         reasons.append(Reason("no-data", f"{count(unclear, 'difference')} may be chance, or small."))
+    reasons += [Reason("no-data", sentence(note)) for note in found.notes]
     if found.unlike:
         reasons.append(Reason("no-data", "The two scenarios differ."))
     return reasons or [Reason("pass", "All figures are the same.")]

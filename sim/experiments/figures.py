@@ -9,7 +9,8 @@ from dataclasses import dataclass
 
 from markupsafe import Markup
 
-from sim.experiments.measuring import KWH_PER_HOUR, MILLISECONDS, PER_HOUR, SECONDS, SHARE, Measure
+from nodes.domain.tariff import minor_digits
+from sim.experiments.measuring import KWH_PER_HOUR, MILLISECONDS, MINOR_PER_HOUR, PER_HOUR, SECONDS, SHARE, Measure
 from sim.experiments.model import CellRow, Interval
 from sim.report.figures.canvas import Scale, Size, element, figure_svg, joined, line, number, round_ticks, text
 from sim.report.wording import NOTHING, milliseconds, share
@@ -76,7 +77,21 @@ def format_value(measure: Measure, value: float | None) -> str:
         return f"{_tenths(value / size)} {unit}"
     if measure.unit == MILLISECONDS:
         return f"{milliseconds(value)} ms"
+    if measure.unit == MINOR_PER_HOUR:
+        return _money_per_hour(measure, value)
     return f"{_plain(value)} {_RATES[measure.unit]}"
+
+
+def _money_per_hour(measure: Measure, *amounts_minor: float) -> str:
+    """Return ``EUR 12.30 per h``; with a second amount, ``EUR 12.30 ± 0.45 per h``."""
+    size, currency = _major_unit(measure)
+    digits = len(str(size)) - 1
+    return f"{currency} {' ± '.join(f'{each / size:,.{digits}f}' for each in amounts_minor)} per h"
+
+
+def _major_unit(measure: Measure) -> tuple[int, str]:
+    """Return the size in minor units and the name of the unit in which money is shown."""
+    return (1, "minor units") if measure.currency is None else (10 ** minor_digits(measure.currency), measure.currency)
 
 
 _RATES = {PER_HOUR: "per h", KWH_PER_HOUR: "kWh/h"}
@@ -99,9 +114,17 @@ def format_interval(measure: Measure, interval: Interval) -> str:
     if measure.unit == SECONDS:  # in the unit of the value
         size, unit = _time_unit(interval.value)
         return f"{_tenths(interval.value / size)} ± {_tenths(interval.half_width / size)} {unit}"
+    if measure.unit == MINOR_PER_HOUR:
+        return _money_per_hour(measure, interval.value, interval.half_width)
     if measure.unit in _RATES:
         return f"{_plain(interval.value)} ± {_plain(interval.half_width)} {_RATES[measure.unit]}"
     return f"{value} ± {format_value(measure, interval.half_width)}"
+
+
+def format_estimate(measure: Measure, cell: CellRow) -> str:
+    """Format a cell's estimate of a measure, money in the cell's currency."""
+    found = cell.estimates.get(measure.name)
+    return NOTHING if found is None else format_interval(measure.in_currency(cell.currency), found)
 
 
 def format_range(measure: Measure, cell: CellRow) -> str:
@@ -190,6 +213,9 @@ def _unit(measure: Measure, highest: float) -> tuple[float, str]:
     """Return size and name of the vertical axis's unit."""
     if measure.unit == SECONDS:
         return _time_unit(highest)
+    if measure.unit == MINOR_PER_HOUR:
+        size, currency = _major_unit(measure)
+        return size, f"{currency}/h"
     return 1.0, {MILLISECONDS: "ms", SHARE: "", **_RATES}[measure.unit]
 
 

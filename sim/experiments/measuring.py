@@ -1,7 +1,7 @@
 """Measures of one replication: their definitions, and their values after the warm-up."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import accumulate
 from pathlib import Path
 
@@ -18,6 +18,9 @@ from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram, mser5
 
 SHARE, SECONDS, MILLISECONDS, PER_HOUR, KWH_PER_HOUR = "share", "s", "ms", "per_h", "kwh_per_h"
+MINOR_PER_HOUR = "minor_per_h"
+"""Money per hour, in the minor unit of a currency, such as cents."""
+REVENUE = "revenue_minor_per_h"
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +35,12 @@ class Measure:
     meaning: str
     percentile: tuple[str, float] | None = None
     """Name of a histogram, and the quantile to take. Over several replications it is taken from all values pooled."""
+    currency: str | None = None
+    """Of a measure of money: the currency of the values at hand, see ``in_currency``."""
+
+    def in_currency(self, currency: str | None) -> "Measure":
+        """Return the measure for values of runs with this currency: itself, unless it is one of money."""
+        return replace(self, currency=currency) if self.unit == MINOR_PER_HOUR else self
 
 
 WAITING, LATENCY = "waiting_s", "reserve_ms"
@@ -80,6 +89,10 @@ _ALL = (
         "charging_share", "points charging", SHARE, 0, "Share of the points' time in which a vehicle was plugged in."
     ),
     Measure("energy_kwh_per_h", "energy", KWH_PER_HOUR, 1, "Delivered energy per hour."),
+    # No better side: a lower price is no regression, and comparisons that passed without this figure have to pass with it.
+    Measure(
+        REVENUE, "revenue", MINOR_PER_HOUR, 0, "What drivers were billed per hour, if all prices have one currency."
+    ),
 )
 MEASURES = {measure.name: measure for measure in _ALL}
 
@@ -158,6 +171,8 @@ class Measured:
     figures: dict[str, float | None]
     """Values by name; None: there was nothing to measure."""
     histograms: dict[str, Histogram] = field(default_factory=dict)
+    currency: str | None = None
+    """Currency of the revenue; None: the run has several."""
 
 
 def usual_warm_up(scenario: Scenario) -> WarmUp:
@@ -181,7 +196,9 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
     counts, latency = _requests(records, from_s, until_s)
     asked = sum(counts)
     span = (records.start_ms + round(from_s * 1000), records.start_ms + round(until_s * 1000))
-    busy, charging, energy_wh = _point_use(records, span)
+    busy, charging = _point_use(records, span)
+    energy_wh, revenue_minor = _sold(records, span)
+    currency = _only_currency(records.databases)
     waiting = Histogram(waits)
     figures: dict[str, float | None] = {
         "offered_per_h": len(vehicles) / hours,
@@ -197,8 +214,9 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         "busy_share": busy,
         "charging_share": charging,
         "energy_kwh_per_h": energy_wh / 1_000 / hours,
+        REVENUE: None if currency is None else revenue_minor / hours,
     }
-    return Measured(from_s, cut_s is not None, figures, {WAITING: waiting, LATENCY: latency})
+    return Measured(from_s, cut_s is not None, figures, {WAITING: waiting, LATENCY: latency}, currency)
 
 
 def _until_s(records: Records) -> float:
@@ -246,19 +264,33 @@ def _requests(records: Records, from_s: float, until_s: float) -> tuple[list[int
     return counts, latency
 
 
-def _point_use(records: Records, span: Interval) -> tuple[float | None, float | None, float]:
-    """Return the shares of the points' time in which they were busy and charging, and the energy delivered in Wh."""
+def _point_use(records: Records, span: Interval) -> tuple[float | None, float | None]:
+    """Return the shares of the points' time in which they were busy and charging."""
     use = use_by_point(records.databases, span)
     whole_ms = len(use) * (span[1] - span[0])
-    energy_wh = 0.0
+    if whole_ms <= 0:
+        return None, None
+    busy_ms, charging_ms = (sum(getattr(each, name) for each in use.values()) for name in ("busy_ms", "charging_ms"))
+    return busy_ms / whole_ms, charging_ms / whole_ms
+
+
+def _sold(records: Records, span: Interval) -> tuple[float, float]:
+    """Return the energy delivered in Wh, and what it cost in minor units, whatever their currency. A session that is only
+    partly within the time counts in proportion.
+    """
+    energy_wh = cost_minor = 0.0
     for database in records.databases:
         for session in database.sessions:
             ended_ms = span[1] if session.ended_ms is None else session.ended_ms
-            within = clipped([(session.started_ms, ended_ms)], span)
             length_ms = ended_ms - session.started_ms
-            # the energy of a session that is only partly within the time counts in proportion
-            energy_wh += sum(session.energy_wh * (end - begin) / length_ms for begin, end in within)
-    if whole_ms <= 0:
-        return None, None, energy_wh
-    busy_ms, charging_ms = (sum(getattr(each, name) for each in use.values()) for name in ("busy_ms", "charging_ms"))
-    return busy_ms / whole_ms, charging_ms / whole_ms, energy_wh
+            for begin, end in clipped([(session.started_ms, ended_ms)], span):
+                energy_wh += session.energy_wh * (end - begin) / length_ms
+                cost_minor += session.cost_minor * (end - begin) / length_ms
+    return energy_wh, cost_minor
+
+
+def _only_currency(databases: Sequence[NodeDatabase]) -> str | None:
+    """Return the currency of all points and sessions; None if there are several."""
+    found = {point.currency for database in databases for point in database.points}
+    found |= {session.currency for database in databases for session in database.sessions}
+    return found.pop() if len(found) == 1 else None

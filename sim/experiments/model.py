@@ -40,6 +40,8 @@ class RunRow:
     figures: dict[str, float | None]
     key: str = ""
     """Name of its file in ``results``, which has the distributions; empty in files of older versions."""
+    currency: str | None = None
+    """Currency of its revenue; None: it has no such figure."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +69,8 @@ class CellRow:
     margins: dict[str, Interval | None] = field(default_factory=dict)
     """By limit of the scenario, the distance of its figure to its bound; negative: it doesn't hold. None: no data. Limits
     that aren't strict are left out if there are others."""
+    currency: str | None = None
+    """Currency of its revenue; None: it has no such figure."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,9 +18,9 @@ from markupsafe import Markup
 from pydantic import TypeAdapter
 
 from sim.errors import ExperimentError
-from sim.experiments.figures import Series, format_difference, format_interval, format_range, key, sweep_figure
+from sim.experiments.figures import Series, format_difference, format_estimate, format_range, key, sweep_figure
 from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import MEASURES, Measure
+from sim.experiments.measuring import MEASURES, REVENUE, Measure
 from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
@@ -38,6 +38,7 @@ _CURVES = (
     "charging_share",
     "served_per_h",
 )
+_SALES = ("energy_kwh_per_h", REVENUE)
 _TABLE = (
     "offered_per_h",
     "served_share",
@@ -46,6 +47,8 @@ _TABLE = (
     "refused_share",
     "reserve_p99_ms",
     "busy_share",
+    "energy_kwh_per_h",
+    REVENUE,
 )
 _STYLE_OF_RUNS, _OURS = files("sim.report") / "assets", files("sim.experiments") / "assets"
 
@@ -87,11 +90,12 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "script": _text(_STYLE_OF_RUNS / "report.js"),
         "times": _panels(report, series, _TIMES),
         "curves": _panels(report, series, _CURVES),
+        "sales": _panels(report, series, _SALES),
         "series": [(key(at), one.name) for at, one in enumerate(series) if one.name],
         "series_left_out": max(0, _series_count(report) - SERIES_MAX),
         "measures": [MEASURES[name] for name in _TABLE if any(name in cell.estimates for cell in report.cells)],
         "all_measures": list(MEASURES.values()),
-        "formatted": _formatted,
+        "formatted": format_estimate,
         "range_of_runs": format_range,
         "difference": _difference,
         "unsettled": [cell for cell in report.cells if cell.settled < len(cell.runs)],
@@ -131,8 +135,11 @@ def _series(report: SweepReport) -> list[Series]:
 
 def _panels(report: SweepReport, series: Sequence[Series], names: Sequence[str]) -> list[tuple[Measure, Markup]]:
     panels: list[tuple[Measure, Markup]] = []
+    currencies = {cell.currency for one in series for cell in one.cells} - {None}
     for name in names:
-        measure = MEASURES[name]
+        if name == REVENUE and len(currencies) != 1:  # an axis has one unit
+            continue
+        measure = MEASURES[name].in_currency(next(iter(currencies), None))
         if any(name in cell.estimates for one in series for cell in one.cells) and not _is_nothing(series, name):
             axis = report.axes[0]
             label = f"{measure.title} over {axis.title or axis.path}, with 95 % confidence intervals; the table below has the figures"
@@ -145,17 +152,13 @@ def _is_nothing(series: Sequence[Series], name: str) -> bool:
     return all(cell.estimates[name].value == 0 for one in series for cell in one.cells if name in cell.estimates)
 
 
-def _formatted(cell: CellRow, measure: Measure) -> str:
-    return format_interval(measure, cell.estimates[measure.name]) if measure.name in cell.estimates else wording.NOTHING
-
-
 def _difference(cell: CellRow, measure: Measure) -> tuple[str, bool]:
     """Return a difference as text, and whether its interval excludes 0."""
     found = cell.differences.get(measure.name)
     if found is None:
         return wording.NOTHING, False
     clear = found.low is not None and found.high is not None and (found.low > 0 or found.high < 0)
-    return format_difference(measure, found), clear
+    return format_difference(measure.in_currency(cell.currency), found), clear
 
 
 JSON_FILE, CSV_FILE, HTML_FILE = "sweep.json", "sweep.csv", "sweep.html"
@@ -180,9 +183,10 @@ def _table(report: SweepReport) -> str:
     text = io.StringIO()
     paths = [axis.path for axis in report.axes]
     rows = csv.writer(text, lineterminator="\n")
-    rows.writerow(["cell", *paths, "measure", "value", "low", "high", "half_width", "replications"])
+    rows.writerow(["cell", *paths, "measure", "value", "low", "high", "half_width", "replications", "currency"])
     for cell in report.cells:
         settings: list[Any] = [yaml_text(cell.settings[path]) for path in paths]
         for name, each in cell.estimates.items():
-            rows.writerow([cell.number, *settings, name, each.value, each.low, each.high, each.half_width, each.count])
+            figures = [each.value, each.low, each.high, each.half_width, each.count]
+            rows.writerow([cell.number, *settings, name, *figures, cell.currency if name == REVENUE else None])
     return text.getvalue()

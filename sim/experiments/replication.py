@@ -12,7 +12,7 @@ from nodes.points import files_of
 from nodes.version import VERSION
 from sim.errors import ExperimentError
 from sim.experiments.grid import Cell
-from sim.experiments.measuring import WarmUp
+from sim.experiments.measuring import REVENUE, WarmUp
 from sim.files import replace_file
 from sim.measure.run_metadata import MODEL
 from sim.scenario.schema import Scenario
@@ -93,17 +93,24 @@ class Result:
     """The HTML report on its way from the worker; on disk it is a separate file."""
     margins: dict[str, float | None] = field(default_factory=dict)
     """Distances of the limits' figures to their bounds; negative: the limit doesn't hold. None: no data."""
+    currency: str | None = None
+    """Currency of the revenue; None: there is no such figure."""
 
     @property
     def failed(self) -> bool:
         """Whether a promise was broken, a strict limit did not hold, or an error ended the run."""
         return self.verdict in ("FAIL", "MISTAKE")
 
+    @property
+    def predates_revenue(self) -> bool:
+        """Whether it was measured by a version without that figure."""
+        return bool(self.figures) and REVENUE not in self.figures
+
     def to_json(self) -> dict[str, Any]:
         """Return the result as JSON data, without the HTML report."""
         members = {name: getattr(self, name) for name in _PLAIN}
         histograms = {name: each.to_json() for name, each in self.histograms.items()}
-        return members | {"histograms": histograms, "margins": self.margins}
+        return members | {"histograms": histograms, "margins": self.margins, "currency": self.currency}
 
     @classmethod
     def from_json(cls, data: dict[str, Any]) -> "Result":
@@ -112,14 +119,14 @@ class Result:
         plain = {name: data[name] for name in _PLAIN}
         if not isinstance(plain["figures"], dict) or not isinstance(plain["seed"], int):
             raise TypeError("expected figures and a seed")
-        return cls(**plain, histograms=histograms, margins=dict(data.get("margins", {})))
+        return cls(**plain, histograms=histograms, margins=dict(data.get("margins", {})), currency=data.get("currency"))
 
 
 _PLAIN = (
     "key", "seed", "verdict", "explanation", "trace_hash", "scenario_hash", "figures", "from_s", "settled", "cpu_s",
     "has_report",
 )  # fmt: skip
-assert {*_PLAIN, "histograms", "margins", "report"} == set(Result.__dataclass_fields__)
+assert {*_PLAIN, "histograms", "margins", "currency", "report"} == set(Result.__dataclass_fields__)
 
 
 _RESULTS, _REPORTS = "results", "reports"

@@ -10,7 +10,7 @@ from math import ceil, inf
 from statistics import fmean
 
 from sim.experiments.grid import Cell
-from sim.experiments.measuring import MEASURES, Measure
+from sim.experiments.measuring import MEASURES, REVENUE, Measure
 from sim.experiments.replication import Result, Task
 from sim.statistics.estimate import Estimate, estimate, pooled
 from sim.statistics.samples import Histogram
@@ -18,8 +18,20 @@ from sim.statistics.samples import Histogram
 
 def estimates_of(results: Sequence[Result]) -> dict[str, Estimate]:
     """Estimate every measure from the replications that have a value for it."""
-    found = {name: _estimate(measure, results) for name, measure in MEASURES.items()}
+    found = {name: _estimate(measure, results) for name, measure in measures_of(results).items()}
     return {name: each for name, each in found.items() if each is not None}
+
+
+def measures_of(results: Sequence[Result]) -> dict[str, Measure]:
+    """Return the measures whose values can be combined over these results: revenue only within one currency."""
+    has_one = currency_of(results) is not None
+    return {name: measure for name, measure in MEASURES.items() if has_one or name != REVENUE}
+
+
+def currency_of(results: Sequence[Result]) -> str | None:
+    """Return the currency of all results that have a revenue; None if none has one, or if they differ."""
+    found = {result.currency for result in results} - {None}
+    return found.pop() if len(found) == 1 else None
 
 
 def _estimate(measure: Measure, results: Sequence[Result]) -> Estimate | None:

@@ -11,10 +11,18 @@ from typing import Any
 from nodes.version import VERSION
 from sim.experiments.grid import Axis, yaml_text
 from sim.experiments.limits_answer import axis_title, limits_answer, setting_name
-from sim.experiments.measuring import MEASURES, Measure
+from sim.experiments.measuring import REVENUE, Measure
 from sim.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
 from sim.experiments.replication import Result
-from sim.experiments.schedule import CellState, Schedule, StoppingRule, estimates_of, pooled_percentile
+from sim.experiments.schedule import (
+    CellState,
+    Schedule,
+    StoppingRule,
+    currency_of,
+    estimates_of,
+    measures_of,
+    pooled_percentile,
+)
 from sim.measure.run_metadata import MODEL, VIRTUAL
 from sim.report.wording import count
 from sim.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
@@ -70,7 +78,15 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         cells=rows,
         answer=limits_answer(axes, rows),
         mode=VIRTUAL if options.has_nodes else MODEL,
+        warnings=_without_revenue(results),
     )
+
+
+def _without_revenue(results: Sequence[Result]) -> list[str]:
+    """Return a warning if reused results lack the revenue, which then stands for fewer runs than the other figures."""
+    older = sum(result.predates_revenue for result in results)
+    message = f"revenue is missing in {older:,} of {count(len(results), 'replication')}, which an earlier version left"
+    return [f"{message}; --measure {REVENUE} runs them again"] if older else []
 
 
 def _row(
@@ -92,6 +108,7 @@ def _row(
         differences={} if before is None else differences(before.in_order, results),
         runs=[_run(result, options.command_of(state, result.seed), report_of(result)) for result in results],
         margins=_margins(results),
+        currency=currency_of(results),
     )
 
 
@@ -117,6 +134,7 @@ def _run(result: Result, command: str, report: str | None) -> RunRow:
         command=command,
         figures=dict(result.figures),
         key=result.key,
+        currency=result.currency,
     )
 
 
@@ -130,7 +148,7 @@ def differences(before: Sequence[Result], after: Sequence[Result]) -> dict[str, 
     """Return ``after`` minus ``before`` for every measure, with replications of the same seed paired."""
     earlier = {result.seed: result for result in before}
     pairs = [(earlier[result.seed], result) for result in after if result.seed in earlier]
-    found = {measure.name: _difference(measure, pairs) for measure in MEASURES.values()}
+    found = {measure.name: _difference(measure, pairs) for measure in measures_of([*before, *after]).values()}
     return {name: interval_of(each) for name, each in found.items() if each is not None}
 
 

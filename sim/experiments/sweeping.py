@@ -15,7 +15,7 @@ from nodes.documents import Plain
 from sim.errors import BadSweep
 from sim.experiments.engines import engine_of
 from sim.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
-from sim.experiments.measuring import DEFAULT_MEASURES, WarmUp, usual_warm_up
+from sim.experiments.measuring import DEFAULT_MEASURES, REVENUE, WarmUp, usual_warm_up
 from sim.experiments.model import SweepReport
 from sim.experiments.page import write_sweep
 from sim.experiments.replication import Result, Results, Task, task_of
@@ -150,7 +150,8 @@ class SweepPlan:
             )
 
         def find(task: Task) -> Result | None:
-            return results.find(task.key, with_report=task.with_report)
+            found = results.find(task.key, with_report=task.with_report)
+            return None if found is not None and found.predates_revenue and REVENUE in self.settings.measures else found
 
         return Schedule(cells, self._enough(), make, find)
 

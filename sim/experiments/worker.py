@@ -87,6 +87,7 @@ def _result(task: Task, loaded: LoadedScenario, found: Measured, started_s: floa
         scenario_hash=loaded.hash,
         figures=found.figures,
         histograms=found.histograms,
+        currency=found.currency,
         from_s=found.from_s,
         settled=found.settled,
         cpu_s=time.process_time() - started_s,
