@@ -40,6 +40,7 @@ class SessionRecord(NamedTuple):
     energy_wh: int
     cost_minor: int
     currency: str
+    is_ended_by_fault: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,7 +101,7 @@ def _read(path: Path, connection: sqlite3.Connection) -> NodeDatabase:
         " ORDER BY point_id, start_ms"
     )
     sessions = connection.execute(
-        "SELECT point_id, started_ms, ended_ms, energy_wh, cost_minor, currency FROM session"
+        "SELECT point_id, started_ms, ended_ms, energy_wh, cost_minor, currency, reason IS 'fault' FROM session"
         " ORDER BY point_id, started_ms"
     )
     return NodeDatabase(

@@ -8,6 +8,7 @@ from sim.errors import MeasureError
 from sim.history import HistoryError, Json, read_history
 from sim.measure.columns import Operations, Outcome, Wishes, outcome_of, refused_point, wishes_of
 from sim.measure.faults import Faults
+from sim.measure.outages import OutageLog
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.measure.staleness import Seen, Views
 from sim.measure.vehicle_outcomes import VehicleOutcomes
@@ -38,6 +39,7 @@ class Recording:
     gauges: Gauges = field(default_factory=Gauges)
     agreed: Agreed | None = None
     resources: list[ProcessUse] = field(default_factory=list)
+    outages: OutageLog = field(default_factory=OutageLog)
 
     def civil_ms(self, at_ns: int) -> int:
         """Return the scenario's time at a moment of the history."""
@@ -166,6 +168,9 @@ class Recorder:
             (self._undecided.add if outcome in _UNDECIDED else self._undecided.discard)(key)
         if f == _TRIP:
             self._take_stops(line, first_stop, wishes_of(invoked.get("value") or {}), outcome)
+        elif f == "operate" and outcome is Outcome.ACCEPTED and point is not None:
+            at_ms = self.recording.civil_ms(line["time_ns"])
+            self.recording.outages.add(point, invoked.get("value") or {}, key, at_ms)
         else:
             self._take_view(line, invoked, outcome)
 

@@ -61,6 +61,23 @@ def shortage(report: Report) -> list[str]:
     ]
 
 
+def outage_words(report: Report) -> str:
+    """Return how often and how long chargers were out of service, and how many sessions that ended; empty if none was."""
+    found = report.outages
+    if found is None or not found.count:
+        return ""
+    planned = found.count - found.failures
+    kinds = listed(
+        count(number, noun) for number, noun in ((found.failures, "failure"), (planned, "planned outage")) if number
+    )
+    ended = count(found.sessions_ended, "session") if found.sessions_ended else "no session"
+    words = f"Chargers were out of service for {share(found.time_share, 1)} of their time, in {kinds}."
+    if not found.failures:
+        return words
+    counted = "; a driver whose session was cut short counts as charged" if found.sessions_ended else ""
+    return f"{words} {'The failure' if found.failures == 1 else 'Failures'} ended {ended}{counted}."
+
+
 def _nobody_waited(report: Report) -> str:
     """Say so, unless the history has no times (those of older versions)."""
     found = report.drivers

@@ -107,6 +107,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         drivers=drivers(
             recording.fates, recording.begin.vehicles, places_of(scenario.network, databases), use, series, zone
         ),
+        outages=recording.outages.figures(databases, played),
         scenario=files.scenario_text,
     )
 

@@ -233,6 +233,7 @@ def _answers(report: Report) -> Mapping[str, object]:
         "answers": asked[::-1] if answers.is_about_servers(report) else asked,
         "reasons": answers.reasons(report),
         "shortage": answers.shortage(report),
+        "outage_words": answers.outage_words(report),
         "random_day": random_day(report.run),
         "server_figures": answers.server_figures(report),
         "all_requests": answers.all_requests(report),

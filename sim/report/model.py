@@ -14,6 +14,7 @@ from sim.measure.latency_breakdown import Queues, SlowRequest, WaySpread
 from sim.measure.limits import LimitVerdict
 from sim.measure.nodes import NodeFigures
 from sim.measure.operation_table import OperationCounts, bookings, main_booking
+from sim.measure.outages import Outages
 from sim.measure.points import Occupancy, PointFigures
 from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHealth, ProcessUse
 from sim.measure.staleness import RefusedByView, StalenessFigures
@@ -132,6 +133,8 @@ class Report(BaseModel):
     """The same by hour of the day in which the vehicles decided to charge."""
     drivers: Drivers = Drivers(0, {})
     """Outcomes that add up, waiting times, and when and where chargers were short."""
+    outages: Outages | None = None
+    """Chargers that failed, or were out of service by plan; None in files of older versions."""
 
     def to_json(self) -> dict[str, Any]:
         """Return the content of ``report.json``."""

@@ -15,7 +15,7 @@ from rich.text import Text
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
-from sim.report.answers import shortage
+from sim.report.answers import outage_words, shortage
 from sim.report.captions import first_faults
 from sim.report.model import Report
 from sim.report.random_day import random_day
@@ -116,15 +116,19 @@ def _table(section: _Section) -> Table:
 
 
 def _answers(report: Report) -> list[str]:
-    """Return how many vehicles charged, whether another day may differ, and when and where chargers were short."""
+    """Return how many vehicles charged, whether another day may differ, and when and where chargers were short or out of
+    service.
+    """
+    outages = [words] if (words := outage_words(report)) else []
     if report.service is None or not report.service.vehicles:
-        return []
+        return outages
     vehicles = sentence(served_words(report.service))
     chance = random_day(report.run)
     return [
         *([] if vehicles in report.explanation else [vehicles]),
         *([] if chance is None else [" ".join(chance)]),
         *shortage(report),
+        *outages,
     ]
 
 
