@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Sequence
+from itertools import pairwise
 
 from sim.experiments.model import AxisRow, CellRow, Interval
 from sim.report.wording import listed
@@ -28,7 +29,7 @@ def axis_title(path: str, scenario: Scenario) -> str:
 
 
 def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
-    """Return the answer in one or two sentences; empty if there are no limits, or not one numeric setting varies."""
+    """Return the answer in up to three sentences; empty if there are no limits, or not one numeric setting varies."""
     limits = list(dict.fromkeys(limit for cell in cells for limit in cell.margins))
     if len(axes) != 1 or not limits or any(not cell.runs for cell in cells):
         return ""
@@ -38,24 +39,39 @@ def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     if any(isinstance(value, bool) or not isinstance(value, int | float) for value in axes[0].values):
         return ""
     ordered = sorted(cells, key=lambda cell: cell.settings[path])
+    values = [cell.settings[path] for cell in ordered]
 
-    def where(holds: Callable[[str, Interval], bool]) -> str | None:
+    def held(holds: Callable[[str, Interval], bool]) -> list[bool]:
         found = [[(limit, cell.margins.get(limit)) for limit in limits] for cell in ordered]
-        held = [all(each is not None and holds(limit, each) for limit, each in margins) for margins in found]
-        return _where([cell.settings[path] for cell in ordered], held, title)
+        return [all(each is not None and holds(limit, each) for limit, each in margins) for margins in found]
 
-    average, whole = where(lambda limit, each: _holds(limit, each.value)), where(_holds_whole)
+    on_average, at_worst = held(lambda limit, each: _holds(limit, each.value)), held(_holds_whole)
+    average, whole = _where(values, on_average, title), _where(values, at_worst, title)
+    untried = _untried(values, on_average, at_worst)
     what = _what(limits)
     if average is None:
-        every = _named(f"{ordered[0].settings[path]} to {ordered[-1].settings[path]}", title)
+        every = _named(f"{values[0]} to {values[-1]}", title)
         return f"None of the tested settings ({every}) is enough: {what} with none of them on average."
     first = f"{average} {what} on average"
     if all(each is None or each.low is None for cell in cells for each in cell.margins.values()):
-        return f"{first}."
+        return f"{first}.{untried}"
     end = "at the worse end of the 95 % interval"
     if whole == average:
-        return f"{first}, and even {end}."
-    return f"{first}. {'At no tested setting does this hold' if whole is None else f'{whole} this holds even'} {end}."
+        return f"{first}, and even {end}.{untried}"
+    return f"{first}. {'At no tested setting does this hold' if whole is None else f'{whole} this holds even'} {end}.{untried}"
+
+
+def _untried(values: Sequence[float], *held: Sequence[bool]) -> str:
+    """Return a sentence, after a space, about the gaps in which the limits begin or cease to hold; empty if there are none.
+
+    Consecutive whole numbers have no gap.
+    """
+    gaps = [
+        f"between {low} and {high}"
+        for at, (low, high) in enumerate(pairwise(values))
+        if any(each[at] != each[at + 1] for each in held) and not (isinstance(low, int) and high == low + 1)
+    ]
+    return f" Values {listed(gaps)} were not tried." if gaps else ""
 
 
 def _holds(limit: str, margin: float) -> bool:

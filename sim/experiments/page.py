@@ -20,7 +20,7 @@ from pydantic import TypeAdapter
 from sim.errors import ExperimentError
 from sim.experiments.figures import Series, format_difference, format_estimate, format_range, key, sweep_figure
 from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import MEASURES, REVENUE, Measure
+from sim.experiments.measuring import MEASURES, MILLISECONDS, REVENUE, SECONDS, Measure
 from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
@@ -67,6 +67,7 @@ def page_environment() -> Environment:
         "capitalize_first": lambda words: words[:1].upper() + words[1:],
         "duration": wording.duration,
         "count": wording.count,
+        "typeset": wording.typeset,
         "yaml_text": yaml_text,
     }
     return environment
@@ -84,17 +85,20 @@ def render(report: SweepReport) -> str:
 
 def _context(report: SweepReport) -> Mapping[str, object]:
     series = _series(report)
+    times = _panels(report, series, _TIMES)
     return {
         "report": report,
         "style": style_of_pages(),
         "script": _text(_STYLE_OF_RUNS / "report.js"),
-        "times": _panels(report, series, _TIMES),
+        "times": times,
+        "has_waiting": any(measure.unit == SECONDS for measure, _ in times),
+        "has_latency": any(measure.unit == MILLISECONDS for measure, _ in times),
         "curves": _panels(report, series, _CURVES),
         "sales": _panels(report, series, _SALES),
         "series": [(key(at), one.name) for at, one in enumerate(series) if one.name],
         "series_left_out": max(0, _series_count(report) - SERIES_MAX),
         "measures": [MEASURES[name] for name in _TABLE if any(name in cell.estimates for cell in report.cells)],
-        "all_measures": list(MEASURES.values()),
+        "all_measures": [each for each in MEASURES.values() if report.has_nodes or each.unit != MILLISECONDS],
         "formatted": format_estimate,
         "range_of_runs": format_range,
         "difference": _difference,

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from datetime import datetime
 
 from sim.measure.columns import Tally
 from sim.measure.drivers import UNFINISHED, Slot
@@ -126,14 +127,20 @@ def _full(report: Report, place: str) -> str:
 
 
 def _period(report: Report, from_ms: int, until_ms: int) -> str:
-    """Return ``from 17:00 to 18:00``, with the day if the run had several."""
+    """Return ``from 17:00 to 18:00``, with the day if the run had several, and both days if it ends on another."""
     zone = report.run.civil_start.tzinfo
     assert zone is not None
     begin, end = moment(from_ms, zone), moment(until_ms, zone)
-    day = (
-        f"on {begin:%A} {begin.day} {begin:%B} " if report.run.civil_start.date() != report.run.civil_end.date() else ""
-    )
-    return f"{day}from {begin:%H:%M} to {end:%H:%M}"
+    day = f"on {_day(begin)} " if report.run.civil_start.date() != report.run.civil_end.date() else ""
+    if end.date() == begin.date():
+        return f"{day}from {begin:%H:%M} to {end:%H:%M}"
+    if (end.date() - begin.date()).days == 1 and (end.hour, end.minute) == (0, 0):
+        return f"{day}from {begin:%H:%M} to 24:00"
+    return f"from {begin:%H:%M} on {_day(begin)} to {end:%H:%M} on {_day(end)}"
+
+
+def _day(when: datetime) -> str:
+    return f"{when:%A} {when.day} {when:%B}"
 
 
 @dataclass(frozen=True, slots=True)

@@ -107,13 +107,15 @@ def unfinished_words(report: Report) -> str:
 
 
 def vehicles_caption(report: Report) -> str:
-    """Title the vehicles over time, with their highest number."""
+    """Title the vehicles over time, with their highest mean of a bucket: more may have been there at once."""
     found, series = report.drivers, report.timeline
     most = max(found.under_way, default=0)
     if not most:
         return _title("Active vehicles over time")
     clock = report.run.clock(series.civil_start_ms + found.under_way.index(most) * series.civil_bucket_ms)
-    return _title("Active vehicles over time", f"peak {most:,.0f} at {clock}" if most >= 1 else "always below 1")
+    mean = f"mean over {duration(series.civil_bucket_ms / 1000)}"
+    highest = f"highest {mean}: {decimal(most)}, from {clock}" if most >= 1 else f"{mean} always below 1"
+    return _title("Active vehicles over time", highest)
 
 
 def waiting_caption(report: Report) -> str:

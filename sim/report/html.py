@@ -1,7 +1,6 @@
 """Renders ``report.html``: one file that needs no network and no JavaScript."""
 
 import os
-import re
 import sys
 from collections import Counter
 from collections.abc import Collection, Mapping
@@ -164,10 +163,10 @@ def _environment() -> Environment:
             "margin",
             "staleness",
             "size",
+            "typeset",
         )
     }
     environment.filters |= {
-        "typeset": _typeset,
         "story": story_of,
         "meaning": meaning_of,
         "limit_value": limit_value,
@@ -294,12 +293,6 @@ def _way_bar(way: WaySpread) -> list[tuple[str, float]]:
 
 def _civil_ms(report: Report, at_s: float) -> int:
     return report.timeline.civil_start_ms + round(at_s * report.run.scale * 1000)
-
-
-def _typeset(text: str) -> str:
-    """Return the text with typographic apostrophes, and no line break between number and unit."""
-    text = re.sub(r"(?<=\w)'", "\N{RIGHT SINGLE QUOTATION MARK}", text)
-    return re.sub(r"(?<=\d) (?=(ms|s|min|h|d|kWh)\b|%)", "\N{NO-BREAK SPACE}", text)
 
 
 def _fate_parts(each: ClassOutcomes) -> list[tuple[str, int]]:

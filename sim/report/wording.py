@@ -67,6 +67,12 @@ def visible(text: str) -> str:
     return _HIDDEN.sub("\N{REPLACEMENT CHARACTER}", text)
 
 
+def typeset(text: str) -> str:
+    """Return the text with typographic apostrophes, and no line break between number and unit."""
+    text = re.sub(r"(?<=\w)'", "\N{RIGHT SINGLE QUOTATION MARK}", text)
+    return re.sub(r"(?<=\d) (?=(ms|s|min|h|d|kWh)\b|%)", "\N{NO-BREAK SPACE}", text)
+
+
 def whole(number: float | None) -> str:
     """``5,553``."""
     return NOTHING if number is None else f"{number:,.0f}"

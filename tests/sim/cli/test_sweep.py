@@ -314,3 +314,9 @@ def test_a_released_sweep_without_effect_runs_with_a_warning_and_no_answer(tmp_p
 def test_a_setting_with_an_effect_in_some_cells_is_swept(tmp_path: Path) -> None:
     grid = ("--set", "fleet.rate_per_h=60,null", "--set", "fleet.vehicles=2,4")
     assert recarga("sweep", scenario_file(tmp_path), "--mode", "model", *grid, *ONCE).code == 0
+
+
+@pytest.mark.parametrize("mode", ["model", "virtual"])
+def test_only_a_report_with_nodes_cites_their_databases(tmp_path: Path, mode: str) -> None:
+    assert recarga("run", scenario_file(tmp_path), "--mode", mode, "--out", "run").code == 0
+    assert ("database" in (tmp_path / "run" / "report.html").read_text().lower()) == (mode == "virtual")

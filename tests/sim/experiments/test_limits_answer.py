@@ -33,7 +33,7 @@ def test_the_first_setting_that_is_enough_is_named_with_its_certainty() -> None:
     sure = answer({8: 0.05, 6: -0.03}, "p90(waited_s) <= 600")
     assert sure == (
         "From 8 chargers on, the limit p90(waited_s) <= 600 holds on average, "
-        "and even at the worse end of the 95 % interval."
+        "and even at the worse end of the 95 % interval. Values between 6 and 8 were not tried."
     ), "in the order of the values"
     assert answer({6: -0.03, 7: 0.01}).endswith(
         "on average. At no tested setting does this hold at the worse end of the 95 % interval."
@@ -74,3 +74,10 @@ def test_a_setting_is_named_as_people_would() -> None:
     assert axis_title("network.sites.0.chargers.count", one) == "chargers"
     assert axis_title("network.sites.1.chargers.count", two) == "chargers at South"
     assert axis_title("fleet.rate_per_h", one) == "rate per h"
+
+
+def test_values_that_were_not_tried_are_named_where_the_result_changes() -> None:
+    assert answer({2: -0.3, 4: -0.1, 8: 0.1, 16: 0.1}).endswith("interval. Values between 4 and 8 were not tried.")
+    assert answer({4: -0.1, 8: 0.01, 16: 0.1}).endswith(" Values between 4 and 8 and between 8 and 16 were not tried.")
+    assert answer({0.5: 0.1, 1.5: -0.1}, half_width=None).endswith(" Values between 0.5 and 1.5 were not tried.")
+    assert "not tried" not in answer({2: -0.3, 7: -0.1, 8: 0.1, 16: 0.1})

@@ -19,6 +19,7 @@ from sim.experiments.page import read_sweep, render, write_sweep
 from sim.experiments.replication import Result, Results, Task
 from sim.experiments.schedule import Schedule, StoppingRule
 from sim.experiments.summary import SweepOptions, summarise
+from sim.report.wording import typeset
 from tests.sim.experiments.made import cells, result_of, task_for
 
 RATES = (10.0, 20.0)
@@ -100,7 +101,7 @@ def test_the_page_begins_with_the_answer_and_not_with_settings_that_are_not_enou
     assert report.verdict == "FAIL"
     assert report.answer.startswith("From rate per h 20.0 on, at least 50 % of the drivers charge on average")
     page = render(report)
-    assert page.index(report.answer) < page.index('<p class="word">FAIL</p>')
+    assert page.index(typeset(report.answer)) < page.index('<p class="word">FAIL</p>')
     assert "The verdict covers all settings" in page
     assert ">rate per h</text>" in page, "the axis of the charts"
 
@@ -273,3 +274,14 @@ def test_a_difference_that_no_table_shows_is_none_unless_it_is_asked_for(tmp_pat
 def test_a_small_difference_is_not_shown_as_none(name: str, value: float, half_width: float | None, words: str) -> None:
     """Neither ``+0.0 ± 0.0 s`` nor ``+< 0.1 %``."""
     assert format_difference(MEASURES[name], Interval(value, None, None, half_width, 5)) == words
+
+
+def test_a_page_without_latencies_does_not_explain_them(tmp_path: Path) -> None:
+    page = render(replace(summed(tmp_path, rising), mode="model"))
+    text = page[page.index("<main>") : page.index("</main>")]
+    assert "saturation of the points." in text
+    assert "latency" not in text.lower()
+
+
+def test_the_answer_does_not_break_between_a_number_and_its_unit(tmp_path: Path) -> None:
+    assert "least 95\N{NO-BREAK SPACE}% of" in render(replace(summed(tmp_path, rising), answer="at least 95 % of all"))

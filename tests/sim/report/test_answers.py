@@ -1,7 +1,7 @@
 """What a report says first."""
 
 from dataclasses import replace
-from datetime import date, timedelta
+from datetime import UTC, date, datetime, timedelta
 
 import pytest
 
@@ -106,3 +106,21 @@ def test_undecided_requests_lower_the_share_that_was_answered(reported: Reported
         "p99 latency",
         "longest recovery",
     ]
+
+
+@pytest.mark.parametrize(
+    ("hours", "period"),
+    [
+        (2, "on Monday 1 June from 16:00 to 18:00"),
+        (8, "on Monday 1 June from 16:00 to 24:00"),
+        (20, "from 16:00 on Monday 1 June to 12:00 on Tuesday 2 June"),
+        (32, "from 16:00 on Monday 1 June to 00:00 on Wednesday 3 June"),
+    ],
+)
+def test_a_period_that_ends_on_another_day_names_it(reported: Reported, hours: int, period: str) -> None:
+    report, start = reported("ordinary")[0], datetime(2026, 6, 1, 16, tzinfo=UTC)
+    run = report.run.model_copy(update={"civil_start": start, "civil_end": start + timedelta(days=2)})
+    from_ms = int(start.timestamp()) * 1000
+    full = FullTime("server2", 8, hours * 3_600.0, from_ms, from_ms + hours * HOUR_MS)
+    found = report.model_copy(update={"run": run, "drivers": Drivers(1, {"gave_up": 1}, full=[full])})
+    assert shortage(found)[-1].endswith(f"longest {period}.")

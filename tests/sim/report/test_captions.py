@@ -1,5 +1,6 @@
 """Titles of charts: a fixed name, and figures that claim no more than the chart shows."""
 
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -69,3 +70,10 @@ def test_without_data_the_title_says_so(reported: Reported) -> None:
     ):
         assert caption(report).endswith(" (no data)")
     assert captions.fairness_words(report) == ""
+
+
+def test_a_mean_of_active_vehicles_is_not_called_a_peak(ordinary: Report) -> None:
+    drivers = replace(ordinary.drivers, under_way=[1.0, 3.24])
+    series = replace(ordinary.timeline, civil_bucket_ms=12 * 3_600_000)
+    caption = captions.vehicles_caption(ordinary.model_copy(update={"drivers": drivers, "timeline": series}))
+    assert caption.startswith("Active vehicles over time (highest mean over 12 h: 3.2, from ")
