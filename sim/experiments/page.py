@@ -100,6 +100,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "measures": [MEASURES[name] for name in _TABLE if any(name in cell.estimates for cell in report.cells)],
         "all_measures": [each for each in MEASURES.values() if report.has_nodes or each.unit != MILLISECONDS],
         "formatted": format_estimate,
+        "two_lines": _two_lines,
         "range_of_runs": format_range,
         "difference": _difference,
         "unsettled": [cell for cell in report.cells if cell.settled < len(cell.runs)],
@@ -154,6 +155,13 @@ def _panels(report: SweepReport, series: Sequence[Series], names: Sequence[str])
 def _is_nothing(series: Sequence[Series], name: str) -> bool:
     """Whether a measure is 0 everywhere. The page then says so instead of showing a flat line."""
     return all(cell.estimates[name].value == 0 for one in series for cell in one.cells if name in cell.estimates)
+
+
+def _two_lines(words: str) -> tuple[str, str]:
+    """Split ``2.1 ± 0.3 min`` into ``2.1 min`` and ``0.3 min``: the rows of a column may have different units."""
+    value, _, width = words.partition(" ± ")
+    unit = width.partition(" ")[2]
+    return (value if value.endswith(unit) else f"{value} {unit}"), width
 
 
 def _difference(cell: CellRow, measure: Measure) -> tuple[str, bool]:

@@ -51,7 +51,7 @@ def test_a_sweep_shows_revenue_as_money() -> None:
         assert revenue == pytest.approx(price * energy, rel=0.002)
         assert cell["currency"] == "EUR"
         assert f"EUR {revenue / 100:.2f} ± " in said.out
-        assert f'<td class="number">EUR {revenue / 100:.2f} ± ' in page
+        assert f'<td class="number">EUR {revenue / 100:.2f} per h<small> ± ' in page
     assert '<th scope="col" class="number">Energy</th>' in page
     rows = csv.DictReader(Path("out/sweep.csv").read_text().splitlines())
     assert [(row["measure"], row["currency"]) for row in rows if row["currency"]] == [(REVENUE, "EUR")] * 2
@@ -80,7 +80,7 @@ def test_currencies_are_not_compared() -> None:
     yen = cells_in("out")[1]
     assert REVENUE not in yen["differences"]
     page = Path("out/sweep.html").read_text()
-    assert f"JPY {swept.figures[REVENUE][1]:,.0f} ± " in page, "the yen has no minor unit"
+    assert f"JPY {swept.figures[REVENUE][1]:,.0f} per h<small> ± " in page, "the yen has no minor unit"
     assert "<h3>Revenue</h3>" not in page, "a chart has one unit"
 
 

@@ -3,8 +3,9 @@
 from pathlib import Path
 
 from sim.experiments.page import write_sweep
+from tests.sim.cli.commands import recarga
 from tests.sim.experiments.test_summary import rising, summed
-from tests.sim.report.chromium import Window, visit
+from tests.sim.report.chromium import Window, opened, visit
 
 
 def test_a_sweeps_page_opens_anywhere(tmp_path: Path) -> None:
@@ -15,3 +16,11 @@ def test_a_sweeps_page_opens_anywhere(tmp_path: Path) -> None:
     for seen in visit(page, Window(1280), Window(360, "dark"), Window(360, javascript=False)):
         assert (seen.console, seen.requests, seen.overflow_px) == ([], [], 0)
         assert "From one setting to the next" in seen.text
+
+
+def test_a_planner_sees_the_whole_table_on_a_desktop(tmp_path: Path) -> None:
+    """Energy and revenue are its last columns."""
+    options = ("--mode", "model", "--replications", "2", "--workers", "1", "--keep-reports", "none")
+    recarga("sweep", "supermarket", "--set", "network.sites.0.chargers.count=4,8", *options, "--out", tmp_path)
+    with opened(tmp_path / "sweep.html", Window(1280)) as page:
+        assert page.locator(".scroll").evaluate_all("all => all.map(e => e.scrollWidth - e.clientWidth)") == [0, 0]
