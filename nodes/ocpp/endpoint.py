@@ -17,7 +17,7 @@ from nodes.domain.station import STATION_ID_PATTERN, Station
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.ocpp.gateway import StationGateway
 from nodes.ocpp.schemas import Version
-from nodes.ocpp.station_warnings import CONNECTION_REFUSED
+from nodes.ocpp.station_warnings import CONNECTION_REFUSED, NEEDS_RESTART
 from nodes.ports import CLIENT_CERTIFICATE, Clock
 from nodes.util.tasks import end
 
@@ -133,7 +133,11 @@ class StationEndpoint:
             link.close(1013, str(error))
             await sending
             return
-        self._gateway.actor(station_id).warnings.withdraw(CONNECTION_REFUSED)
+        actor = self._gateway.actor(station_id)
+        actor.warnings.withdraw(CONNECTION_REFUSED)
+        actor.warnings.withdraw(NEEDS_RESTART)
+        if actor.record.password_hash is None and actor.record.next_password_hash is not None:
+            actor.warnings.keep(NEEDS_RESTART)
         try:
             while (message := await receive())["type"] == "websocket.receive":
                 connection.receive(message.get("text") or message.get("bytes") or b"")

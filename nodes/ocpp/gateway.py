@@ -1,7 +1,6 @@
 """All stations of a node: who is connected, and what they have to do when something happens to their points."""
 
 import asyncio
-import logging
 from collections.abc import Callable, Coroutine, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -37,8 +36,6 @@ QUIET_MS = 10_000
 _UNINTERESTING = (SessionMetered, SessionSettled)
 _ENDED_HERE = ("driver", "window-over", "fault")
 """Reasons of sessions that ended without their station, which has to be told."""
-
-_log = logging.getLogger(__name__)
 
 
 @dataclass(slots=True)
@@ -366,7 +363,7 @@ class StationGateway:
         try:
             return status_in(await connection.call(action, payload, CALL_TIMEOUT_S, is_lenient=actor.record.lenient))
         except (CallFailed, TimeoutError, Disconnected) as error:
-            _log.warning("station %s: %s: %s", actor.id, action, str(error) or type(error).__name__)
+            actor.warnings.warn(f"{action} has failed: {str(error)[:300] or type(error).__name__}")
             return f"error {error.code}" if isinstance(error, CallFailed) else None
 
     def check_history(self) -> None:

@@ -13,7 +13,7 @@ from nodes.ocpp.gateway import CALL_TIMEOUT_S, StationGateway
 from nodes.ocpp.messages import ACCEPTING, status_in
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, check
 from nodes.ocpp.station import PENDING_S, StationActor
-from nodes.ocpp.station_warnings import MAKE_LENIENT
+from nodes.ocpp.station_warnings import MAKE_LENIENT, NEEDS_RESTART
 from nodes.ports import Clock
 from nodes.problems import (
     CARD_IN_USE,
@@ -231,7 +231,7 @@ class StationOperator:
     def _restart_for_password(self, actor: StationActor) -> None:
         """Restart a station that uses its new password only afterwards, unless that would end a charge."""
         if actor.may_be_charging or self._point_in_use(actor) is not None:
-            actor.warnings.warn("it uses its new password only after a restart. Restart it when nobody charges")
+            actor.warnings.warn(NEEDS_RESTART)
         else:
             self._gateway.send_later(actor.id, actor.dialect.restart())
 

@@ -32,6 +32,7 @@ from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.repair import repaired
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json
 from nodes.ocpp.station_warnings import MAKE_LENIENT, StationWarnings
+from nodes.ocpp.times import UnreadableTime
 from nodes.ocpp.transactions import Transactions
 from nodes.ocpp.v16 import Dialect16
 from nodes.ports import Clock, Store
@@ -40,7 +41,7 @@ from nodes.request import Ask
 HEARTBEAT_S = 300
 PENDING_S = 10
 """How often a station that isn't accepted asks again, and so how long it takes until it knows that it is."""
-_WITH_ENERGY = ("MeterValues", "StopTransaction", "TransactionEvent")
+_WITH_ENERGY = ("MeterValues", "StartTransaction", "StopTransaction", "TransactionEvent")
 
 
 class StationHost(Protocol):
@@ -114,7 +115,13 @@ class StationActor:
         return self.connectors.record
 
     async def answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
-        """Answer a call. Raises ``CallFailed`` and ``TryLater``."""
+        """Answer a call that fits its schema. Raises ``CallFailed`` and ``TryLater``."""
+        try:
+            return await self._answer_in_turn(dialect, action, payload)
+        except UnreadableTime as error:
+            return await self.answer_invalid(dialect, action, payload, error)
+
+    async def _answer_in_turn(self, dialect: Dialect, action: str, payload: Json) -> Json:
         async with self.turn:
             if self.is_deleted:
                 raise TryLater(f"{self.id} was deleted")
@@ -123,10 +130,6 @@ class StationActor:
                 response = await self._answer(dialect, action, payload)
             except StoreError as error:
                 raise TryLater(str(error)) from error
-            except CallFailed as error:
-                if error.code is not ErrorCode.SECURITY_ERROR:  # which the registration says
-                    self.warnings.warn_of_message(f"{action} was refused: {error.description}")
-                raise
             self._host.check_history()
         if self.record.registration is Registration.ACCEPTED:
             self.be_ready(self.connection)
@@ -140,13 +143,13 @@ class StationActor:
         self.heard_ms = self._clock.now_ms()
         readable = repaired(dialect.version, action, payload)
         if readable is not None and self.record.lenient:
-            return await self.answer(dialect, action, readable)
+            return await self._answer_in_turn(dialect, action, readable)
         advice = "" if readable is None else f". {MAKE_LENIENT}"
         name = "a call" if error.code is ErrorCode.NOT_IMPLEMENTED else action
         self.warnings.warn_of_message(f"{name} was refused: {error.description}{advice}")
         if readable is not None and action in _WITH_ENERGY:
             with suppress(CallFailed):
-                await self.answer(dialect, action, readable)
+                await self._answer_in_turn(dialect, action, readable)
         raise error
 
     @property

@@ -7,6 +7,7 @@ from nodes.ports import Clock
 
 CONNECTION_REFUSED = "a connection was refused"
 MAKE_LENIENT = "Make the station lenient to accept it"
+NEEDS_RESTART = "it uses its new password only after a restart. Restart it when nobody charges"
 """Parts of warnings that are withdrawn when their cause is gone."""
 _LOG_EVERY_MS = 60_000
 """A station that deviates from the standard does so in every message."""

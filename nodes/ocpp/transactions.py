@@ -17,7 +17,7 @@ from nodes.domain.session import Session
 from nodes.domain.station import CardStatus, PendingTransaction, canonical_tag
 from nodes.domain.transaction_rules import NOT_RESERVED, gets_window, transaction_of
 from nodes.ocpp.authorization import Authorization
-from nodes.ocpp.connectors import IN_USE, Connectors
+from nodes.ocpp.connectors import Connectors
 from nodes.ocpp.messages import (
     CardAnswer,
     CardUse,
@@ -26,6 +26,7 @@ from nodes.ocpp.messages import (
     TransactionReport,
     number_for,
 )
+from nodes.ocpp.missing_ids import NO_IDS, begun_again, ended_by
 from nodes.ocpp.pending import STANDBY_WH, authorizes, counted_wh, is_whole, joined, needs_no_card, with_pending
 from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.station_warnings import StationWarnings
@@ -39,8 +40,6 @@ _NO_CARD = "NoAuthorization"
 """``id_tag`` of a session that needs no card. No card has it, because theirs are in upper case. None would mean that the card
 is still to be reported.
 """
-_NO_IDS = ("-1", "0")
-"""What stations of OCPP 1.6 send that never heard the id of their transaction."""
 
 _log = logging.getLogger(__name__)
 
@@ -71,11 +70,11 @@ class Transactions:
 
     async def record(self, report: TransactionReport) -> TransactionAnswer:
         """Record a report, whatever has been recorded of its transaction before. Raises ``TryLater`` and ``StoreError``."""
-        name = report.transaction_id or self._begun_again(report) or _new_transaction_id(self._id, report)
+        name = report.transaction_id or begun_again(self._connectors, report) or _new_transaction_id(self._id, report)
         # 1. The session, if there is one: in memory while its end is awaited, or else in the store
         session, point = self._in_memory(name)
-        if session is None and name in _NO_IDS and report.seq_no is None:
-            session, point = self._only_open(report)
+        if session is None and name in NO_IDS and report.seq_no is None:
+            session, point = ended_by(self._connectors, report)
         if session is None and (stored := await self._store.find_transaction(self._id, name)) is not None:
             point = self._server.point(stored.point_id)
             session = None if point is None else transaction_of(point, self._id, name)
@@ -132,6 +131,8 @@ class Transactions:
         if is_late or self._cards.is_before_reservation(point, wanted, report.at_ms):
             wanted = replace(wanted, is_permitted=False)
         elif wanted.is_permitted and not gets_window(point, wanted, point_time_ms(point, self._clock.now_ms())):
+            if is_free and report.card_use is not CardUse.NOT_NEEDED:
+                return None, known  # the driver who has reserved may still show a card
             card = _blocked(card)
         is_refused = not is_free and (card is None or card.status is not CardStatus.ACCEPTED)
         if is_refused and report.seq_no is not None and not is_over and counted_wh(known) <= STANDBY_WH:
@@ -266,36 +267,6 @@ class Transactions:
             if (session := transaction_of(point, self._id, transaction_id)) is not None:
                 return session, point
         return None, None
-
-    def _begun_again(self, start: TransactionReport) -> str | None:
-        """Return the id of the running transaction that a start of OCPP 1.6 repeats with another time. A new one can't begin
-        at the same register after energy has flowed, unless the meter counts each from 0.
-        """
-        point = self._connectors.point(start.connector)
-        session = None if point is None else point.session
-        if session is None or session.station_id != self._id or not (session.meter_start_wh and session.energy_wh):
-            return None
-        has_same_register = [register_wh for _, register_wh in start.readings] == [session.meter_start_wh]
-        return (
-            session.transaction_id
-            if has_same_register and session.id_tag == canonical_tag(start.id_tag or "")
-            else None
-        )
-
-    def _only_open(self, report: TransactionReport) -> tuple[Session | None, Point | None]:
-        """Return the session that a station ends without knowing its id, if there is no doubt which it is: by its card, or
-        because its connector is the only one, or no longer in use.
-        """
-        found = []
-        for each in self._connectors.record.connectors:
-            point = self._server.point(each.point_id)
-            if point is None or point.session is None or not point.session.is_open:
-                continue
-            is_idle = self._connectors.status.get(each.connector, IN_USE[0]) not in IN_USE
-            fits = is_idle if report.id_tag is None else canonical_tag(report.id_tag) == point.session.id_tag
-            if fits or point is self._connectors.point(None):
-                found.append((point.session, point))
-        return found[0] if len(found) == 1 else (None, None)
 
 
 def _blocked(card: CardAnswer | None) -> CardAnswer | None:

@@ -66,6 +66,8 @@ async def test_a_station_that_cannot_boot_is_listed_with_the_reason_and_boots_wh
         {"connectorId": 1},
         {"meterStop": 7_000.4},
         {"meterStop": "7000"},
+        {"timestamp": "0000-00-00T00:00:00Z"},
+        {"transactionData": [{"timestamp": "", "sampledValue": [{"value": "4000"}]}]},
         {"transactionData": [{"timestamp": TIME, "sampledValue": [{"value": "50", "unit": "Hz"}]}]},
     ],
     ids=str,
@@ -80,11 +82,68 @@ async def test_a_stop_that_violates_its_schema_is_billed_once(place: Site, devia
     assert [(each["energy_wh"], each["status"]) for each in await place.sessions("ana")] == [(6_000, "COMPLETED")]
 
 
-async def test_a_refused_start_takes_no_point(place: Site) -> None:
+@pytest.mark.parametrize("deviation", [{"reservationId": None}, {"timestamp": ""}], ids=str)
+async def test_a_charge_whose_start_was_refused_is_billed_once(place: Site, deviation: Any) -> None:
     async with raw(place) as station:
-        begin = {"connectorId": 1, "idTag": "TAG1", "meterStart": "0", "timestamp": ago(seconds=0)}
-        assert await send(station, "StartTransaction", begin) == "TypeConstraintViolation"
-    assert await place.sessions("ana") == []
+        begin = {"connectorId": 1, "idTag": "TAG1", "meterStart": 1_000, "timestamp": ago(minutes=30)} | deviation
+        for _ in range(3):
+            assert (await send(station, "StartTransaction", begin)).endswith("ConstraintViolation")
+        end = {"transactionId": -1, "idTag": "TAG1", "meterStop": 7_000, "timestamp": ago(seconds=0)}
+        await send(station, "StopTransaction", end)
+    assert [each["energy_wh"] for each in await place.sessions("ana")] == [6_000]
+
+
+async def test_an_end_without_its_trigger_is_billed(place: Site) -> None:
+    async with raw(place, protocol="ocpp2.0.1") as station:
+        first = {"triggerReason": "Authorized", "evse": {"id": 1}, "idToken": {"idToken": "TAG1", "type": "RFID"}}
+        for number, (kind, more) in enumerate((("Started", first), ("Ended", {}))):
+            at = ago(minutes=5 - number)
+            event = {"eventType": kind, "timestamp": at, "seqNo": number, "transactionInfo": {"transactionId": "T"}}
+            value = {"timestamp": at, "sampledValue": [{"value": 1_000 + 900 * number}]}
+            await send(station, "TransactionEvent", event | more | {"meterValue": [value]})
+    assert [(each["energy_wh"], each["status"]) for each in await place.sessions("ana")] == [(900, "COMPLETED")]
+
+
+@pytest.mark.parametrize("first_wh", [0, 1_500_000])
+@pytest.mark.parametrize("restarts", [False, True])
+async def test_a_repeated_stop_without_an_id_ends_no_other_charge(
+    tmp_path: Path, first_wh: int, restarts: bool
+) -> None:
+    end = -1, first_wh + 6_000, ago(minutes=1)
+
+    async def repeat(place: Site, station: Any) -> None:
+        await station.shows("Finishing", 2)
+        await stop(station, *end)
+        assert [each["energy_wh"] for each in await place.sessions("ana")] == [6_000]
+        assert [(each["energy_wh"], each["status"]) for each in await place.sessions("rui")] == [(0, "ACTIVE")]
+        assert await warning(place) is None
+
+    async with site_with_cards(tmp_path) as place, connected(place.url) as station:
+        await start(station, "TAG1", first_wh, 1, ago(minutes=50))
+        await start(station, "TAG2", first_wh + 500, 2, ago(minutes=40))
+        await station.shows("Finishing", 1)
+        await stop(station, *end)
+        if not restarts:
+            await repeat(place, station)
+    if restarts:
+        async with site(tmp_path) as place, connected(place.url) as station:
+            await repeat(place, station)
+
+
+@pytest.mark.parametrize("other_wh", [1_500_500, 9_000_000])
+async def test_a_stop_without_an_id_ends_the_right_charge_of_a_concurrent_card(place: Site, other_wh: int) -> None:
+    """By the connector's state or, if that comes later, by the register."""
+    await place.ask("PUT", "/v1/cards/FREE", driver_id="guests", concurrent=True)
+    async with connected(place.url) as station:
+        await start(station, "FREE", 1_500_000, 1, ago(minutes=50))
+        await start(station, "FREE", other_wh, 2, ago(minutes=40))
+        if other_wh < 2_000_000:
+            await station.shows("Finishing", 1)
+        await stop(station, -1, 1_506_000, id_tag="FREE")
+    assert {each["point_id"]: each["energy_wh"] for each in await place.sessions("guests")} == {
+        POINTS[0]: 6_000,
+        POINTS[1]: 0,
+    }
 
 
 async def test_refusals_are_logged_now_and_then_and_not_for_strangers(
@@ -157,6 +216,7 @@ async def test_a_charge_without_any_reading_is_pointed_out(place: Site) -> None:
         ({"value": "50", "measurand": "Frequency", "unit": "Hz"}, None),
         ({"value": "50", "measurand": "Mood"}, None),
         ({"value": "50", "phase": "L4"}, None),
+        ({"value": "50", "phase": "", "unit": ""}, {"value": "50"}),
         ({"value": 1.5, "unit": "KWH", "context": "Sample.Other"}, {"value": "1.5", "unit": "kWh", "context": "Other"}),
     ],
 )

@@ -139,6 +139,18 @@ async def test_a_charge_without_a_card_leaves_a_reservation_and_is_billed(place:
     assert (await place.ask("GET", f"/v1/reservations/{reservation['id']}"))["status"] == "RESERVED"
 
 
+async def test_the_driver_who_has_reserved_may_show_the_card_after_energy_has_flowed(place: Site) -> None:
+    event = Transaction()
+    reservation = await reserve(place, "ana")
+    async with connected(place.url, kind=Station201) as station:
+        await station.call(event("CablePluggedIn", 1, wh=1_000))
+        await station.call(event("MeterValuePeriodic", wh=1_100))
+        assert await status(station, event("Authorized", card="TAG1")) == "Accepted"
+        await station.call(event("EVDeparted", wh=2_000))
+    assert await bills(place) == {"ana": 1_000}
+    assert (await place.ask("GET", f"/v1/reservations/{reservation['id']}"))["status"] == "FULFILLED"
+
+
 async def test_a_concurrent_card_charges_at_all_points(place: Site) -> None:
     """Stations of OCPP 1.6 that start without a card send the same identifier each time."""
     assert (await place.ask("PUT", "/v1/cards/FREEVEND", driver_id="guests", concurrent=True))["concurrent"]
