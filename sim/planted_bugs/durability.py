@@ -163,8 +163,17 @@ def evicted_before_durable(
 @planted_bug(
     "nodes.actors.idempotency_cache:IdempotencyCache.may_be_evicted",
     "P4",
-    budget_seeds=200,
+    budget_seeds=20,
     scenario=("repeat_share", "answers_recent"),
+    settings={  # a repetition waits behind a crowd while slow batches of one record make the first response durable
+        "virtual": {
+            "repeat_share": 0.3,
+            "crowds_per_hour": 15,
+            "crowd_size": 10,
+            "fsync_ms": {"uniform": [20, 100]},
+            "limits": {"answers_recent": 1, "segment_records": 1},
+        }
+    },
 )
 def evicted_while_it_waited(original: Callable[..., bool], cache: IdempotencyCache, key: str, since: int) -> bool:
     """A repeated request whose key was evicted while the request waited in the mailbox is executed as a new one.
