@@ -42,7 +42,7 @@ def run(options: Options) -> Result:
     """Measure each kind of work at two sizes, each time in a process of its own."""
     del options
     rows = []
-    for row in chain(_runs(), _points_files(), _node(), _idempotency_keys()):
+    for row in chain(_runs(), _site(), _points_files(), _node(), _idempotency_keys()):
         print(json.dumps(row), file=sys.stderr, flush=True)
         rows.append(row)
     return Result("Ten times as much", rows, notes=_NOTES)
@@ -65,6 +65,17 @@ def _runs() -> Iterator[Row]:
                     costs = [_work(work, small / str(turn)) for turn in range(_TIMES)]
                     cost = _work(work, large / "10-10")
                     yield _row(title, f"{costs[0].amount:,.0f} lines of history", _middle(costs), cost)
+
+
+def _site() -> Iterator[Row]:
+    """One site without nodes: a longer queue, and more chargers with as many more vehicles."""
+    for what, chargers, more in (("queue", 4, 4), ("vehicles and chargers", 40, 400)):
+        with _folders() as (small, large):
+            once = [_work("play_site", small / str(turn), _VEHICLES, chargers) for turn in range(_TIMES)]
+            cost = _work("play_site", large, 10 * _VEHICLES, more)
+            yield _row(
+                f"one site without nodes: {what}", f"{_VEHICLES:,} vehicles, {chargers} chargers", _middle(once), cost
+            )
 
 
 def _points_files() -> Iterator[Row]:

@@ -50,6 +50,20 @@ def play(folder: Path, world: str, vehicles: str, points_per_node: str) -> int:
     return _lines(run_folder.history)
 
 
+def play_site(folder: Path, vehicles_per_day: str, chargers: str) -> int:
+    """Run a day of one site without nodes, whose drivers wait up to twelve hours. The work is as in ``play``."""
+    site = {"name": "Site", "chargers": int(chargers), "vehicles_per_day": int(vehicles_per_day)}
+    data = {
+        "name": "site",
+        "time": {"duration_s": 86_400, "drain_s": 43_200},
+        "network": {"sites": [site]},
+        "fleet": {"classes": [{"name": "waits", "stay_s": 2_700, "patience_s": 43_200}]},
+    }
+    run_folder = RunFolder(folder)
+    ModelRun(scenario_from_data(data, "growth"), run_folder, "bench", lambda _: None).play()
+    return _lines(run_folder.history)
+
+
 def check(folder: Path) -> int:
     """Audit a run that ``play`` has left."""
     audit(folder)
@@ -141,7 +155,8 @@ def cache(folder: Path, keys: str) -> int:
 
 
 _WORK: dict[str, Callable[..., int]] = {
-    each.__name__: each for each in (play, check, report, prepare_points, read, prepare_database, backup, export, cache)
+    each.__name__: each
+    for each in (play, play_site, check, report, prepare_points, read, prepare_database, backup, export, cache)
 }
 
 
