@@ -95,9 +95,8 @@ class StationEndpoint:
         password = _password(headers.get(b"authorization"), station_id)
         if station.password_hash is None:
             if password is not None and station.next_password_hash is not None:
-                await self._check_password(
-                    station, password, _address(scope)
-                )  # if it is right, it is demanded from now on
+                # If it is right, it is demanded from now on.
+                await self._check_password(station, password, _address(scope))
             return 200, ""
         if password is None:  # not counted: some stations send theirs only after this challenge
             return 401, "the station needs its password, with its id as user"
