@@ -267,8 +267,8 @@ def test_a_session_shows_its_meter_readings_live(network: Network, user: Browser
         "implausible_wh"
     ]:
         pass  # so much cannot have flowed yet
-    page.wait_for_selector(".dial .big >> text=0.01")
-    assert "R$0.02" in page.inner_text(".charge .figures")
+    page.wait_for_selector(".charge .figures >> text=R$0.02")  # not for the energy: 5 of the 10 Wh are 0.01 kWh, too
+    assert page.inner_text(".dial .big") == "0.01"
     while time.time() * 1000 < start_ms + 800:
         page.wait_for_timeout(20)  # until more than 20 Wh can have flowed, at 99 kW
     press_and_confirm(page.get_by_role("button", name="Stop charging"))
