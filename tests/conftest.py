@@ -1,5 +1,6 @@
 """What holds for all tests."""
 
+import gc
 import itertools
 import os
 import signal
@@ -14,6 +15,9 @@ from bench.postgres import Postgres, Unavailable, postgres
 _MAY_SKIP = ("does not apply", "not allowed here", "no Docker engine", "names no folder of ACN-Data")
 """What a test may be skipped for even in CI: the reason has one of these texts. ``.ci/run`` fails without an engine where it
 could have one."""
+
+_GC_THRESHOLDS = (50_000, 20, 20)
+"""With Python's own thresholds a worker spends a quarter of its time on searching for garbage."""
 
 Report = TypeVar("Report", pytest.TestReport, pytest.CollectReport)
 
@@ -32,6 +36,15 @@ def pytest_configure() -> None:
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Begin with the simulation: its files take longest, and at the end other workers would wait for them."""
     items.sort(key=lambda item: "/tests/sim/" not in item.path.as_posix())
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Keep the garbage collector away from the modules and the thousands of test items, which live to the end."""
+    gc.set_threshold(*_GC_THRESHOLDS)
+    result = yield
+    gc.freeze()
+    return result
 
 
 def _fail_if_skipped(report: Report) -> Report:

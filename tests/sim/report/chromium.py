@@ -9,7 +9,8 @@ from typing import Any, Literal
 
 import pytest
 
-_NAMES = ("chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome")
+_NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome")
+"""The headless shell first: it is the same engine without a user interface, and opens a page in a third of the time."""
 _FLAGS = [
     "--no-sandbox",
     "--disable-gpu",
