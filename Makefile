@@ -15,11 +15,11 @@ TRIO_PROJECT ?= recarga-trio
 export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 
-.PHONY: run network explore nightly test test-all test-lowest check bench soak rough schemas lock clean help \
+.PHONY: run network explore nightly test test-all test-long test-containers test-lowest check bench soak rough schemas lock clean help \
 	build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build down
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / {split($$1, names, " "); for (i = 1; i in names; i++) printf "%-14s%s\n", names[i], $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / {split($$1, names, " "); for (i = 1; i in names; i++) printf "%-17s%s\n", names[i], $$2}' $(MAKEFILE_LIST)
 
 run: $(VENV)/.run ## run scenarios/rush_hour.yaml (or SCENARIO=...), audit it and write a report
 	$(BIN)/recarga run $(SCENARIO)
@@ -31,8 +31,16 @@ network: $(VENV)/.run ## run three nodes and a broker on this machine, without D
 test: $(VENV)/.dev check ## run 'make check', then all tests but the long ones
 	$(BIN)/python -m pytest -m 'not long' $(PARALLEL) $(PYTEST_ARGS)
 
-test-all: $(VENV)/.dev ## run the long tests that 'make test' leaves out: containers, cycles of kill -9, long runs
-	$(BIN)/python -m pytest -m long --ignore=tests/deploy $(PARALLEL) $(PYTEST_ARGS)
+test-all: $(VENV)/.dev ## run the long tests that 'make test' leaves out: 'make test-long', then 'make test-containers'
+	$(MAKE) test-long
+	$(MAKE) test-containers
+
+test-long: $(VENV)/.dev ## run the long tests without containers: cycles of kill -9, long runs, the web client
+	$(BIN)/python -m pytest -m '$(LONG)' --ignore=tests/deploy $(PARALLEL) $(PYTEST_ARGS)
+
+LONG ?= long
+
+test-containers: $(VENV)/.dev ## run the tests of the image and the compose files; needs Docker
 	$(BIN)/python -m pytest -m long tests/deploy $(PYTEST_ARGS)
 
 test-lowest: $(VENV)/.dev ## run some tests with the lowest versions of all dependencies that pyproject.toml allows
@@ -51,7 +59,8 @@ LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test
 	runs/test_virtual_run.py scenario/test_load.py) tests/recarga/test_frames.py tests/test_notebook.py
 
 # Tests wait half of the time, so four workers use two cores. The tests of a file share expensive fixtures, so they run in
-# one worker. Tests of containers run alone: they use fixed ports, and create network interfaces, which breaks page loads in browsers.
+# one worker. Tests of containers run one by one, because they use fixed ports; and never beside other tests with a browser,
+# because new network interfaces make Chromium abort page loads.
 WORKERS ?= 4
 PARALLEL = -n $(WORKERS) --dist loadfile --no-loadscope-reorder
 
