@@ -16,15 +16,16 @@ _MAY_SKIP = ("does not apply", "not allowed here", "no Docker engine", "names no
 """What a test may be skipped for even in CI: the reason has one of these texts. ``.ci/run`` fails without an engine where it
 could have one."""
 
-_GC_THRESHOLDS = (50_000, 20, 20)
-"""With Python's own thresholds a worker spends a quarter of its time on searching for garbage."""
-
 Report = TypeVar("Report", pytest.TestReport, pytest.CollectReport)
 
 
 # Property tests try the same examples in every run, and none fails because the machine is busy.
 hypothesis.settings.register_profile("recarga", derandomize=True, deadline=None)
 hypothesis.settings.load_profile("recarga")
+
+# With Python's own thresholds a worker spends a quarter of its time on searching modules and test items for garbage.
+# Not gc.freeze(): older versions of Hypothesis then miss the references to their random generator.
+gc.set_threshold(50_000, 20, 20)
 
 
 def pytest_configure() -> None:
@@ -36,15 +37,6 @@ def pytest_configure() -> None:
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Begin with the simulation: its files take longest, and at the end other workers would wait for them."""
     items.sort(key=lambda item: "/tests/sim/" not in item.path.as_posix())
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_collection() -> Generator[None, object, object]:
-    """Keep the garbage collector away from the modules and the thousands of test items, which live to the end."""
-    gc.set_threshold(*_GC_THRESHOLDS)
-    result = yield
-    gc.freeze()
-    return result
 
 
 def _fail_if_skipped(report: Report) -> Report:
