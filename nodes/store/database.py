@@ -47,7 +47,7 @@ def migrate(connection: Connection, schema_version: int) -> None:
     The columns follow from the records (``Layout.since``). Indexes don't raise the schema version: older nodes
     maintain them without using them.
     """
-    for column in _added_columns(schema_version):
+    for column in (*_added_columns(schema_version), *_late_columns(connection, schema_version)):
         definition = CreateColumn(column).compile(dialect=connection.dialect)
         connection.exec_driver_sql(f"alter table {column.table.name} add column {definition}")
     for name, since in TABLES_SINCE.items():
@@ -66,6 +66,19 @@ def _added_columns(schema_version: int) -> list[Column[Any]]:
     """Return the columns that tables of that schema lack. Missing tables are created with all their columns."""
     there = [found for found in METADATA.sorted_tables if TABLES_SINCE.get(found.name, 1) <= schema_version]
     return [column for found in there for column in found.c if column.info.get(SINCE, 1) > schema_version]
+
+
+def _late_columns(connection: Connection, schema_version: int) -> list[Column[Any]]:
+    """Return the columns that a database of schema 5 lacks if it was written before that schema was complete."""
+    if schema_version != 5:
+        return []
+    late = (METADATA.tables["card"].c.concurrent, METADATA.tables["station"].c.lenient)
+    return [column for column in late if column.name not in _column_names(connection, column.table.name)]
+
+
+def _column_names(connection: Connection, table: str) -> list[str]:
+    with connection.exec_driver_sql(f"select * from {table} limit 0") as result:  # noqa: S608 # names of METADATA
+        return list(result.keys())
 
 
 @cache
