@@ -8,7 +8,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any, TypeVar
 
-from sqlalchemy import Column, Connection, Dialect, func, insert, select, update
+from sqlalchemy import Column, Connection, Dialect, func, insert, inspect, select, update
 from sqlalchemy.schema import CreateColumn, CreateIndex
 
 from nodes.domain.reservation import Reservation
@@ -73,12 +73,8 @@ def _late_columns(connection: Connection, schema_version: int) -> list[Column[An
     if schema_version != 5:
         return []
     late = (METADATA.tables["card"].c.concurrent, METADATA.tables["station"].c.lenient)
-    return [column for column in late if column.name not in _column_names(connection, column.table.name)]
-
-
-def _column_names(connection: Connection, table: str) -> list[str]:
-    with connection.exec_driver_sql(f"select * from {table} limit 0") as result:  # noqa: S608 # names of METADATA
-        return list(result.keys())
+    columns_of = inspect(connection).get_columns
+    return [column for column in late if all(each["name"] != column.name for each in columns_of(column.table.name))]
 
 
 @cache
