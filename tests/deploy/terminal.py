@@ -30,6 +30,14 @@ class Terminal:
         self.process = subprocess.Popen(command, cwd=ROOT, env=environment, stdin=theirs, stdout=theirs, stderr=theirs)
         os.close(theirs)
 
+    def __enter__(self) -> "Terminal":
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.process.kill()
+        self.process.wait()
+        os.close(self._own)
+
     def wait_for(self, words: bytes, within_s: float = 120) -> None:
         until_s = time.monotonic() + within_s
         while words not in self.seen:
@@ -41,14 +49,12 @@ class Terminal:
         self.seen = b""
         os.write(self._own, keys.encode())
 
-    def end(self, key: str) -> int:
+    def end(self, key: str) -> None:
+        """Press the key that ends the target, and wait for its end."""
         os.write(self._own, key.encode())
         until_s = time.monotonic() + 120
         while self.process.poll() is None and time.monotonic() < until_s:
             self._read()
-        self.process.kill()
-        os.close(self._own)
-        return self.process.wait()
 
     def _read(self) -> None:
         if select.select([self._own], [], [], 0.2)[0]:

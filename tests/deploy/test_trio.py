@@ -175,38 +175,38 @@ def test_servers_stop_in_order_within_their_grace(trio: Project) -> None:
 async def test_run_client_opens_the_terminal_client_in_which_a_driver_reserves(trio: Project) -> None:
     """The servers are started, which are not up. By keys: a point is found, and its window is the driver's, in local time."""
     when = (datetime.now(ZONE) + timedelta(hours=2)).replace(second=0, microsecond=0)
-    terminal = Terminal("run-client", environment(trio))
-    terminal.wait_for(b"live")
-    terminal.wait_for(b"Salvador")
-    terminal.type("/")
-    terminal.wait_for(IN_THE_FILTER)
-    terminal.type("ubatuba-02")
-    terminal.wait_for(b"1 of ")
-    terminal.type("\r")
-    terminal.wait_for(UNDER_THE_CURSOR + b"Ubatuba 2")
-    terminal.type("r")
-    terminal.wait_for(b"Start (")
-    terminal.type(f"{when:%H:%M}")
-    terminal.wait_for(f"{when:%H:%M}".encode())
-    terminal.type("\r")
-    terminal.wait_for(f"Ubatuba 2, {when:%H:%M}".encode())  # the notification: "reserved: …"
-    terminal.type("2")
-    terminal.wait_for(f"{when:%H:%M}\N{EN DASH}".encode())
-    async with session() as http:
-        held = await Server(http, SERVERS["server1"], trio.token("driver", "client")).get("/v1/reservations")
-    assert [(each["point_id"], each["start_ms"], each["status"]) for each in held.body["items"]] == [
-        ("server2.ubatuba-02", int(when.timestamp() * 1000), "RESERVED")
-    ]
-    terminal.end("q")
+    with Terminal("run-client", environment(trio)) as terminal:
+        terminal.wait_for(b"live")
+        terminal.wait_for(b"Salvador")
+        terminal.type("/")
+        terminal.wait_for(IN_THE_FILTER)
+        terminal.type("ubatuba-02")
+        terminal.wait_for(b"1 of ")
+        terminal.type("\r")
+        terminal.wait_for(UNDER_THE_CURSOR + b"Ubatuba 2")
+        terminal.type("r")
+        terminal.wait_for(b"Start (")
+        terminal.type(f"{when:%H:%M}")
+        terminal.wait_for(f"{when:%H:%M}".encode())
+        terminal.type("\r")
+        terminal.wait_for(b"reserved: Ubatuba 2, ")  # followed by "tomorrow" from 22:00 on
+        terminal.type("2")
+        terminal.wait_for(f"{when:%H:%M}\N{EN DASH}".encode())
+        async with session() as http:
+            held = await Server(http, SERVERS["server1"], trio.token("driver", "client")).get("/v1/reservations")
+        assert [(each["point_id"], each["start_ms"], each["status"]) for each in held.body["items"]] == [
+            ("server2.ubatuba-02", int(when.timestamp() * 1000), "RESERVED")
+        ]
+        terminal.end("q")
     assert set(SERVERS) <= set(trio.health())
     trio.wait_until_healthy()
 
 
 def test_run_server_takes_the_place_of_the_one_in_the_background(trio: Project) -> None:
     """With a terminal; Ctrl-C stops it in order."""
-    terminal = Terminal("run-server2", environment(trio))
-    terminal.wait_for(b"server2 is ready")
-    terminal.end(CTRL_C)
+    with Terminal("run-server2", environment(trio)) as terminal:
+        terminal.wait_for(b"server2 is ready")
+        terminal.end(CTRL_C)
     assert b"server2 has stopped" in terminal.seen
 
 
