@@ -7,6 +7,7 @@ import subprocess
 import termios
 import time
 from collections.abc import Mapping
+from typing import Self
 
 from tests.deploy.engine import ROOT
 
@@ -30,7 +31,7 @@ class Terminal:
         self.process = subprocess.Popen(command, cwd=ROOT, env=environment, stdin=theirs, stdout=theirs, stderr=theirs)
         os.close(theirs)
 
-    def __enter__(self) -> "Terminal":
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *error: object) -> None:
