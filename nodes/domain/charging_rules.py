@@ -1,7 +1,6 @@
 """Rules for charging sessions: start, meter readings, stop."""
 
 from collections.abc import Sequence
-from dataclasses import replace
 
 from nodes.domain import ids
 from nodes.domain.calendar import Entry
@@ -14,6 +13,7 @@ from nodes.domain.events import (
     SessionStarted,
     SessionStopped,
 )
+from nodes.domain.frozen import replaced
 from nodes.domain.point import Point
 from nodes.domain.refusals import (
     MeterWentBack,
@@ -119,7 +119,7 @@ def with_reading(session: Session, reading_wh: int, until_ms: int) -> Session | 
     plausible_wh = plausible_energy_wh(session.max_power_w, until_ms - session.started_ms, session.max_energy_wh)
     energy_wh = min(reading_wh, plausible_wh)
     is_billed = session.status is not SessionStatus.INVALID
-    return replace(
+    return replaced(
         session,
         energy_wh=energy_wh,
         implausible_wh=(reading_wh - energy_wh) or None,

@@ -53,6 +53,8 @@ class City:
     by_id: dict[str, CityPoint] = field(init=False)
     by_owner: dict[str, list[str]] = field(init=False)
     """Ids of each node's points."""
+    first_alike: dict[str, str] = field(init=False)
+    """For each point, the first with the same power and connector."""
     weights: dict[str, float] = field(init=False)
     _cumulative: list[float] = field(init=False)
 
@@ -61,6 +63,10 @@ class City:
         self.by_owner = {}
         for identifier in self.by_id:
             self.by_owner.setdefault(owner_of(identifier), []).append(identifier)
+        first: dict[tuple[int, str | None], str] = {}
+        self.first_alike = {
+            point.id: first.setdefault((point.max_power_w, point.connector), point.id) for point in self.points
+        }
         self.weights = {point.id: (rank + 1) ** -self.zipf_s for rank, point in enumerate(self.points)}
         self._cumulative = list(accumulate(self.weights.values()))
 
@@ -89,11 +95,11 @@ class City:
             for _ in ids:
                 random()
             return []
-        keyed = [(-math.log(1.0 - random()) / weights.get(identifier, 1e-9), identifier) for identifier in ids]
+        log, weight = math.log, weights.get
+        keys = [-log(1.0 - random()) / weight(identifier, 1e-9) for identifier in ids]
         if count == 1:
-            return [min(keyed)[1]] if keyed else []
-        keyed.sort()
-        return [identifier for _, identifier in keyed[:count]]
+            return [ids[keys.index(min(keys))]] if keys else []
+        return [ids[at] for at in sorted(range(len(keys)), key=keys.__getitem__)[:count]]
 
 
 def build_city(

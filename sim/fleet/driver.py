@@ -125,13 +125,13 @@ class Driver:
                 fitting = frozenset(self._fitting(item["id"] for item in outcome.body["items"]))
                 outcome.body["items"] = [item for item in outcome.body["items"] if item["id"] in fitting]
             if plan.site is not None and outcome.body["items"]:
-                own = frozenset(plan.site.points)
+                own = plan.site.point_set
                 outcome.body["items"] = [item for item in outcome.body["items"] if (item["id"] in own) != elsewhere]
             now_ms = client.civil_ms()
             self._observed = {
                 item["id"]: (witness[0], witness[1], now_ms)
                 for item in outcome.body["items"]
-                if (witness := item.get("witness"))
+                if "witness" in item and (witness := item["witness"])
             }
         return outcome
 

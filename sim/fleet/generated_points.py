@@ -3,6 +3,7 @@
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from random import Random
 
 from nodes.documents import DocumentError
@@ -34,7 +35,7 @@ class Place:
         return Near(self.lat, self.lon, 0).distance_m(other.lat, other.lon)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class CitySite:
     """A place with its own chargers."""
 
@@ -49,6 +50,11 @@ class CitySite:
     """Ids of the chargers."""
     name: str = ""
     """As the scenario has it."""
+
+    @cached_property
+    def point_set(self) -> frozenset[str]:
+        """Ids of the chargers, to look them up."""
+        return frozenset(self.points)
 
 
 def place_in(area: Area, rng: Random) -> Place:

@@ -102,7 +102,7 @@ def recorded_answer(f: str, kind: str, body: Any, asked: Json) -> Json | None:
         shown = {"status": body.get("status"), "session_id": body.get("session_id")}
         return shown | {name: body[name] for name in ("as_of_ms", "stale") if name in body}
     items = body["items"]
-    return {"count": len(items), "stale": sum([bool(item.get("stale")) for item in items])}
+    return {"count": len(items), "stale": len([item for item in items if item.get("stale")])}
 
 
 def is_of_trip(f: str, asked: Json) -> bool:

@@ -48,13 +48,12 @@ class WalkIn:
     def _choose(self, free: list[str]) -> list[str]:
         """Return the points to try, in order: at a site the quickest for this vehicle first, else by popularity."""
         driver, city = self._driver, self._driver.client.city
-        if driver.plan.site is None:
+        alike = city.first_alike
+        if driver.plan.site is None or len(kinds := set(map(alike.__getitem__, free))) < 2:
             return city.choose(free, driver.plan.attempts_max, driver.rng)
+        ranks = {each: (-self._stay.charge_of(each).power_w, city.by_id[each].max_power_w) for each in kinds}
         shuffled = city.choose(free, len(free), driver.rng)
-        by_power = sorted(
-            shuffled, key=lambda each: (-self._stay.charge_of(each).power_w, city.by_id[each].max_power_w)
-        )
-        return by_power[: driver.plan.attempts_max]
+        return sorted(shuffled, key=lambda each: ranks[alike[each]])[: driver.plan.attempts_max]
 
     def _plug_in_elsewhere(self, until_s: float) -> Generator[Event, Any, RequestOutcome | None]:
         """Drive to the nearest free point outside of the site. None: there is none in time, or it was taken meanwhile."""

@@ -42,11 +42,14 @@ class ModelClient(FleetClient):
 
     points: ModelPoints
     _trips: ModelTrips = field(init=False)
+    _items: dict[str, Json] = field(init=False)
+    """What a search tells of each point."""
     _chargers_fail: bool = field(init=False)
 
     def __post_init__(self) -> None:
         super(ModelClient, self).__post_init__()  # a dataclass with slots is another class than the one being defined
         self._trips = ModelTrips(self.points)
+        self._items = {point.id: {"id": point.id} for point in self.points}
         self._chargers_fail = self.scenario.network.has_outages
 
     def request(
@@ -75,7 +78,7 @@ class ModelClient(FleetClient):
     def search_points(self, caller: Identity, node_id: str, search: PointSearch) -> Event:
         """See ``FleetClient.search_points``."""
         now_ms = self.civil_ms()
-        items = [{"id": point_id} for point_id in self.points.search(search, now_ms)]
+        items = list(map(self._items.__getitem__, self.points.search(search, now_ms)))
         outcome = RequestOutcome("ok", 200, {"items": items})
         self._record(caller, "read", node_id, None, {"what": "points"}, outcome, now_ms)
         return Answered(outcome)

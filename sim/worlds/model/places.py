@@ -12,6 +12,7 @@ _DEGREE_M = math.radians(1) * EARTH_RADIUS_M
 
 _CELLS_PER_RADIUS = 4
 _CELLS_MAX = 10_000
+_FREQUENT_MAX = 100
 _Located = tuple[float, float, float, str]
 """A point's place on the unit sphere, and its id."""
 
@@ -35,9 +36,24 @@ class Places:
         self._by_id = {point[3]: point for point in self._points}
         self._cells: dict[tuple[float, float, float], tuple[list[_Located], set[str]]] = {}
         """By radius, row and column: the points within the radius of any place in the cell, and some more; and their ids."""
+        self._last: tuple[float, float, float] | None = None
+        self._frequent: dict[tuple[float, float, float], tuple[set[str], dict[str, int]]] = {}
+        """For places that were searched twice in a row, as those of sites are: the points within the radius, and their ranks."""
 
     def within(self, lat: float, lon: float, radius_m: float, without: Collection[set[str]] = ()) -> list[str]:
         """Return the points within the radius, nearest first, except those in any set of ``without``."""
+        place = lat, lon, radius_m
+        if (known := self._frequent.get(place)) is None:
+            if place != self._last:
+                self._last = place
+                return self._by_distance(lat, lon, radius_m, without)
+            if len(self._frequent) == _FREQUENT_MAX:
+                self._frequent.clear()
+            near = self._by_distance(lat, lon, radius_m, ())
+            known = self._frequent[place] = set(near), {point_id: rank for rank, point_id in enumerate(near)}
+        return sorted(known[0].difference(*without), key=known[1].__getitem__)
+
+    def _by_distance(self, lat: float, lon: float, radius_m: float, without: Collection[set[str]]) -> list[str]:
         size = radius_m / _DEGREE_M / _CELLS_PER_RADIUS
         cell = radius_m, lat // size, lon // size
         known = self._cells.get(cell)

@@ -22,5 +22,8 @@ def test_finds_the_same_points_as_a_node(around, lat, lon, radius_m):
         points.append(Point(id=f"node.p{number}", spec=spec, epoch=1))
         nodes_places.put(f"node.p{number}", north, east)
     places = Places(points)
-    for _ in range(2):  # the second time from the cell's candidates
-        assert places.within(lat, lon, radius_m) == list(nodes_places.nearest(Near(lat, lon, radius_m)))
+    near = list(nodes_places.nearest(Near(lat, lon, radius_m)))
+    assert places.within(lat, lon, radius_m, [set(near[::2])]) == near[1::2]
+    for _ in range(2):  # from the second time on, the order is remembered
+        assert places.within(lat, lon, radius_m) == near
+    assert places.within(lat, lon, radius_m, [set(near[1::2])]) == near[::2]
