@@ -2,6 +2,7 @@
 
 import os
 import pty
+import re
 import select
 import subprocess
 import termios
@@ -16,6 +17,8 @@ IN_THE_FILTER = b"\x1b[4;3H"
 """Where the terminal client puts the cursor while its filter is empty and typed into."""
 UNDER_THE_CURSOR = b"46m "
 """What stands before the line that keys are about: its background."""
+_COLOURS = re.compile(rb"\x1b\[[0-9;]*m")
+"""They also stand inside words, at the edges of the widgets below a notification."""
 
 
 class Terminal:
@@ -41,8 +44,8 @@ class Terminal:
 
     def wait_for(self, words: bytes, within_s: float = 120) -> None:
         until_s = time.monotonic() + within_s
-        while words not in self.seen:
-            assert time.monotonic() < until_s, (words, self.seen.decode(errors="replace"))
+        while words not in self.seen and words not in _COLOURS.sub(b"", self.seen):
+            assert time.monotonic() < until_s, (words, _COLOURS.sub(b"", self.seen)[-8000:].decode(errors="replace"))
             self._read()
 
     def type(self, keys: str) -> None:
