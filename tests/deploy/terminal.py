@@ -17,8 +17,8 @@ IN_THE_FILTER = b"\x1b[4;3H"
 """Where the terminal client puts the cursor while its filter is empty and typed into."""
 UNDER_THE_CURSOR = b"46m "
 """What stands before the line that keys are about: its background."""
-_COLOURS = re.compile(rb"\x1b\[[0-9;]*m")
-"""They also stand inside words, at the edges of the widgets below a notification."""
+_ESCAPES = re.compile(rb"\x1b\[[0-9;]*[mH]")
+"""Colours and moves of the cursor. They also stand inside words, at the edges of the widgets below a notification."""
 
 
 class Terminal:
@@ -44,8 +44,8 @@ class Terminal:
 
     def wait_for(self, words: bytes, within_s: float = 120) -> None:
         until_s = time.monotonic() + within_s
-        while words not in self.seen and words not in _COLOURS.sub(b"", self.seen):
-            assert time.monotonic() < until_s, (words, _COLOURS.sub(b"", self.seen)[-8000:].decode(errors="replace"))
+        while words not in self.seen and words not in _ESCAPES.sub(b"", self.seen):
+            assert time.monotonic() < until_s, (words, _ESCAPES.sub(b"", self.seen)[-8000:].decode(errors="replace"))
             self._read()
 
     def type(self, keys: str) -> None:
