@@ -89,7 +89,7 @@ class Station:
     """Oldest first."""
     inoperative: Annotated[tuple[int, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
     """Connectors that the node may have switched off for maintenance. Stations keep that until they are told otherwise."""
-    lenient: Annotated[bool, Layout(is_nullable=True, since=5)] = False
+    lenient: Annotated[bool, Layout(is_nullable=True, since=6)] = False
     """Whether its messages are accepted although they violate the standard, as far as their meaning is clear."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
@@ -127,7 +127,7 @@ class Card:
     deletions: Annotated[tuple[CardDeletion, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
     """Oldest first. A station that was offline may still report charges from before them."""
 
-    concurrent: Annotated[bool, Layout(is_nullable=True, since=5)] = False
+    concurrent: Annotated[bool, Layout(is_nullable=True, since=6)] = False
     """Whether it may charge at several points at once, as the identifier of stations that start without a card must."""
 
     def at(self, now_ms: int) -> "Card":

@@ -8,7 +8,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any, TypeVar
 
-from sqlalchemy import Column, Connection, Dialect, func, insert, inspect, select, update
+from sqlalchemy import Column, Connection, Dialect, func, insert, select, update
 from sqlalchemy.schema import CreateColumn, CreateIndex
 
 from nodes.domain.reservation import Reservation
@@ -47,7 +47,7 @@ def migrate(connection: Connection, schema_version: int) -> None:
     The columns follow from the records (``Layout.since``). Indexes don't raise the schema version: older nodes
     maintain them without using them.
     """
-    for column in (*_added_columns(schema_version), *_late_columns(connection, schema_version)):
+    for column in _added_columns(schema_version):
         definition = CreateColumn(column).compile(dialect=connection.dialect)
         connection.exec_driver_sql(f"alter table {column.table.name} add column {definition}")
     for name, since in TABLES_SINCE.items():
@@ -66,15 +66,6 @@ def _added_columns(schema_version: int) -> list[Column[Any]]:
     """Return the columns that tables of that schema lack. Missing tables are created with all their columns."""
     there = [found for found in METADATA.sorted_tables if TABLES_SINCE.get(found.name, 1) <= schema_version]
     return [column for found in there for column in found.c if column.info.get(SINCE, 1) > schema_version]
-
-
-def _late_columns(connection: Connection, schema_version: int) -> list[Column[Any]]:
-    """Return the columns that a database of schema 5 lacks if it was written before that schema was complete."""
-    if schema_version != 5:
-        return []
-    late = (METADATA.tables["card"].c.concurrent, METADATA.tables["station"].c.lenient)
-    columns_of = inspect(connection).get_columns
-    return [column for column in late if all(each["name"] != column.name for each in columns_of(column.table.name))]
 
 
 @cache

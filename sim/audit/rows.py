@@ -4,7 +4,7 @@ from typing import Any, NamedTuple
 
 import orjson
 
-SCHEMA_VERSIONS = (1, 2, 3, 4, 5)
+SCHEMA_VERSIONS = (1, 2, 3, 4, 5, 6)
 """The schemas of the nodes' databases that these rows describe."""
 Witness = tuple[int, int]
 """A point's version, ``(epoch, seq)``."""

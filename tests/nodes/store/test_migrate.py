@@ -135,6 +135,24 @@ async def test_stations_and_cards_of_schema_4_stay_as_they_are(tmp_path: Path) -
     assert (head(tmp_path), shape(tmp_path)) == ((SCHEMA_VERSION, 2), shape(tmp_path / "new"))
 
 
+async def test_stations_and_cards_of_schema_5_stay_as_they_are(tmp_path: Path) -> None:
+    with closing(read(tmp_path)) as connection:
+        connection.executescript(Path(__file__).with_name("schema_5.sql").read_text(encoding="utf-8"))
+    before = rows(tmp_path)
+    (node,) = before.pop("node")
+    assert node["schema_version"] == 5
+    for folder in (tmp_path / "new", tmp_path):
+        store = store_in(folder)
+        recovered = store.open(node["started_ms"] + 60_000)
+        await store.close()
+    (station,) = recovered.stations
+    assert (station.id, len(station.connectors), station.lenient) == ("CP1", 2, False)
+    assert [card.id_tag for card in recovered.cards if card.is_deleted] == ["TAG2"]
+    assert [card.concurrent for card in recovered.cards] == [False] * 4
+    assert before["session"] and before.items() <= rows(tmp_path).items()
+    assert (head(tmp_path), shape(tmp_path)) == ((SCHEMA_VERSION, 2), shape(tmp_path / "new"))
+
+
 async def test_an_older_database_has_then_the_shape_of_a_new_one(old: Path, tmp_path: Path) -> None:
     """Else the next migration would have two kinds of schema 2 to start from."""
     for folder in (old, tmp_path / "new"):

@@ -222,15 +222,22 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
         store_at(url, "server2").open(NOW)
 
 
-async def test_stations_and_cards_of_schema_4_stay_as_they_are(postgres_server: Postgres, url: URL) -> None:
+AS_SCHEMA_5 = "alter table station drop lenient; alter table card drop concurrent; update node set schema_version = 5;"
+AS_SCHEMA_4 = f"""{AS_SCHEMA_5}
+    alter table station drop certificate_name, drop pending, drop inoperative;
+    alter table card drop is_deleted, drop deletions;
+    update node set schema_version = 4;"""
+
+
+@pytest.mark.parametrize("as_older", [AS_SCHEMA_4, AS_SCHEMA_5], ids=["4", "5"])
+async def test_stations_and_cards_of_older_schemas_stay_as_they_are(
+    postgres_server: Postgres, url: URL, as_older: str
+) -> None:
     await filled(url)
-    as_schema_4 = """
-        alter table station drop certificate_name, drop pending, drop inoperative, drop lenient;
-        alter table card drop is_deleted, drop deletions, drop concurrent;
-        update node set schema_version = 4;
+    with_rows = f"""{as_older}
         insert into station (id, registration, connectors, created_ms) values ('CP1', 'PENDING', '[]', 1);
         insert into card (id, driver_id, status, is_app, created_ms) values ('TAG', 'ana', 'ACCEPTED', false, 1)"""
-    sql(postgres_server, url, as_schema_4)
+    sql(postgres_server, url, with_rows)
     store = store_at(url)
     recovered = store.open(NOW)
     await store.close()
