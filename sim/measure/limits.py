@@ -53,6 +53,8 @@ class Measured:
 
     def value(self, figure: Figure) -> float | None:
         """Return a figure; None if there is no data for it."""
+        if figure.needs_nodes and not self.recording.begin.has_nodes:
+            return None
         if figure.function is not None:
             return self._of_distribution(figure)
         if figure.name in COUNTS:
@@ -80,8 +82,6 @@ class Measured:
         begin = operations.intended_ns if figure.name == "latency_ms" else operations.sent_ns
         outcome = None if figure.outcome is None else Outcome[figure.outcome.upper()]
         times = array("d")
-        if not self.recording.begin.has_nodes:
-            return times
         for row in self._rows(figure.kind):
             if operations.done_ns[row] < 0:
                 continue
@@ -186,6 +186,8 @@ def judge_limit(
         verdict = PASS if _holds(comparison, left, right) else FAIL
     elif missing:
         note = f"there is no data for {', '.join(dict.fromkeys(missing))}"
+        if comparison.needs_nodes and not measured.recording.begin.has_nodes:
+            note += " without nodes, so it doesn't count"
     else:
         note = "it divides by 0"
     if not valid:

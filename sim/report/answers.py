@@ -254,6 +254,8 @@ def _about_promises(report: Report) -> Iterator[Reason]:
         yield Reason(NO_DATA, "No servers took part, so their promises were not checked.")
         if not report.slo:
             yield Reason(NO_DATA, "The scenario has no limits, so nothing could fail.")
+        if report.run.ignored:
+            yield Reason(NO_DATA, f"These parts of the scenario had no effect: {listed(report.run.ignored)}.")
         return
     for name, promise in report.promises.items():
         if promise.verdict == FAIL:
@@ -280,6 +282,9 @@ def _about_limits(report: Report) -> Iterator[Reason]:
     held = sum(limit.verdict == PASS and limit.tested for limit in report.slo)
     if held:
         yield Reason(PASS, f"{'The limit' if len(report.slo) == 1 else count(held, 'limit')} held.")
+    unchecked = 0 if report.run.has_nodes else sum(limit.verdict == NO_DATA for limit in report.slo)
+    if unchecked:
+        yield Reason(NO_DATA, f"{count(unchecked, 'limit')} had no data, and did not count.")
     untested = sum(not limit.tested for limit in report.slo)
     if untested:
         what = "A latency limit was" if untested == 1 else f"{whole(untested)} latency limits were"

@@ -52,6 +52,7 @@ DISTRIBUTIONS: dict[str, str] = {
 OF_REQUESTS = frozenset({"latency_ms", "sent_latency_ms", "queue_ms", "service_ms"})
 """Distributions with a value per request. They can be restricted to a kind and an outcome:
 ``reserve.accepted.latency_ms``."""
+_OF_NODES = OF_REQUESTS | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms", "recovery_s"}
 SCALARS: dict[str, str] = {
     "jain_fairness": "Jain's index of the shares of each class's vehicles that got a charger; 1: all classes alike",
     "gini": "Gini coefficient of the demand for points: 0: all alike, 1: one point had all",
@@ -116,6 +117,11 @@ class Figure:
     function: str | None = None
 
     @property
+    def needs_nodes(self) -> bool:
+        """Whether it is about latencies or faults, and so has no data in a run without nodes."""
+        return self.name in _OF_NODES
+
+    @property
     def is_live(self) -> bool:
         """Whether the figure is known during the run."""
         return self.name in COUNTS or self.name in LIVE_SCALARS or self.name in LIVE_DISTRIBUTIONS
@@ -140,6 +146,11 @@ class Comparison:
     relation: Relation
     left: Value
     right: Value
+
+    @property
+    def needs_nodes(self) -> bool:
+        """Whether one of its figures has no data in a run without nodes."""
+        return any(figure.needs_nodes for figure in self.figures)
 
     @property
     def figures(self) -> list[Figure]:

@@ -41,9 +41,12 @@ def ignored_without_nodes(scenario: Scenario) -> list[str]:
 
 
 def warnings_without_nodes(scenario: Scenario) -> list[str]:
-    """Return a warning that names these parts, if there are any."""
-    ignored = ", ".join(ignored_without_nodes(scenario))
-    return [f"without nodes (--mode model) these parts of the scenario have no effect: {ignored}"] if ignored else []
+    """Return warnings that name these parts, and the limits that can't be checked."""
+    found = {
+        "these parts of the scenario have no effect": ", ".join(ignored_without_nodes(scenario)),
+        "these limits are not checked": "; ".join(each.limit for each in scenario.slo if each.comparison.needs_nodes),
+    }
+    return [f"without nodes (--mode model) {what}: {names}" for what, names in found.items() if names]
 
 
 def check_local(loaded: LoadedScenario) -> None:
