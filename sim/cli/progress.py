@@ -171,8 +171,10 @@ class ExplorationDisplay(Display):
             (self._bar.console if self._bar is not None else console()).print(line)
 
 
-_LONG_S = 300.0
+_LONG_S = 120.0
 """Remaining time from which a sweep advises the faster mode."""
+_START_S = 5.0
+"""Time that workers may take to start."""
 
 
 class SweepDisplay(Display):
@@ -192,6 +194,7 @@ class SweepDisplay(Display):
         self._failed = 0
         self._started_s = monotonic()
         self._may_advise = has_nodes
+        self._failed_words = "failed" if has_nodes else "missed a limit"
 
     def show(self, task: "Task | None", result: "Result | None") -> None:
         """Show a result, or only the time if there is none."""
@@ -203,7 +206,7 @@ class SweepDisplay(Display):
             return
         self._advise_model()
         left = self._left()
-        text = f"{'' if left is None else f'about {left} left'}{f', {self._failed} failed' if self._failed else ''}"
+        text = f"{'' if left is None else f'about {left} left'}{f', {self._failed} {self._failed_words}' if self._failed else ''}"
         if self._bar is not None:
             self._bar.update(self._task, total=self._schedule.wanted, completed=self._schedule.done, text=text)
         elif task is not None and self._is_line_due():
@@ -225,8 +228,12 @@ class SweepDisplay(Display):
 
     def _advise_model(self) -> None:
         """Name the faster mode, once, if this sweep takes long."""
-        left_s = self._left_s() if self._may_advise else None
-        if left_s is not None and left_s > _LONG_S:
+        if not self._may_advise:
+            return
+        left_s = self._left_s()
+        if left_s is None:  # the others take at least as long as the first replications have so far
+            left_s = (monotonic() - self._started_s - _START_S) * (self._schedule.wanted / self._slots - 1)
+        if left_s > _LONG_S:
             self._may_advise = False
             out = console() if self._bar is None else self._bar.console
             out.print(

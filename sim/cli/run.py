@@ -137,6 +137,8 @@ def run(
             raise BadOption(_HOW_TO_BEGIN)
         remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster)
         mode = _mode(mode, remote.targets)
+        if mode is Mode.MODEL and (through_api or broker is BrokerKind.MOSQUITTO):
+            raise BadOption(f"{'--through-api' if through_api else '--broker'} needs nodes; --mode model has none")
         if through_api and mode is not Mode.VIRTUAL:
             raise BadOption("--through-api is for virtual runs; local runs always go through the API")
         if broker is BrokerKind.MOSQUITTO and mode is not Mode.LOCAL:

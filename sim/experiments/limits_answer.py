@@ -25,7 +25,17 @@ def axis_title(path: str, scenario: Scenario) -> str:
     site = re.match(r"network\.sites\.(\d+)\.", path)
     sites = scenario.network.sites
     where = f" at {sites[int(site[1])].name}" if site is not None and len(sites) > 1 else ""
-    return setting_name(path).replace("_", " ") + where
+    return setting_name(path).replace("_", " ") + _kind_of(path, scenario) + where
+
+
+def _kind_of(path: str, scenario: Scenario) -> str:
+    """Return `` of 11 kW`` if the setting counts one of several kinds of chargers at a site: it is not their total."""
+    found = re.fullmatch(r"network\.sites\.(\d+)\.chargers\.(\d+)\.count", path)
+    if found is None or len(kinds := scenario.network.sites[int(found[1])].charger_kinds) < 2:
+        return ""
+    power_w = kinds[int(found[2])].max_power_w
+    is_unique = sum(kind.max_power_w == power_w for kind in kinds) == 1
+    return f" of {power_w / 1000:g} kW" + ("" if is_unique else f" (kind {int(found[2]) + 1})")
 
 
 def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:

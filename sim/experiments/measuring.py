@@ -96,6 +96,8 @@ _ALL = (
 )
 MEASURES = {measure.name: measure for measure in _ALL}
 
+OF_NODES = frozenset({"unanswered_share", "reserve_p50_ms", "reserve_p99_ms"})
+"""Measures that have no data in a run without nodes."""
 DEFAULT_MEASURES = ("served_share", "waiting_mean_s")
 """Measures that the stopping rule uses by default."""
 
@@ -173,6 +175,8 @@ class Measured:
     histograms: dict[str, Histogram] = field(default_factory=dict)
     currency: str | None = None
     """Currency of the revenue; None: the run has several."""
+    later_energy_share: float = 0.0
+    """Share of the run's energy that was delivered after the end of arrivals, and so is in no figure."""
 
 
 def usual_warm_up(scenario: Scenario) -> WarmUp:
@@ -194,7 +198,7 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
     vehicles = [vehicle for vehicle in records.vehicles if from_s <= vehicle.decided_s < until_s]
     waits = [vehicle.waited_s for vehicle in vehicles if vehicle.waited_s is not None]
     counts, latency = _requests(records, from_s, until_s)
-    asked = sum(counts)
+    asked, unanswered = sum(counts), counts[Outcome.UNAVAILABLE] + counts[Outcome.UNKNOWN]
     span = (records.start_ms + round(from_s * 1000), records.start_ms + round(until_s * 1000))
     busy, charging = _point_use(records, span)
     energy_wh, revenue_minor = _sold(records, span)
@@ -208,7 +212,7 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         "waiting_p90_s": waiting.percentile(0.9),
         "granted_per_h": counts[Outcome.ACCEPTED] / hours,
         "refused_share": counts[Outcome.REFUSED] / asked if asked else None,
-        "unanswered_share": (counts[Outcome.UNAVAILABLE] + counts[Outcome.UNKNOWN]) / asked if asked else None,
+        "unanswered_share": unanswered / asked if asked and records.recording.begin.has_nodes else None,
         "reserve_p50_ms": latency.percentile(0.5),
         "reserve_p99_ms": latency.percentile(0.99),
         "busy_share": busy,
@@ -216,7 +220,8 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         "energy_kwh_per_h": energy_wh / 1_000 / hours,
         REVENUE: None if currency is None else revenue_minor / hours,
     }
-    return Measured(from_s, cut_s is not None, figures, {WAITING: waiting, LATENCY: latency}, currency)
+    histograms = {WAITING: waiting, LATENCY: latency}
+    return Measured(from_s, cut_s is not None, figures, histograms, currency, _later_energy_share(records, span[1]))
 
 
 def _until_s(records: Records) -> float:
@@ -287,6 +292,13 @@ def _sold(records: Records, span: Interval) -> tuple[float, float]:
                 energy_wh += session.energy_wh * (end - begin) / length_ms
                 cost_minor += session.cost_minor * (end - begin) / length_ms
     return energy_wh, cost_minor
+
+
+def _later_energy_share(records: Records, until_ms: int) -> float:
+    """Return the share of all energy that was delivered after that time."""
+    whole_wh = sum(session.energy_wh for database in records.databases for session in database.sessions)
+    earlier_wh, _ = _sold(records, (records.start_ms, until_ms))
+    return max(0.0, 1 - earlier_wh / whole_wh) if whole_wh else 0.0
 
 
 def _only_currency(databases: Sequence[NodeDatabase]) -> str | None:

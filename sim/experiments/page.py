@@ -20,7 +20,7 @@ from pydantic import TypeAdapter
 from sim.errors import ExperimentError
 from sim.experiments.figures import Series, format_difference, format_estimate, format_range, key, sweep_figure
 from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import MEASURES, MILLISECONDS, REVENUE, SECONDS, Measure
+from sim.experiments.measuring import MEASURES, MILLISECONDS, OF_NODES, REVENUE, SECONDS, Measure
 from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
@@ -98,7 +98,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "series": [(key(at), one.name) for at, one in enumerate(series) if one.name],
         "series_left_out": max(0, _series_count(report) - SERIES_MAX),
         "measures": [MEASURES[name] for name in _TABLE if any(name in cell.estimates for cell in report.cells)],
-        "all_measures": [each for each in MEASURES.values() if report.has_nodes or each.unit != MILLISECONDS],
+        "all_measures": [each for each in MEASURES.values() if report.has_nodes or each.name not in OF_NODES],
         "formatted": format_estimate,
         "two_lines": _two_lines,
         "range_of_runs": format_range,

@@ -95,6 +95,8 @@ class Result:
     """Distances of the limits' figures to their bounds; negative: the limit doesn't hold. None: no data."""
     currency: str | None = None
     """Currency of the revenue; None: there is no such figure."""
+    later_energy_share: float = 0.0
+    """Share of the energy that was delivered after the end of arrivals; 0 in results of older versions."""
 
     @property
     def failed(self) -> bool:
@@ -110,7 +112,8 @@ class Result:
         """Return the result as JSON data, without the HTML report."""
         members = {name: getattr(self, name) for name in _PLAIN}
         histograms = {name: each.to_json() for name, each in self.histograms.items()}
-        return members | {"histograms": histograms, "margins": self.margins, "currency": self.currency}
+        members |= {"histograms": histograms, "margins": self.margins, "currency": self.currency}
+        return members | {"later_energy_share": self.later_energy_share}
 
     @classmethod
     def from_json(cls, data: dict[str, Any]) -> "Result":
@@ -119,14 +122,22 @@ class Result:
         plain = {name: data[name] for name in _PLAIN}
         if not isinstance(plain["figures"], dict) or not isinstance(plain["seed"], int):
             raise TypeError("expected figures and a seed")
-        return cls(**plain, histograms=histograms, margins=dict(data.get("margins", {})), currency=data.get("currency"))
+        return cls(
+            **plain,
+            histograms=histograms,
+            margins=dict(data.get("margins", {})),
+            currency=data.get("currency"),
+            later_energy_share=float(data.get("later_energy_share", 0.0)),
+        )
 
 
 _PLAIN = (
     "key", "seed", "verdict", "explanation", "trace_hash", "scenario_hash", "figures", "from_s", "settled", "cpu_s",
     "has_report",
 )  # fmt: skip
-assert {*_PLAIN, "histograms", "margins", "currency", "report"} == set(Result.__dataclass_fields__)
+assert {*_PLAIN, "histograms", "margins", "currency", "later_energy_share", "report"} == set(
+    Result.__dataclass_fields__
+)
 
 
 _RESULTS, _REPORTS = "results", "reports"

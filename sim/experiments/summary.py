@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from math import isfinite
+from statistics import fmean
 from typing import Any
 
 from nodes.version import VERSION
@@ -27,6 +28,7 @@ from sim.measure.run_metadata import MODEL, VIRTUAL
 from sim.report.wording import count
 from sim.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
 
+_LATER_ENERGY_MAX = 1 / 3
 ReportOf = Callable[[Result], str | None]
 """Returns the path of a replication's HTML report, relative to the sweep's folder; None if it was not kept."""
 
@@ -78,7 +80,7 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         cells=rows,
         answer=limits_answer(axes, rows),
         mode=VIRTUAL if options.has_nodes else MODEL,
-        warnings=_without_revenue(results),
+        warnings=[*_without_revenue(results), *_later_energy(results)],
     )
 
 
@@ -87,6 +89,16 @@ def _without_revenue(results: Sequence[Result]) -> list[str]:
     older = sum(result.predates_revenue for result in results)
     message = f"revenue is missing in {older:,} of {count(len(results), 'replication')}, which an earlier version left"
     return [f"{message}; --measure {REVENUE} runs them again"] if older else []
+
+
+def _later_energy(results: Sequence[Result]) -> list[str]:
+    """Return a warning if vehicles stay so long that the time of arrivals holds only a part of what is sold."""
+    later = fmean(result.later_energy_share for result in results) if results else 0.0
+    message = (
+        f"{later * 100:.0f} % of the energy was delivered after time.duration_s, and is missing in energy, revenue and "
+        "occupancy; to count it, lengthen time.duration_s, and say with arrivals when vehicles come"
+    )
+    return [message] if later > _LATER_ENERGY_MAX else []
 
 
 def _row(

@@ -15,7 +15,7 @@ from nodes.documents import Plain
 from sim.errors import BadSweep
 from sim.experiments.engines import engine_of
 from sim.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
-from sim.experiments.measuring import DEFAULT_MEASURES, REVENUE, WarmUp, usual_warm_up
+from sim.experiments.measuring import DEFAULT_MEASURES, OF_NODES, REVENUE, WarmUp, usual_warm_up
 from sim.experiments.model import SweepReport
 from sim.experiments.page import write_sweep
 from sim.experiments.replication import Result, Results, Task, task_of
@@ -75,7 +75,7 @@ class SweepPlan:
         cells = cells_of(self.scenario, axes)
         no_effect += self._check_effect_in_scenario(varied, cells)
         city = Fleet(cells[0].loaded.scenario).city  # reads the files that the scenario names
-        ignored = [] if self.has_nodes else warnings_without_nodes(cells[0].loaded.scenario)
+        ignored = [] if self.has_nodes else self._warnings_without_nodes(cells[0].loaded.scenario)
         warn([*no_effect, *repeated(self.changes), *cells[0].loaded.warnings(), *city.warnings, *ignored])
         chosen = self.settings.warm_up
         warm_up = _usual_warm_up(cells) if chosen is None else chosen
@@ -92,10 +92,17 @@ class SweepPlan:
                 again = f"the results are in {folder}, and the same command goes on from there"
                 raise SweepInterrupted(f"interrupted; {again}") from None
         report = summarise(options, schedule, lambda result: _link(results, folder, result))
+        report = replace(report, warnings=[*ignored, *report.warnings])
         if no_effect:  # an answer would ascribe the result to the setting
             report = replace(report, answer="", warnings=[*no_effect, *report.warnings])
         write_sweep(report, folder)
         return PlayedSweep(report, folder, schedule.reused)
+
+    def _warnings_without_nodes(self, scenario: Scenario) -> list[str]:
+        """Return warnings about what the scenario and the options ask for, and only nodes can give."""
+        lacking = ", ".join(name for name in self.settings.measures if name in OF_NODES)
+        message = f"without nodes (--mode model) these measures have no data: {lacking}"
+        return [*warnings_without_nodes(scenario), *([message] if lacking else [])]
 
     def _check_effect_in_mode(self, varied: Sequence[str]) -> Iterator[str]:
         """Raise ``BadSweep`` if a setting that varies has no effect without nodes; in virtual time, yield a warning."""

@@ -88,6 +88,7 @@ def _result(task: Task, loaded: LoadedScenario, found: Measured, started_s: floa
         figures=found.figures,
         histograms=found.histograms,
         currency=found.currency,
+        later_energy_share=found.later_energy_share,
         from_s=found.from_s,
         settled=found.settled,
         cpu_s=time.process_time() - started_s,
