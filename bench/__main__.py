@@ -47,6 +47,7 @@ def main(argv: Sequence[str] | None = None) -> None:
         sizes=arguments.sizes,
         nodes=arguments.nodes,
         install=arguments.install,
+        without_nodes=arguments.without_nodes,
     )
     console = Console(stderr=arguments.json, width=None if sys.stdout.isatty() else 140)
     machine = facts()
@@ -100,6 +101,7 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
         "--patience", _from(int, 0), defaults.patience, "how often a turn is repeated that other processes disturbed"
     )
     option("--sizes", _numbers, defaults.sizes, "scale: numbers of vehicles")
+    parser.add_argument("--without-nodes", action="store_true", help="scale: leave out the runs with nodes")
     option("--nodes", _numbers, defaults.nodes, "gossip: numbers of nodes")
     parser.add_argument(
         "--install", action="store_true", help="simulators: install missing ones from PyPI, in build/simulators"

@@ -47,7 +47,9 @@ def run(options: Options) -> Result:
     """
     rows, ratios = [], []
     smallest, *others = sorted(options.sizes)
-    for name in _RUNS:
+    for name, (world, _) in _RUNS.items():
+        if options.without_nodes and world == "full":
+            continue
         before = [_play(name, smallest) for _ in range(_REFERENCES)]
         rows.append(_row(name, before[-1]))
         for size in others:

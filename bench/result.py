@@ -23,6 +23,7 @@ class Options:
     sizes: Sequence[int] = (1_000, 10_000, 100_000)  # vehicles
     nodes: Sequence[int] = (3, 10, 25, 50)
     install: bool = False  # whether to install other simulators
+    without_nodes: bool = False  # whether to leave out the runs with nodes
 
 
 @dataclass(frozen=True, slots=True)
