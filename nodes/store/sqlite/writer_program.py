@@ -10,11 +10,14 @@ import signal
 import socket
 import sqlite3
 import sys
+from contextlib import suppress
 from typing import Any
 
 LENGTH_BYTES = 8
 """Each message is JSON text, after its length (little-endian)."""
 _PR_SET_PDEATHSIG = 1
+_CHECKPOINT_ROWS = 750
+"""Changed rows between two checkpoints: some 500 pages. The next commit waits for a checkpoint, so larger ones set the p99."""
 
 
 def main(file_descriptor: int, path: str, *settings: str) -> None:
@@ -28,6 +31,7 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
     connection = sqlite3.connect(path, isolation_level=None)
     for setting in settings:
         connection.execute(setting)
+    checkpointed = 0
     with node.makefile("rb") as incoming:
         while len(length := incoming.read(LENGTH_BYTES)) == LENGTH_BYTES:
             size = int.from_bytes(length, "little")
@@ -36,6 +40,11 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
                 break  # the node has ended while it sent this
             answer = json.dumps(_execute(connection, json.loads(batch))).encode()
             node.sendall(len(answer).to_bytes(LENGTH_BYTES, "little") + answer)
+            # SQLite would checkpoint within a commit. After the answer, the node has replies to send meanwhile.
+            if connection.total_changes - checkpointed >= _CHECKPOINT_ROWS:
+                checkpointed = connection.total_changes
+                with suppress(sqlite3.Error):  # as SQLite does: all is in the log, and a commit reports a failed disk
+                    connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchall()
     connection.close()
 
 
