@@ -1,6 +1,7 @@
 """A run of a scenario without nodes (``sim.worlds.model``): the same vehicles at the same points, many times faster."""
 
 from collections.abc import Coroutine, Generator
+from contextlib import ExitStack
 from typing import Any
 
 from simpy import Environment
@@ -10,7 +11,7 @@ from nodes.util.infrequent_gc import infrequent_gc
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet
 from sim.fleet.operator import Operator
-from sim.history import HistoryWriter
+from sim.history import BufferedHistoryWriter, HistoryWriter
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder, RunRecord
@@ -22,6 +23,7 @@ from sim.worlds.model.tables import ModelTables
 _UNPLUG_S = 300.0
 """Time that vehicles have to unplug after the end, as in a virtual run."""
 _PROGRESS_STEPS = 200
+_BUFFER_BYTES = 1 << 17
 
 
 class ModelBridge:
@@ -69,12 +71,15 @@ class ModelRun:
         start_ms = int(self._scenario.time.start.timestamp() * 1000)
         city = self._fleet.city
         with (
-            self._folder.history.open("wb") as file,
+            self._folder.history.open("wb", buffering=_BUFFER_BYTES) as file,
             ModelTables.open(self._folder.nodes, city.node_ids, start_ms) as tables,
             infrequent_gc(),
+            ExitStack() as at_end,
         ):
             points = ModelPoints(city.files, start_ms, tables.add)
-            client = self._client(HistoryWriter(file, on_record=self._limits.on_record), points)
+            history = BufferedHistoryWriter(file, on_record=self._limits.on_record)
+            at_end.callback(history.flush)
+            client = self._client(history, points)
             record = RunRecord(self._loaded, self._fleet, client)
             record.begin("model", self._command, 1.0)
             self._environment.run(until=self._environment.process(self._phases(client, record)))

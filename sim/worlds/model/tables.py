@@ -46,6 +46,7 @@ class ModelTables:
             path.write_bytes(_empty_database())
             connection = self._connections[node_id] = sqlite3.connect(path, isolation_level=None)
             connection.execute("PRAGMA synchronous = OFF")
+            connection.execute("PRAGMA journal_mode = MEMORY")
             connection.execute("UPDATE node SET id = ?, created_ms = ?, started_ms = ?", (node_id, now_ms, now_ms))
 
     @classmethod
