@@ -20,6 +20,8 @@ from sim.statistics.samples import Histogram
 
 RESULT_SCHEMA = 4
 """Part of the cache key. Raise it when a measure changes its meaning or a sweep needs more of a result: old results are then computed again."""
+_MODEL_SCHEMA = 2
+"""The same for results without nodes alone."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +59,7 @@ def task_of(cell: Cell, seed: int, warm_up: WarmUp, command: str, *, with_report
     loaded = cell.with_seed(seed)
     what = [RESULT_SCHEMA, VERSION, loaded.hash, warm_up, *_file_hashes(loaded.scenario)]
     if not has_nodes:
-        what.append(MODEL)
+        what += [MODEL, _MODEL_SCHEMA]
     key = sha256(orjson.dumps(what)).hexdigest()[:16]
     return Task(key, cell.number, seed, dict(loaded.resolved), warm_up, command, with_report, has_nodes)
 
@@ -95,8 +97,8 @@ class Result:
     """Distances of the limits' figures to their bounds; negative: the limit doesn't hold. None: no data."""
     currency: str | None = None
     """Currency of the revenue; None: there is no such figure."""
-    later_energy_share: float = 0.0
-    """Share of the energy that was delivered after the end of arrivals; 0 in results of older versions."""
+    later_energy_share: float | None = None
+    """Share of the energy that was delivered after the end of arrivals; None in results of older versions."""
 
     @property
     def failed(self) -> bool:
@@ -127,7 +129,7 @@ class Result:
             histograms=histograms,
             margins=dict(data.get("margins", {})),
             currency=data.get("currency"),
-            later_energy_share=float(data.get("later_energy_share", 0.0)),
+            later_energy_share=data.get("later_energy_share"),
         )
 
 

@@ -29,6 +29,7 @@ from sim.report.wording import count
 from sim.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
 
 _LATER_ENERGY_MAX = 1 / 3
+"""Share of the energy that may be delivered after the measured time without a warning."""
 ReportOf = Callable[[Result], str | None]
 """Returns the path of a replication's HTML report, relative to the sweep's folder; None if it was not kept."""
 
@@ -93,7 +94,8 @@ def _without_revenue(results: Sequence[Result]) -> list[str]:
 
 def _later_energy(results: Sequence[Result]) -> list[str]:
     """Return a warning if vehicles stay so long that the time of arrivals holds only a part of what is sold."""
-    later = fmean(result.later_energy_share for result in results) if results else 0.0
+    shares = [result.later_energy_share for result in results if result.later_energy_share is not None]
+    later = fmean(shares) if shares else 0.0
     message = (
         f"{later * 100:.0f} % of the energy was delivered after time.duration_s, and is missing in energy, revenue and "
         "occupancy; to count it, lengthen time.duration_s, and say with arrivals when vehicles come"

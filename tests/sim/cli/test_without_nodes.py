@@ -66,6 +66,12 @@ def test_a_sweep_warns_if_most_energy_is_delivered_after_the_time_it_measures() 
     for _ in range(2):  # the second time from the results of the first
         (warning,) = sweep("depot.yaml", "short")[1]["warnings"]
         assert "of the energy was delivered after time.duration_s" in warning
+    older = min(Path("short/results").glob("*.json"))
+    members = json.loads(older.read_bytes())
+    del members["later_energy_share"]
+    older.write_text(json.dumps(members))
+    (warning,) = sweep("depot.yaml", "short")[1]["warnings"]
+    assert int(warning.split()[0]) > 50, "a result without the share must not count as 0"
     assert sweep("depot.yaml", "long", "--set", "time.duration_s=50400")[1]["warnings"] == []
 
 
