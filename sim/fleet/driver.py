@@ -131,7 +131,7 @@ class Driver:
             self._observed = {
                 item["id"]: (witness[0], witness[1], now_ms)
                 for item in outcome.body["items"]
-                if "witness" in item and (witness := item["witness"])
+                if (witness := item.get("witness"))
             }
         return outcome
 

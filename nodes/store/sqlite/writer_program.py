@@ -17,7 +17,7 @@ LENGTH_BYTES = 8
 """Each message is JSON text, after its length (little-endian)."""
 _PR_SET_PDEATHSIG = 1
 _CHECKPOINT_ROWS = 750
-"""Changed rows between two checkpoints: some 500 pages. The next commit waits for a checkpoint, so larger ones set the p99."""
+"""Changed rows between two checkpoints. The next commit waits for a checkpoint, so larger ones set the p99."""
 
 
 def main(file_descriptor: int, path: str, *settings: str) -> None:
