@@ -13,7 +13,8 @@ from bench.node import node
 from bench.postgres import Unavailable, postgres
 from bench.result import Options, Result
 from bench.row_lock_server import row_lock_server
-from bench.servers import free_port, running
+from bench.servers import running
+from sim.worlds.process import free_port
 
 
 def run(options: Options) -> Result:

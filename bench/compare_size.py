@@ -13,12 +13,13 @@ from statistics import median
 
 from bench.machine import peak_memory_mb
 from bench.result import Options, Result, Row
-from bench.servers import free_port, running
+from bench.servers import running
 from nodes.domain.events import PointCreated, ReservationReserved
 from nodes.domain.ids import reservation_id
 from nodes.domain.point import Connector, Location, PointSpec
 from nodes.records import Answer, Batch, CachedResponse, JournalEvent
 from nodes.store.sql_store import SqlStore
+from sim.worlds.process import free_port
 
 _BATCH_POINTS = 50
 _HOUR_MS = 3_600_000

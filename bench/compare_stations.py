@@ -16,8 +16,9 @@ from bench.load import measure_load
 from bench.machine import memory_mb
 from bench.node import node
 from bench.result import Options, Result, Row
-from bench.servers import free_port, running
+from bench.servers import running
 from bench.station_load import Stations
+from sim.worlds.process import free_port
 
 _MANY = 1_000
 _INTERVAL_S = 10.0

@@ -11,8 +11,8 @@ from pydantic import BaseModel
 
 from bench.contestant import Contestant, contestant
 from bench.load import MakeRequest, encode_request
-from bench.servers import free_port
 from bench.serving import serve
+from sim.worlds.process import free_port
 
 app = FastAPI()
 

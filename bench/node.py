@@ -16,7 +16,7 @@ from pathlib import Path
 from bench.contestant import Contestant, contestant, nothing_else
 from bench.load import MakeRequest, encode_request
 from bench.postgres import Postgres
-from bench.servers import free_port
+from sim.worlds.process import free_port
 
 _WINDOW_MS = 60_000
 _TERMS = {"min_window_s": 60, "horizon_s": 366 * 86_400}

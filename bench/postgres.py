@@ -16,7 +16,8 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TypedDict
 
-from bench.servers import free_port, process_cpu_s
+from bench.servers import process_cpu_s
+from sim.worlds.process import free_port
 
 READY_S = 30.0
 SERVICE_USERS = ("postgres", "nobody")  # PostgreSQL refuses to run as root

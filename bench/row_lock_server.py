@@ -39,8 +39,8 @@ from sqlalchemy.orm import DeclarativeBase, Mapped, Session, mapped_column
 from bench.contestant import Contestant, contestant, nothing_else
 from bench.load import MakeRequest, encode_request
 from bench.postgres import Postgres
-from bench.servers import free_port
 from bench.serving import serve
+from sim.worlds.process import free_port
 
 BUSY_TIMEOUT_MS = 30_000
 ANSWERS = frozenset({200, 409})  # 409: another request was just reserving the posto

@@ -62,14 +62,6 @@ def stop(process: subprocess.Popen[bytes]) -> None:
         process.wait()
 
 
-def free_port() -> int:
-    """Return a TCP port that is free at present."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port: int = probe.getsockname()[1]
-        return port
-
-
 def process_cpu_s(pid: int) -> float:
     """CPU seconds a process has used, from /proc (Linux), in steps of 10 ms; 0.0 when it is gone."""
     try:

@@ -16,7 +16,8 @@ from pathlib import Path
 
 from bench.load import MakeRequest, encode_request
 from bench.node import points_file
-from bench.servers import READY_S, Server, ServerError, free_port, running
+from bench.servers import READY_S, Server, ServerError, running
+from sim.worlds.process import free_port
 
 NODES = ("server1", "server2", "server3")
 _POINTS = 60

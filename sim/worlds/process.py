@@ -21,18 +21,31 @@ _TRIES = 1_000
 
 
 def free_port() -> int:
-    """Return a loopback port on which no process listens. Raises ``OSError`` if none is found."""
+    """Return an unused loopback port, reserved by ``reserve_port``. Raises ``OSError`` if none is found."""
     rng = SystemRandom()
     for _ in range(_TRIES):
         port = rng.randint(_PORT_MIN, _PORT_MAX)
-        with socket.socket() as probe:
-            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
+        if reserve_port(port):
             return port
     raise OSError("no free port found")
+
+
+def reserve_port(port: int) -> bool:
+    """Reserve a loopback port for a server that starts later. Return False if it is in use or reserved.
+
+    A closed connection stays on the port in TIME_WAIT, for a minute on Linux. Servers bind with ``SO_REUSEADDR`` and can
+    use the port; this function binds without it, so no other call in any process gets the same port meanwhile.
+    """
+    with socket.socket() as listener:
+        try:
+            listener.bind(("127.0.0.1", port))
+            listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            listener.listen(1)
+        except OSError:
+            return False
+        with socket.create_connection(("127.0.0.1", port)):
+            listener.accept()[0].close()  # the side that closes first enters TIME_WAIT
+    return True
 
 
 def resource_usage(pid: int | None) -> dict[str, Any] | None:

@@ -1,6 +1,5 @@
 """Nodes that really run: HTTP on a free port, SQLite on disk, in this process."""
 
-import socket
 from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
@@ -13,6 +12,7 @@ from nodes.config import Limits, NodeConfig
 from nodes.node import Node
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
+from sim.worlds.process import free_port
 
 MINUTE = 60_000
 POINT = {"name": "Centro 1", "max_power_w": 22_000, "price_per_kwh_minor": 189, "connector": "IEC_62196_T2"}
@@ -70,19 +70,13 @@ class Client:
         return await self.post("/v1/reservations", body, headers={"Idempotency-Key": key or f"key-{self._serial}"})
 
 
-def free_port() -> int:
-    """Return a port at which nobody listens."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
-
-
 @asynccontextmanager
 async def running_node(
     folder: Path, node_id: str = "server1", *, limits: Limits | None = None, **settings: Any
 ) -> AsyncGenerator[Client, None]:
     """Have a node and a client for it."""
     config = NodeConfig(node_id, limits=limits or Limits())
-    async with running(Settings(config, port=settings.pop("port", 0), data=folder, **settings)) as node:
+    port = settings.pop("port", 0) or free_port()  # not an ephemeral port: some tests restart the node on it
+    async with running(Settings(config, port=port, data=folder, **settings)) as node:
         async with aiohttp.ClientSession() as session:
             yield Client(session, node)

@@ -12,8 +12,9 @@ import orjson
 import pytest
 
 from nodes.config import Limits
+from sim.worlds.process import free_port
 from tests.nodes.cluster.peers.strange_owner import answers, hang, strange_owner
-from tests.nodes.running import MINUTE, Client, Reply, free_port, running_node
+from tests.nodes.running import MINUTE, Client, Reply, running_node
 
 
 async def three(folder: Path, stack: AsyncExitStack) -> list[Client]:

@@ -11,7 +11,8 @@ from typing import Any
 import pytest
 
 from nodes.cluster.peers.http_encoding import timing_from
-from tests.nodes.running import MINUTE, Client, Reply, free_port, running_node
+from sim.worlds.process import free_port
+from tests.nodes.running import MINUTE, Client, Reply, running_node
 
 FIRST, SECOND = "server1.centro-01", "server2.centro-01"
 Wish = dict[str, Any]

@@ -14,8 +14,9 @@ from nodes.node import Node
 from nodes.principal import Role
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
+from sim.worlds.process import free_port
 from tests.nodes.auth.ring import Ring
-from tests.nodes.running import MINUTE, POINT, Reply, free_port
+from tests.nodes.running import MINUTE, POINT, Reply
 
 _SERIAL = count()
 

@@ -9,8 +9,9 @@ import pytest
 import pytest_asyncio
 
 from nodes.auth.permissions import LegacyApi
+from sim.worlds.process import free_port
 from tests.nodes.attacks.network import Network, network
-from tests.nodes.running import Client, free_port, running_node
+from tests.nodes.running import Client, running_node
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 

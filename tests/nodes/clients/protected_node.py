@@ -10,8 +10,9 @@ from typer.testing import CliRunner
 
 from nodes.principal import Role
 from sim.cli import app
+from sim.worlds.process import free_port
 from tests.nodes.auth.ring import Ring
-from tests.nodes.clients.processes import NodeProcess, free_port, write_points
+from tests.nodes.clients.processes import NodeProcess, write_points
 
 
 @dataclass

@@ -7,10 +7,10 @@ import pytest
 from typer.testing import CliRunner
 
 from sim.cli import app
+from sim.worlds.process import free_port
 from tests import refusing
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import NodeProcess, get
-from tests.nodes.running import free_port
 
 pytestmark = pytest.mark.system
 Nodes = tuple[NodeProcess, NodeProcess]

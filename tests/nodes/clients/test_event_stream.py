@@ -14,7 +14,7 @@ from nodes.clients.errors import NotAllowed
 from nodes.clients.event_stream import Connected, Disconnected, EventStream, ReceivedEvent, follow
 from nodes.clients.http_client import HttpClient
 from nodes.clients.objects import Point
-from tests.nodes.clients.processes import free_port
+from sim.worlds.process import free_port
 from tests.nodes.clients.test_http_client import problem, server
 from tests.nodes.running import Client, running_node
 

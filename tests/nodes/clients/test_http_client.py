@@ -19,8 +19,8 @@ from nodes.clients.errors import (
     Unreachable,
 )
 from nodes.clients.http_client import HttpClient, RetryPolicy, Token
+from sim.worlds.process import free_port
 from tests import refusing
-from tests.nodes.clients.processes import free_port
 from tests.nodes.running import running_node
 
 _SHORT = RetryPolicy(deadline_s=3, attempt_s=1.5, pause_first_s=0.01, pause_max_s=0.02)

@@ -26,6 +26,7 @@ from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.network import Chance, Network
 from sim.worlds.virtual.peers import VirtualPeers
+from tests import refusing
 from tests.nodes.cluster.peers.strange_owner import StrangeOwner, answers, drop, hang, strange_owner
 from tests.nodes.contracts.playing import InVirtualTime, World, virtual_loop
 
@@ -135,9 +136,7 @@ class HttpWorld(PeersWorld):
         return HttpOwner(await self._owners.enter_async_context(strange_owner(hang)))
 
     def nobody(self) -> str:
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            return f"http://127.0.0.1:{probe.getsockname()[1]}"
+        return refusing.URL
 
     async def black_hole(self) -> str:
         """A socket that listens, accepts nobody, and whose queue is full: the kernel drops what else knocks."""

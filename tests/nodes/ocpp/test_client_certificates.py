@@ -20,8 +20,9 @@ from websockets.exceptions import ConnectionClosed, InvalidMessage, InvalidStatu
 
 from nodes.auth.dev_ca import dev_ca
 from nodes.errors import ConfigError
+from sim.worlds.process import free_port
 from tests.nodes.ocpp.stations import Site, Station16, Station201, connected, site
-from tests.nodes.running import Client, free_port
+from tests.nodes.running import Client
 
 PASSWORD = "a-long-password-1"
 BASIC = {"Authorization": f"Basic {b64encode(f'CP1:{PASSWORD}'.encode()).decode()}"}

@@ -14,10 +14,11 @@ from sqlalchemy import make_url
 
 from bench.postgres import Postgres
 from nodes.config import Limits
+from sim.worlds.process import free_port
 from tests import refusing
 from tests.nodes.brokers import new_broker
 from tests.nodes.node_process import started
-from tests.nodes.running import free_port, running_node
+from tests.nodes.running import running_node
 
 SECRET = "s3cret-pass/word"
 POINT = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}

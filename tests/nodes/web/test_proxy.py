@@ -9,7 +9,7 @@ from aiohttp import web
 
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER
 from nodes.web.proxy import Call, NoNodeAnswers, Upstream, request_headers, response_headers
-from tests.nodes.running import free_port
+from sim.worlds.process import free_port
 
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 CALL = Call("GET", "/v1/points?near=-1.5,2", [("Accept", "a/b")], b"")

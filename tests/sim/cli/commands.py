@@ -2,7 +2,6 @@
 
 import json
 import os
-import socket
 import subprocess
 import sys
 import time
@@ -17,7 +16,7 @@ import pytest
 from typer.testing import CliRunner
 
 from sim.cli import app
-from sim.worlds.process import free_port
+from sim.worlds.process import free_port, reserve_port
 
 PATIENCE_S = 240.0
 """After this a process counts as hanging; a busy machine stays far below."""
@@ -145,15 +144,5 @@ def free_ports(count: int) -> int:
     """Return the first of so many free ports in a row."""
     while True:
         first = free_port()
-        if all(_is_free(port) for port in range(first + 1, first + count)):
+        if all(reserve_port(port) for port in range(first + 1, first + count)):
             return first
-
-
-def _is_free(port: int) -> bool:
-    with socket.socket() as probe:
-        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        try:
-            probe.bind(("127.0.0.1", port))
-        except OSError:
-            return False
-    return True

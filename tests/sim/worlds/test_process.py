@@ -1,16 +1,35 @@
-"""Resource usage of processes."""
+"""Free ports and resource usage of processes."""
 
 import os
+import socket
 import sys
 from pathlib import Path
 
 import pytest
 
+from nodes.http_server.uvicorn_server import listen
 from sim.engine.randomness import Randomness
 from sim.fleet.city import build_city
 from sim.scenario.schema import Network
 from sim.worlds.local import LocalWorld
-from sim.worlds.process import ChildError, resource_usage
+from sim.worlds.process import ChildError, free_port, reserve_port, resource_usage
+
+
+def test_a_free_port_is_handed_out_once() -> None:
+    """Among 1,000 random ports of 22,528, about 22 would be repeated."""
+    ports = [free_port() for _ in range(1_000)]
+    assert len(set(ports)) == len(ports)
+    assert not reserve_port(ports[-1])
+
+
+def test_a_reserved_port_refuses_connections_until_a_server_listens_on_it() -> None:
+    port = free_port()
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("127.0.0.1", port))
+    with listen("127.0.0.1", port) as server:
+        server.listen()
+        socket.create_connection(("127.0.0.1", port)).close()
+        assert not reserve_port(port)
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="there is no /proc")

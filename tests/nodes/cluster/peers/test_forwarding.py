@@ -10,10 +10,11 @@ import pytest
 from nodes.config import Limits
 from nodes.records import Answer
 from nodes.request import Request
+from sim.worlds.process import free_port
 from tests import refusing
 from tests.nodes.cluster.peers.counting_relay import counting_relay
 from tests.nodes.cluster.peers.strange_owner import Behaviour, answers, drop, hang, says, strange_owner
-from tests.nodes.running import Client, Reply, free_port, running_node
+from tests.nodes.running import Client, Reply, running_node
 
 FAR = {"point_id": "server2.a"}
 

@@ -10,9 +10,9 @@ from nodes.domain.commands import Cancel, Reserve
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
 from nodes.records import Answer
 from nodes.request import ReadPoint, Request
+from sim.worlds.process import free_port
 from tests import refusing
 from tests.nodes.cluster.peers.strange_owner import PROBLEM, Behaviour, answers, drop, hang, says, strange_owner
-from tests.nodes.running import free_port
 
 RESERVE = Request("server2.a", Reserve("ana", 1, 2), key="k")
 OK = answers("201 Created", b'{"id":1}', 'ETag: "1-2"', "Location: /v1/x")
