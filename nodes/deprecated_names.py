@@ -942,11 +942,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     "sim.experiments.running": {"SweepRunner.__init__": {"on_news": "on_progress"}},
     "sim.experiments.summary": {"summarise": {"asked": "options"}},
     "sim.explore.task": {"Task.__init__": {"limit_s": "cpu_limit_s wall_limit_s"}},
-    "sim.fleet.client": {
-        "FleetClient.__init__": {"line": "queue"},
-        "FleetClient.search_points": {"look": "search"},
-        "FleetClient.record_vehicle_outcome": {"fate": "outcome"},
-    },
+    "sim.fleet.client": {"FleetClient.__init__": {"line": "queue"}},
     "sim.fleet.crowds": {"Crowds.__init__": {"desk": "client"}},
     "sim.fleet.driver": {"Driver.__init__": {"desk": "client"}, "Driver.end": {"fate": "outcome"}},
     "sim.fleet.fleet": {"Fleet.start": {"desk": "client"}},
@@ -981,6 +977,10 @@ REQUEST_ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "CacheEntry.__init__ IdempotencyCache.is_valid IdempotencyCache.remember": {"kept": "cached"}
     },
     "nodes.actors.mailbox": {"Envelope.__init__": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
+    "sim.fleet.client": {
+        "FleetClient.search_points": {"look": "search"},
+        "FleetClient.record_vehicle_outcome": {"fate": "outcome"},
+    },
 }
 """The same for functions that every request calls, and whose module or name has changed. They are only wrapped when a program
 imports something from a path of the release that leads to their module.

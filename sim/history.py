@@ -52,6 +52,8 @@ class HistoryError(LaboratoryError):
 class HistoryWriter:
     """Appends records to a history file. A ``time_ns`` below the previous one is raised to it."""
 
+    _BUFFERED_MAX = 0
+
     def __init__(
         self,
         file: BinaryIO,
@@ -66,6 +68,7 @@ class HistoryWriter:
         self._on_record = on_record
         self._index = 0
         self._last_ns = 0
+        self._buffer: list[Json] = []
 
     def __len__(self) -> int:
         return self._index
@@ -85,43 +88,32 @@ class HistoryWriter:
             line["time_ns"] = self._last_ns
         else:
             self._last_ns = line["time_ns"]
-        self._store(line)
+        self._buffer.append(line)
+        if len(self._buffer) > self._BUFFERED_MAX:
+            self.flush()
         self._index += 1
         if self._on_record is not None:
             self._on_record(line)
 
-    def _store(self, line: Json) -> None:
-        text = orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE)
-        self._file.write(text)
-        if self._on_line is not None and line["f"] not in ("begin", "end"):
-            self._on_line(text)
+    def flush(self) -> None:
+        """Write the buffered records."""
+        lines, self._buffer = self._buffer, []
+        texts = [orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE) for line in lines]
+        self._file.write(b"".join(texts))
+        if self._on_line is not None:
+            for line, text in zip(lines, texts, strict=True):
+                if line["f"] not in ("begin", "end"):
+                    self._on_line(text)
 
 
 class BufferedHistoryWriter(HistoryWriter):
-    """Encodes records some at a time, which takes half as long. They must not be changed afterwards.
+    """Encodes records some at a time, which takes half as long. They must not be changed afterwards. Call ``flush`` at the
+    end.
 
     For runs in virtual time, whose history nobody reads before their end. ``on_record`` is called at once.
     """
 
-    def __init__(
-        self,
-        file: BinaryIO,
-        on_line: Callable[[bytes], None] | None = None,
-        on_record: Callable[[Json], None] | None = None,
-    ) -> None:
-        super().__init__(file, on_line, on_record)
-        self._buffer: list[Json] = []
-
-    def flush(self) -> None:
-        """Write the buffered records."""
-        lines, self._buffer = self._buffer, []
-        for line in lines:
-            super()._store(line)
-
-    def _store(self, line: Json) -> None:
-        self._buffer.append(line)
-        if len(self._buffer) >= 64:
-            self.flush()
+    _BUFFERED_MAX = 63
 
 
 def read_history(path: Path) -> Iterator[Json]:

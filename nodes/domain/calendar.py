@@ -186,7 +186,10 @@ class Calendar:
         self._size -= 1
         self._repair(path)
         if self._first is not None and self._first.start_ms == start_ms:
-            self._first = next(iter(self), None)
+            node = self._root
+            while node is not None and node.left is not None:
+                node = node.left
+            self._first = None if node is None else node.entry
 
     def _append(self, leaf: _Node, gap_ms: int) -> None:
         """Add a window after all others, as most are. It changes what every node on the way knows. That is simple to say in

@@ -92,6 +92,21 @@ class Bridge(Protocol):
         """Convert a simulated time to the history's time."""
 
 
+class Answered(Event):
+    """The event of a request that took no time. It counts as processed, so a process need not yield it."""
+
+    __slots__ = ("outcome",)
+    _ok = True
+    callbacks: ClassVar[None] = None  # type: ignore[assignment, misc] # what SimPy sets once an event is processed
+
+    def __init__(self, outcome: RequestOutcome) -> None:
+        self.outcome = outcome
+
+    @property
+    def _value(self) -> RequestOutcome:
+        return self.outcome
+
+
 @dataclass(frozen=True, slots=True)
 class UnknownOutcome:
     """A request whose outcome is unknown. The liveness phase repeats it under its idempotency key."""
@@ -110,6 +125,8 @@ class FleetClient:
     Each request is recorded as an operation in Jepsen's sense: ``f`` names the operation and ``value`` holds its
     arguments.
     """
+
+    has_nodes: ClassVar[bool] = True
 
     scenario: Scenario
     environment: Environment
@@ -162,7 +179,7 @@ class FleetClient:
         """
         if self.closing.triggered:
             return
-        timeout = self.environment.timeout(duration_s)
+        timeout = Timeout(self.environment, duration_s)
         self._pauses[timeout] = None
         yield timeout
         self._pauses.pop(timeout, None)
@@ -250,9 +267,19 @@ class FleetClient:
     def record_vehicle_outcome(self, caller: Identity, outcome: str, **facts: Any) -> None:
         """Record how a vehicle ended."""
         self.counts[f"fate.{outcome}"] += 1
-        members = {"vehicle": caller.vehicle, "class": caller.class_name, "civil_ms": self.civil_ms()}
-        value = {"fate": outcome, **facts}
-        self.history.write(self.bridge.elapsed_ns(), "run", "info", "fate", value=value, **members)
+        self.history.append(
+            {
+                "index": 0,
+                "time_ns": self.bridge.elapsed_ns(),
+                "process": "run",
+                "type": "info",
+                "f": "fate",
+                "value": {"fate": outcome, **facts},
+                "vehicle": caller.vehicle,
+                "class": caller.class_name,
+                "civil_ms": self.civil_ms(),
+            }
+        )
 
     async def _send_and_record(
         self,

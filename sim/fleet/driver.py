@@ -2,13 +2,14 @@
 
 from collections.abc import Generator, Iterable
 from functools import cached_property
+from operator import itemgetter
 from random import Random
-from typing import Any, cast
+from typing import Any
 
 from simpy.events import Event
 
 from nodes.request import Request
-from sim.fleet.client import FleetClient, Identity, ObservedVersion
+from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
 from sim.fleet.plan import Plan
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.target import PointSearch
@@ -21,7 +22,7 @@ _SEARCH_LIMIT = 50
 _SITE_SEARCH_LIMIT = 1_000
 """The nodes' limit: who stands at a site sees all of its chargers."""
 _MS = 1000
-_NOT_SENT = RequestOutcome("fail", error="unreachable")
+_id_of = itemgetter("id")
 
 
 class Driver:
@@ -36,6 +37,7 @@ class Driver:
         """Number of reservations, trips or points tried."""
         self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle)
         self._node_index = plan.home
+        self._node_id = client.city.node_ids[plan.home % len(client.city.node_ids)]
         self._observed: dict[str, ObservedVersion] = {}
         """Versions of the points in the driver's last search result."""
 
@@ -63,25 +65,24 @@ class Driver:
         decision.
         """
         client = self.client
-        outcome = _NOT_SENT
-        for attempt in range(client.scenario.client.retries_max + 1):
+        attempt = 0
+        while True:
             seen = self._observed.get(request.point_id) if f == "reserve" else None
             answered = client.request(self._identity, f, self._node_id, request, value, seen)
-            # without nodes the answer is there at once, and yielding would only take time
-            outcome = (yield answered) if not answered.processed else cast("RequestOutcome", answered.value)
+            outcome: RequestOutcome = answered.outcome if type(answered) is Answered else (yield answered)
+            if outcome.kind == "ok" or outcome.is_under_way:
+                return outcome
             if f == "reserve" and outcome.kind == "fail" and outcome.witness is not None:
                 self._observed = {request.point_id: (outcome.witness[0], outcome.witness[1], client.civil_ms())}
-            if outcome.kind == "ok" or outcome.is_under_way:
-                break
             if outcome.needs_another_node:
-                self._node_index += 1
+                self._use_next_node()
             elif not (patient and outcome.may_be_retried):
-                break
+                return outcome
             if attempt == client.scenario.client.retries_max:
-                break
+                return outcome
             pause_s = max(outcome.retry_after_s, _RETRY_S * 2**attempt * (0.5 + self.rng.random()))
             yield client.environment.timeout(pause_s * client.scale)
-        return outcome
+            attempt += 1
 
     def any_point(self) -> list[str]:
         """Draw a point by popularity that fits the vehicle, at the driver's site if there is one. Empty: none fits."""
@@ -95,50 +96,63 @@ class Driver:
         wanted, by_id = self.plan.connectors, self.client.city.by_id
         return [each for each in ids if wanted is None or (each in by_id and by_id[each].connector in wanted)]
 
-    def search_points(self, start_s: float | None, *, elsewhere: bool = False) -> Generator[Event, Any, RequestOutcome]:
-        """Search for points that are free for the driver's stay; with None also for occupied ones.
+    def find_points(self, start_s: float | None, *, elsewhere: bool = False) -> Generator[Event, Any, list[str]]:
+        """Search for points that the driver can use, nearest first: those that are free for the stay from ``start_s``, or
+        with None all. Empty if the search fails.
 
         Drivers who come to a site see only its points; with ``elsewhere``, only others nearby.
         """
+        answered = self._send_search(start_s, elsewhere=elsewhere)
+        outcome = answered.outcome if type(answered) is Answered else (yield answered)
+        return self._read_search(outcome, elsewhere=elsewhere)
+
+    def search_points(self, start_s: float | None, *, elsewhere: bool = False) -> Generator[Event, Any, RequestOutcome]:
+        """Search as ``find_points`` does; return the outcome, with these points as its ``items``."""
+        outcome: RequestOutcome = yield self._send_search(start_s, elsewhere=elsewhere)
+        usable = set(self._read_search(outcome, elsewhere=elsewhere))
+        if outcome.kind == "ok":
+            outcome.body["items"] = [item for item in outcome.body["items"] if item["id"] in usable]
+        return outcome
+
+    def _send_search(self, start_s: float | None, *, elsewhere: bool) -> Event:
         plan, client = self.plan, self.client
-        site = None if elsewhere else plan.site
-        search = PointSearch(
-            lat=plan.place.lat,
-            lon=plan.place.lon,
-            radius_m=client.scenario.fleet.look_radius_m if site is None else site.radius_m,
-            limit=_SEARCH_LIMIT if site is None else _SITE_SEARCH_LIMIT,
-            free_from_ms=None if start_s is None else self.civil_ms(start_s),
-            free_until_ms=None if start_s is None else self.civil_ms(plan.end_of_stay_s(start_s)),
-            connector=next(iter(plan.connectors))
-            if plan.connectors is not None and len(plan.connectors) == 1
-            else None,
-        )
-        answered = client.search_points(self._identity, self._node_id, search)
-        outcome = (yield answered) if not answered.processed else cast("RequestOutcome", answered.value)
-        if outcome.kind != "ok":
-            self._node_index += 1
+        if plan.site is None or elsewhere:
+            radius_m, limit = client.scenario.fleet.look_radius_m, _SEARCH_LIMIT
         else:
-            if client.city.stations:
-                others = {point.id for point in client.city.station_points}
-                outcome.body["items"] = [item for item in outcome.body["items"] if item["id"] not in others]
-            if plan.connectors is not None:
-                fitting = frozenset(self._fitting(item["id"] for item in outcome.body["items"]))
-                outcome.body["items"] = [item for item in outcome.body["items"] if item["id"] in fitting]
-            if plan.site is not None and outcome.body["items"]:
-                own = plan.site.point_set
-                outcome.body["items"] = [item for item in outcome.body["items"] if (item["id"] in own) != elsewhere]
-            now_ms = client.civil_ms()
+            radius_m, limit = plan.site.radius_m, _SITE_SEARCH_LIMIT
+        from_ms = until_ms = None
+        if start_s is not None:
+            from_ms, until_ms = self.civil_ms(start_s), self.civil_ms(plan.end_of_stay_s(start_s))
+        connector = next(iter(plan.connectors)) if plan.connectors is not None and len(plan.connectors) == 1 else None
+        search = PointSearch(plan.place.lat, plan.place.lon, radius_m, limit, from_ms, until_ms, connector)
+        return client.search_points(self._identity, self._node_id, search)
+
+    def _read_search(self, outcome: RequestOutcome, *, elsewhere: bool) -> list[str]:
+        """Return the points found that the driver can use, and note their versions."""
+        if outcome.kind != "ok":
+            self._use_next_node()
+            return []
+        plan, client, items = self.plan, self.client, outcome.body["items"]
+        ids = list(map(_id_of, items))
+        if client.city.stations:
+            others = {point.id for point in client.city.station_points}
+            ids = [each for each in ids if each not in others]
+        if plan.connectors is not None:
+            ids = self._fitting(ids)
+        if plan.site is not None and (elsewhere or not plan.site.point_set.issuperset(ids)):
+            ids = [each for each in ids if (each in plan.site.point_set) != elsewhere]
+        if client.has_nodes:
+            now_ms, usable = client.civil_ms(), set(ids)
             self._observed = {
                 item["id"]: (witness[0], witness[1], now_ms)
-                for item in outcome.body["items"]
-                if (witness := item.get("witness"))
+                for item in items
+                if item["id"] in usable and (witness := item.get("witness"))
             }
-        return outcome
+        return ids
 
     def wait(self, duration_s: float) -> Generator[Event, Any, None]:
         """Wait, at most until the run closes."""
-        if duration_s > 0:
-            yield from self.client.pause(duration_s)
+        return self.client.pause(duration_s) if duration_s > 0 else _no_pause()
 
     def think(self) -> Generator[Event, Any, None]:
         """Wait as long as drivers of this class do after a refusal, at most until the run closes."""
@@ -159,7 +173,11 @@ class Driver:
         """Convert a node's civil time to simulated time."""
         return (civil_ms - self.client.start_ms) / _MS
 
-    @property
-    def _node_id(self) -> str:
+    def _use_next_node(self) -> None:
         nodes = self.client.city.node_ids
-        return nodes[self._node_index % len(nodes)]
+        self._node_index += 1
+        self._node_id = nodes[self._node_index % len(nodes)]
+
+
+def _no_pause() -> Generator[Event, Any, None]:
+    yield from ()

@@ -90,8 +90,7 @@ class Vehicle:
             return [plan.station]
         if plan.insists:
             return self._driver.any_point()
-        outcome = yield from self._driver.search_points(start_s)
-        seen = [item["id"] for item in outcome.body["items"]] if outcome.kind == "ok" else []
+        seen = yield from self._driver.find_points(start_s)
         if not seen:
             return self._driver.any_point()
         return city.choose(seen, self._client.scenario.fleet.candidates, rng)

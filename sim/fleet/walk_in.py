@@ -58,8 +58,7 @@ class WalkIn:
     def _plug_in_elsewhere(self, until_s: float) -> Generator[Event, Any, RequestOutcome | None]:
         """Drive to the nearest free point outside of the site. None: there is none in time, or it was taken meanwhile."""
         driver, city = self._driver, self._driver.client.city
-        outcome = yield from driver.search_points(driver.now_s, elsewhere=True)
-        free = [item["id"] for item in outcome.body["items"]] if outcome.kind == "ok" else []
+        free = yield from driver.find_points(driver.now_s, elsewhere=True)
         queue = driver.client.queue
         nearest = next((each for each in free if not queue.is_claimed_before(each)), None)
         if nearest is None:
@@ -82,8 +81,7 @@ class WalkIn:
         """Search for points nearby. With ``start_s`` only free ones that no driver further ahead in the queue is
         waiting for.
         """
-        outcome = yield from self._driver.search_points(start_s)
-        seen = [item["id"] for item in outcome.body["items"]] if outcome.kind == "ok" else []
+        seen = yield from self._driver.find_points(start_s)
         queue = self._driver.client.queue
         if start_s is None or queue.is_empty:
             return seen

@@ -82,9 +82,8 @@ class Distribution(ScenarioModel):
         """Draw a value, between -1e9 and 1e9."""
         value = self.constant
         if value is None:
-            if self.triangular is not None:
-                low, mode, high = self.triangular
-                value = rng.triangular(low, high, mode)
+            if (shape := self.triangular) is not None:
+                value = rng.triangular(shape[0], shape[2], shape[1])
             elif self.uniform is not None:
                 value = rng.uniform(*self.uniform)
             elif self.exponential is not None:
@@ -93,6 +92,8 @@ class Distribution(ScenarioModel):
                 assert self.lognormal is not None
                 median, sigma = self.lognormal
                 value = rng.lognormvariate(math.log(median), sigma)
+        if self.at_least is None and self.at_most is None and value <= VALUE_MAX:
+            return value  # no distribution goes below -VALUE_MAX
         return self._clamped(value)
 
     def parameter_range(self) -> tuple[float, float]:

@@ -8,23 +8,14 @@ from simpy.events import Event
 
 from nodes.records import Answer
 from nodes.request import CancelTrip, PlanTrip, Request
-from sim.fleet.client import FleetClient, Identity, ObservedVersion
+from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
 from sim.fleet.request_outcome import RequestOutcome, recorded_answer, trip_of
 from sim.fleet.target import NotSentError, PointSearch
 from sim.history import Json
 from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.trips import ModelTrips
 
-
-class Answered(Event):
-    """An event that has already been processed: a SimPy process that yields it goes on at once."""
-
-    __slots__ = ()
-    _ok = True
-    callbacks: ClassVar[None] = None  # type: ignore[assignment, misc] # what SimPy sets once an event is processed
-
-    def __init__(self, value: Any) -> None:
-        self._value = value
+_SEARCH: Json = {"what": "points"}
 
 
 class NoNodes:
@@ -39,6 +30,8 @@ class NoNodes:
 @dataclass(slots=True, kw_only=True)
 class ModelClient(FleetClient):
     """Carries out requests and records them as ``FleetClient`` does. Requests take no time."""
+
+    has_nodes: ClassVar[bool] = False
 
     points: ModelPoints
     _trips: ModelTrips = field(init=False)
@@ -64,23 +57,20 @@ class ModelClient(FleetClient):
         """See ``FleetClient.request``."""
         del seen
         now_ms, action = self.civil_ms(), request.action
-        point_id = None
-        if isinstance(action, PlanTrip):
-            outcome = self._trips.plan(request.point_id, action, now_ms)
-        elif isinstance(action, CancelTrip):
-            outcome = self._trips.cancel(action, now_ms)
+        if type(action) is PlanTrip:
+            about, outcome = None, self._trips.plan(request.point_id, action, now_ms)
+        elif type(action) is CancelTrip:
+            about, outcome = None, self._trips.cancel(action, now_ms)
         else:
-            point_id = request.point_id
-            outcome = self.points.ask(request, now_ms)
-        self._record(caller, f, node_id, point_id, value, outcome, now_ms)
+            about, outcome = request.point_id, self.points.ask(request, now_ms)
+        self._record(caller, f, node_id, about, value, outcome, recorded_answer(f, outcome.kind, outcome.body, value))
         return Answered(outcome)
 
     def search_points(self, caller: Identity, node_id: str, search: PointSearch) -> Event:
         """See ``FleetClient.search_points``."""
-        now_ms = self.civil_ms()
-        items = list(map(self._items.__getitem__, self.points.search(search, now_ms)))
+        items = list(map(self._items.__getitem__, self.points.search(search, self.civil_ms())))
         outcome = RequestOutcome("ok", 200, {"items": items})
-        self._record(caller, "read", node_id, None, {"what": "points"}, outcome, now_ms)
+        self._record(caller, "read", node_id, None, _SEARCH, outcome, {"count": len(items), "stale": 0})
         return Answered(outcome)
 
     def reading_due_s(self, window_left_s: float) -> float:
@@ -101,31 +91,32 @@ class ModelClient(FleetClient):
         point_id: str | None,
         value: Json,
         outcome: RequestOutcome,
-        now_ms: int,
+        answer: Json | None,
     ) -> None:
-        """Record a request and its outcome, which have the same time."""
-        kind, body, counts = outcome.kind, outcome.body, self.counts
-        counts[f"{f}.{kind}"] += 1
-        time_ns = self.bridge.elapsed_ns()
-        about: Json = {
+        """Record a request and its outcome, which have the same time. ``answer``: what the history keeps of its body."""
+        now_s = self.environment._now  # noqa: SLF001 - hot path: the property is slower
+        time_ns = round(now_s * 1e9)
+        self.counts[f"{f}.{outcome.kind}"] += 1
+        invoke: Json = {
             "index": 0,
             "time_ns": time_ns,
             "process": caller.process,
+            "type": "invoke",
             "f": f,
+            "value": value,
             "vehicle": caller.vehicle,
             "class": caller.class_name,
             "node": node_id,
         }
         if point_id is not None:
-            about["point"] = point_id
-        completion = about.copy()
-        about["type"], about["value"], about["intended_ns"], about["civil_ms"] = "invoke", value, time_ns, now_ms
-        self.history.append(about)
-        completion["type"], completion["status"] = kind, outcome.status
-        completion["value"] = recorded_answer(f, kind, body, value)
+            invoke["point"] = point_id
+        completion = invoke.copy()
+        invoke["intended_ns"], invoke["civil_ms"] = time_ns, self.start_ms + int(now_s * 1000)
+        completion["type"], completion["value"], completion["status"] = outcome.kind, answer, outcome.status
         if outcome.error:
-            counts[f"error.{outcome.error}"] += 1
+            self.counts[f"error.{outcome.error}"] += 1
             completion["error"] = outcome.error
         if f == "trip":
-            completion["trip"] = trip_of(f, body)
+            completion["trip"] = trip_of(f, outcome.body)
+        self.history.append(invoke)
         self.history.append(completion)

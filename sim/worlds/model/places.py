@@ -3,18 +3,18 @@
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterable
+from functools import reduce
+from operator import sub
 
 from nodes.domain.point import Point
 from nodes.points.places import EARTH_RADIUS_M, on_sphere
 
 _DEGREE_M = math.radians(1) * EARTH_RADIUS_M
-
-
 _CELLS_PER_RADIUS = 4
 _CELLS_MAX = 10_000
 _FREQUENT_MAX = 100
-_Located = tuple[float, float, float, str]
-"""A point's place on the unit sphere, and its id."""
+_Cell = tuple[float, float, float]
+"""Radius of the search, row and column."""
 
 
 class Places:
@@ -27,15 +27,15 @@ class Places:
 
     def __init__(self, points: Iterable[Point]) -> None:
         located = sorted(
-            (lat, (*on_sphere(lat, lon), point.id))
+            (lat, lon, point.id)
             for point in points
             if (lat := point.spec.location.lat) is not None and (lon := point.spec.location.lon) is not None
         )
-        self._lats = [lat for lat, _ in located]
-        self._points: list[_Located] = [point for _, point in located]
-        self._by_id = {point[3]: point for point in self._points}
-        self._cells: dict[tuple[float, float, float], tuple[list[_Located], set[str]]] = {}
-        """By radius, row and column: the points within the radius of any place in the cell, and some more; and their ids."""
+        self._lats = [lat for lat, _, _ in located]
+        self._ids = [point_id for _, _, point_id in located]
+        self._on_sphere = {point_id: on_sphere(lat, lon) for lat, lon, point_id in located}
+        self._cells: dict[_Cell, tuple[set[str], float]] = {}
+        """The points within the radius of any place in a cell, and some more; and the radius as a chord."""
         self._last: tuple[float, float, float] | None = None
         self._frequent: dict[tuple[float, float, float], tuple[set[str], dict[str, int]]] = {}
         """For places that were searched twice in a row, as those of sites are: the points within the radius, and their ranks."""
@@ -51,7 +51,7 @@ class Places:
                 self._frequent.clear()
             near = self._by_distance(lat, lon, radius_m, ())
             known = self._frequent[place] = set(near), {point_id: rank for rank, point_id in enumerate(near)}
-        return sorted(known[0].difference(*without), key=known[1].__getitem__)
+        return sorted(reduce(sub, without, known[0]), key=known[1].__getitem__)
 
     def _by_distance(self, lat: float, lon: float, radius_m: float, without: Collection[set[str]]) -> list[str]:
         size = radius_m / _DEGREE_M / _CELLS_PER_RADIUS
@@ -62,31 +62,23 @@ class Places:
                 self._cells.clear()
             reach_m = radius_m * (1 + 0.75 / _CELLS_PER_RADIUS)  # no place is more than 0.71 cells from the middle
             around = self._around((cell[1] + 0.5) * size, (cell[2] + 0.5) * size, reach_m)
-            known = self._cells[cell] = around, {point[3] for point in around}
-        candidates = map(self._by_id.__getitem__, known[1].difference(*without)) if without else known[0]
-        x, y, z = on_sphere(lat, lon)
-        longest = _squared_chord(radius_m)
+            known = self._cells[cell] = around, _chord(radius_m)
+        around, longest = known
+        here, places, dist = on_sphere(lat, lon), self._on_sphere, math.dist
         found = [
-            (chord, point_id)
-            for px, py, pz, point_id in candidates
-            if (chord := (px - x) ** 2 + (py - y) ** 2 + (pz - z) ** 2) <= longest
+            (chord, each) for each in reduce(sub, without, around) if (chord := dist(places[each], here)) <= longest
         ]
         found.sort()
         return [point_id for _, point_id in found]
 
-    def _around(self, lat: float, lon: float, radius_m: float) -> list[_Located]:
-        """Return the points within the radius, in any order."""
+    def _around(self, lat: float, lon: float, radius_m: float) -> set[str]:
+        """Return the points within the radius."""
         band = radius_m / _DEGREE_M + 1e-9
         first, last = bisect_left(self._lats, lat - band), bisect_right(self._lats, lat + band)
-        x, y, z = on_sphere(lat, lon)
-        longest = _squared_chord(radius_m)
-        return [
-            point
-            for point in self._points[first:last]
-            if (point[0] - x) ** 2 + (point[1] - y) ** 2 + (point[2] - z) ** 2 <= longest
-        ]
+        here, longest = on_sphere(lat, lon), _chord(radius_m)
+        return {each for each in self._ids[first:last] if math.dist(self._on_sphere[each], here) <= longest}
 
 
-def _squared_chord(distance_m: float) -> float:
-    """Return the squared length of the chord between two places at that distance on the ground."""
-    return (2 * math.sin(min(math.pi, distance_m / EARTH_RADIUS_M) / 2)) ** 2
+def _chord(distance_m: float) -> float:
+    """Return the length of the chord between two places at that distance on the ground."""
+    return 2 * math.sin(min(math.pi, distance_m / EARTH_RADIUS_M) / 2)

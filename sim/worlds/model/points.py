@@ -37,12 +37,14 @@ OnEnd = Callable[[Reservation | Session], None]
 class ModelPoint:
     """One point. What is due by time alone takes effect when somebody looks at the point."""
 
-    __slots__ = ("_on_end", "_taken", "due_ms", "state")
+    __slots__ = ("_on_end", "_taken", "due_ms", "is_idle", "state")
 
     def __init__(self, state: Point, on_end: OnEnd, taken: TakenPoints) -> None:
         self.state = state
         self.due_ms = _NEVER
         """When time next changes what is in force. Call ``catch_up`` before looking at the state then."""
+        self.is_idle = True
+        """Whether the point is in service and has no reservations, so that it is free at any time."""
         self._on_end = on_end
         self._taken = taken
 
@@ -83,9 +85,9 @@ class ModelPoint:
     def _set_due(self) -> None:
         first = self.state.first()
         if first is None:
-            self.due_ms = _NEVER
+            self.due_ms, self.is_idle = _NEVER, not self.state.reservations and self.state.out_of_service is None
         else:
-            self.due_ms = self.state.unused_until_ms(first) or first.end_ms
+            self.due_ms, self.is_idle = self.state.unused_until_ms(first) or first.end_ms, False
 
 
 class ModelPoints:
@@ -117,13 +119,14 @@ class ModelPoints:
         """Carry out a request about a point."""
         point, command = self._by_id[request.point_id], cast("Command", request.action)
         found = point.execute(command, now_ms)
+        if (type(found) is Reservation or type(found) is Session) and type(command) is not ReportFault:
+            return _accepted(found)
         if isinstance(found, Refusal):
             return self._refused(command, found)
         if isinstance(command, (ChangePoint, ReportFault, ClearFault)):
             return _accepted_change(point.state, now_ms)
-        if found is None:  # nothing changed: a repeated start, or the same reading again
-            found = point.state.session
-        return _accepted(cast("Reservation | Session", found))
+        assert point.state.session is not None  # nothing changed: a repeated start, or the same reading again
+        return _accepted(point.state.session)
 
     def search(self, search: PointSearch, now_ms: int) -> list[str]:
         """Return points nearby, nearest first; with a window, those that are free then."""
@@ -134,14 +137,17 @@ class ModelPoints:
         free: list[str] = []
         for identifier in self._near(search, taken.values()):
             point = self._by_id[identifier]
-            if point.due_ms <= now_ms:
-                point.catch_up(now_ms)
-            if (held := point.state.calendar.conflict(start_ms, end_ms)) is not None:
-                self._taken.add(taken, identifier, held.start_ms, held.end_ms, point.due_ms)
-            elif point.state.out_of_service is None:
-                free.append(identifier)
-                if len(free) == search.limit:
-                    break
+            if not point.is_idle:
+                if point.due_ms <= now_ms:
+                    point.catch_up(now_ms)
+                if (held := point.state.calendar.conflict(start_ms, end_ms)) is not None:
+                    self._taken.add(taken, identifier, held.start_ms, held.end_ms, point.due_ms)
+                    continue
+                if point.state.out_of_service is not None:
+                    continue
+            free.append(identifier)
+            if len(free) == search.limit:
+                break
         return free
 
     def _near(self, search: PointSearch, without: Collection[set[str]] = ()) -> list[str]:
@@ -183,12 +189,27 @@ def _accepted_change(point: Point, now_ms: int) -> RequestOutcome:
 
 def _accepted(subject: Reservation | Session) -> RequestOutcome:
     """Return the outcome with what vehicles and the history use of the response."""
-    body: Json = {"id": subject.id, "point_id": subject.point_id, "status": subject.status}
+    body: Json
     if isinstance(subject, Session):
-        body["reservation_id"] = subject.reservation_id
-        body["started_ms"], body["ended_ms"] = subject.started_ms, subject.ended_ms
-        body["energy_wh"], body["cost_minor"] = subject.energy_wh, subject.cost_minor
+        body = {
+            "id": subject.id,
+            "point_id": subject.point_id,
+            "status": subject.status,
+            "reservation_id": subject.reservation_id,
+            "started_ms": subject.started_ms,
+            "ended_ms": subject.ended_ms,
+            "energy_wh": subject.energy_wh,
+            "cost_minor": subject.cost_minor,
+        }
     else:
-        body["driver_id"], body["price_per_kwh_minor"] = subject.driver_id, subject.price_per_kwh_minor
-        body["start_ms"], body["end_ms"], body["released_ms"] = subject.start_ms, subject.end_ms, subject.released_ms
+        body = {
+            "id": subject.id,
+            "point_id": subject.point_id,
+            "status": subject.status,
+            "driver_id": subject.driver_id,
+            "price_per_kwh_minor": subject.price_per_kwh_minor,
+            "start_ms": subject.start_ms,
+            "end_ms": subject.end_ms,
+            "released_ms": subject.released_ms,
+        }
     return RequestOutcome("ok", 200, body)

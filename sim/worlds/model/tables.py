@@ -22,8 +22,15 @@ _ROWS_AT_ONCE = 5_000
 _TABLES = {Point: "charging_point", Reservation: "reservation", Session: "session"}
 _COLUMNS = {record: row_items(record, "record") for record in _TABLES}
 """By record: the columns that it fills, and the expressions of their values. The others stay null."""
-for _record in (Reservation, Session):
-    _COLUMNS[_record]["status"] = "record.status._value_"  # for a member of an enumeration, SQLite looks for an adapter
+# For None, a bool and a member of an enumeration, ``sqlite3`` looks for an adapter, which takes ten times as long as an int.
+_COLUMNS[Reservation] |= {
+    "status": "record.status._value_",
+    "extended": "+record.extended",
+    "open_ended": "+record.open_ended",
+}
+_COLUMNS[Session]["status"] = "record.status._value_"
+for _of_stations in "station_id transaction_id id_tag stop_reason meter_start_wh meter_stop_wh meter_peak_wh".split():  # noqa: SIM905 - one line
+    del _COLUMNS[Session][_of_stations]
 _ROW_OF: dict[type, Callable[[Any], tuple[Any, ...]]] = {
     record: compiled("record", f"({', '.join(columns.values())})", json_text=json_text)
     for record, columns in _COLUMNS.items()

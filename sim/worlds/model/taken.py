@@ -5,7 +5,7 @@ from collections import defaultdict
 
 _STEP_MS = 300_000
 """Only multiples of this are cached, so that searches for similar windows share what they have found."""
-_TIMES_MAX = 6
+_TIMES_MAX = 2
 """Times that are looked at in one window."""
 _KEPT_MAX = 2_000
 """Times in the cache. Then it is emptied."""
