@@ -1,6 +1,5 @@
 """``recarga client``: the terminal application, and commands for scripts."""
 
-import asyncio
 import signal
 import sys
 from importlib.util import find_spec
@@ -116,11 +115,16 @@ def open_application(settings: Settings) -> None:
     except BadInput as error:
         print_error(settings, error)
         raise typer.Exit(int(ExitCode.BAD_INPUT)) from None
-    asyncio.run(_run(application))
+    _run(application)
     raise typer.Exit(application.return_code or 0)
 
 
-async def _run(application: "ClientApp") -> None:
-    # In a container, this is process 1: the kernel drops SIGTERM for it unless there is a handler.
-    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, application.exit)
-    await application.run_async()
+def _run(application: "ClientApp") -> None:
+    import asyncio  # a tenth of the time of --help
+
+    async def main() -> None:
+        # In a container, this is process 1: the kernel drops SIGTERM for it unless there is a handler.
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, application.exit)
+        await application.run_async()
+
+    asyncio.run(main())

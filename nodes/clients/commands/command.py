@@ -1,6 +1,5 @@
 """Makes command-line commands of async functions: shared options, output as text or JSON, error messages, exit codes."""
 
-import asyncio
 import inspect
 import os
 import sys
@@ -331,6 +330,7 @@ def add_command(app: typer.Typer, function: CommandFunction[...], name: str | No
 
 def run(settings: Settings, function: Callable[[CommandContext], Awaitable[None]]) -> NoReturn:
     """Run a command's function, print its error if it fails, and end the process with its exit code."""
+    import asyncio  # a tenth of the time of --help
 
     async def main() -> None:
         network = open_network(settings)
