@@ -17,6 +17,7 @@ from bench import compare_size
 from bench.result import Options, Result, Row
 
 _VEHICLES, _POINTS_PER_NODE = 1_000, 10
+_TRIP_POINTS_PER_NODE = 100
 _FILE_POINTS = 2_000
 _DATABASE_POINTS = 1_000
 _KEYS = 50_000
@@ -42,7 +43,7 @@ def run(options: Options) -> Result:
     """Measure each kind of work at two sizes, each time in a process of its own."""
     del options
     rows = []
-    for row in chain(_runs(), _site(), _points_files(), _node(), _idempotency_keys()):
+    for row in chain(_runs(), _site(), _trips(), _points_files(), _node(), _idempotency_keys()):
         print(json.dumps(row), file=sys.stderr, flush=True)
         rows.append(row)
     return Result("Ten times as much", rows, notes=_NOTES)
@@ -76,6 +77,15 @@ def _site() -> Iterator[Row]:
             yield _row(
                 f"one site without nodes: {what}", f"{_VEHICLES:,} vehicles, {chargers} chargers", _middle(once), cost
             )
+
+
+def _trips() -> Iterator[Row]:
+    """Trips without nodes, whose stops are drawn from all points."""
+    with _folders() as (small, large):
+        once = [_work("play_trips", small / str(turn), _VEHICLES, _TRIP_POINTS_PER_NODE) for turn in range(_TIMES)]
+        cost = _work("play_trips", large, 10 * _VEHICLES, 10 * _TRIP_POINTS_PER_NODE)
+        size = f"{_VEHICLES:,} vehicles, {3 * _TRIP_POINTS_PER_NODE} points"
+        yield _row("trips without nodes: vehicles and points", size, _middle(once), cost)
 
 
 def _points_files() -> Iterator[Row]:

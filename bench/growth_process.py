@@ -64,6 +64,19 @@ def play_site(folder: Path, vehicles_per_day: str, chargers: str) -> int:
     return _lines(run_folder.history)
 
 
+def play_trips(folder: Path, vehicles: str, points_per_node: str) -> int:
+    """Run a day without nodes in which every driver plans a trip. The work is as in ``play``."""
+    data = {
+        "name": "trips",
+        "time": {"duration_s": 86_400, "drain_s": 43_200},
+        "network": {"nodes": 3, "points_per_node": int(points_per_node)},
+        "fleet": {"vehicles": int(vehicles), "classes": [{"name": "travels", "trip_share": 1, "trip_near_share": 0}]},
+    }
+    run_folder = RunFolder(folder)
+    ModelRun(scenario_from_data(data, "growth"), run_folder, "bench", lambda _: None).play()
+    return _lines(run_folder.history)
+
+
 def check(folder: Path) -> int:
     """Audit a run that ``play`` has left."""
     audit(folder)
@@ -156,7 +169,19 @@ def cache(folder: Path, keys: str) -> int:
 
 _WORK: dict[str, Callable[..., int]] = {
     each.__name__: each
-    for each in (play, play_site, check, report, prepare_points, read, prepare_database, backup, export, cache)
+    for each in (
+        play,
+        play_site,
+        play_trips,
+        check,
+        report,
+        prepare_points,
+        read,
+        prepare_database,
+        backup,
+        export,
+        cache,
+    )
 }
 
 

@@ -1,7 +1,6 @@
 """The city: locations, owners and popularity of all charging points."""
 
-import math
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from itertools import accumulate
@@ -12,6 +11,7 @@ from nodes.documents import DocumentError
 from nodes.domain.ids import owner_of, point_id, slug_from
 from sim.engine.randomness import Randomness
 from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_points
+from sim.fleet.popularity import PointGroup, choose
 from sim.history import Json
 from sim.scenario.schema import Area, Network
 
@@ -57,6 +57,7 @@ class City:
     """For each point, the first with the same power and connector."""
     weights: dict[str, float] = field(init=False)
     _cumulative: list[float] = field(init=False)
+    _groups: dict[Hashable, PointGroup] = field(init=False, default_factory=dict, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         self.by_id = {point.id: point for point in self.points}
@@ -85,21 +86,19 @@ class City:
         return rng.choices(self.points, cum_weights=self._cumulative)[0]
 
     def choose(self, ids: Sequence[str], count: int, rng: Random) -> list[str]:
-        """Draw up to ``count`` different points of ``ids``, weighted by popularity, the first choice first.
+        """Draw up to ``count`` different points of ``ids``, weighted by popularity, the first choice first."""
+        return choose(self.weights, ids, count, rng)
 
-        Weighted sampling without replacement by exponential keys (Efraimidis and Spirakis, 2006). Takes one number for each
-        of ``ids`` from ``rng``, whatever ``count`` is.
-        """
-        random, weights = rng.random, self.weights
-        if count == 0:
-            for _ in ids:
-                random()
-            return []
-        log, weight = math.log, weights.get
-        keys = [-log(1.0 - random()) / weight(identifier, 1e-9) for identifier in ids]
-        if count == 1:
-            return [ids[keys.index(min(keys))]] if keys else []
-        return [ids[at] for at in sorted(range(len(keys)), key=keys.__getitem__)[:count]]
+    def group(
+        self, *, owner: str | None = None, site: CitySite | None = None, connectors: frozenset[str] | None = None
+    ) -> PointGroup:
+        """Return the points to draw from: all, those of a node, or those of a site; with ``connectors`` those that fit."""
+        key = owner, None if site is None else site.slug, connectors
+        if (group := self._groups.get(key)) is None:
+            ids = site.points if site is not None else self.by_id if owner is None else self.by_owner[owner]
+            fitting = [each for each in ids if connectors is None or self.by_id[each].connector in connectors]
+            group = self._groups[key] = PointGroup(self.weights, fitting)
+        return group
 
 
 def build_city(

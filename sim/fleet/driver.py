@@ -1,6 +1,6 @@
 """The actions that all drivers share: request with retries, search, wait."""
 
-from collections.abc import Generator, Iterable
+from collections.abc import Generator
 from functools import cached_property
 from operator import itemgetter
 from random import Random
@@ -89,12 +89,7 @@ class Driver:
         city, site = self.client.city, self.plan.site
         if site is None and self.plan.connectors is None:
             return [city.favourite(self.rng).id]
-        return city.choose(self._fitting(city.by_id if site is None else site.points), 1, self.rng)
-
-    def _fitting(self, ids: Iterable[str]) -> list[str]:
-        """Return the points whose connector the vehicle can use."""
-        wanted, by_id = self.plan.connectors, self.client.city.by_id
-        return [each for each in ids if wanted is None or (each in by_id and by_id[each].connector in wanted)]
+        return city.group(site=site, connectors=self.plan.connectors).choose(1, self.rng)
 
     def find_points(self, start_s: float | None, *, elsewhere: bool = False) -> Generator[Event, Any, list[str]]:
         """Search for points that the driver can use, nearest first: those that are free for the stay from ``start_s``, or
@@ -138,7 +133,8 @@ class Driver:
             others = {point.id for point in client.city.station_points}
             ids = [each for each in ids if each not in others]
         if plan.connectors is not None:
-            ids = self._fitting(ids)
+            by_id = client.city.by_id
+            ids = [each for each in ids if each in by_id and by_id[each].connector in plan.connectors]
         if plan.site is not None and (elsewhere or not plan.site.point_set.issuperset(ids)):
             ids = [each for each in ids if (each in plan.site.point_set) != elsewhere]
         if client.has_nodes:

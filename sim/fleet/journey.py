@@ -84,8 +84,8 @@ class Itinerary:
             return StopWish(start_ms, end_ms, (), Nearby(place.lat, place.lon, fleet.look_radius_m))
         wanted = rng.choice(_ALTERNATIVES) if rng.random() < kind.trip_any_of_share else 1
         node_id = rng.choice(self._other_nodes(self.stops[at - 1] if at else None))
-        first = city.choose(city.by_owner[node_id], 1, rng)
-        others = city.choose([identifier for identifier in city.by_id if identifier not in first], wanted - 1, rng)
+        first = city.group(owner=node_id).choose(1, rng)
+        others = city.group().choose(wanted - 1, rng, without=first)
         return StopWish(start_ms, end_ms, (*first, *others))
 
     def _other_nodes(self, before: StopWish | None) -> list[str]:

@@ -4,6 +4,7 @@ import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterable
 from functools import reduce
+from itertools import filterfalse
 from operator import sub
 
 from nodes.domain.point import Point
@@ -37,8 +38,8 @@ class Places:
         self._cells: dict[_Cell, tuple[set[str], float]] = {}
         """The points within the radius of any place in a cell, and some more; and the radius as a chord."""
         self._last: tuple[float, float, float] | None = None
-        self._frequent: dict[tuple[float, float, float], tuple[set[str], dict[str, int]]] = {}
-        """For places that were searched twice in a row, as those of sites are: the points within the radius, and their ranks."""
+        self._frequent: dict[tuple[float, float, float], list[str]] = {}
+        """For places that were searched twice in a row, as those of sites are: the points within the radius, nearest first."""
 
     def within(self, lat: float, lon: float, radius_m: float, without: Collection[set[str]] = ()) -> list[str]:
         """Return the points within the radius, nearest first, except those in any set of ``without``."""
@@ -49,9 +50,11 @@ class Places:
                 return self._by_distance(lat, lon, radius_m, without)
             if len(self._frequent) == _FREQUENT_MAX:
                 self._frequent.clear()
-            near = self._by_distance(lat, lon, radius_m, ())
-            known = self._frequent[place] = set(near), {point_id: rank for rank, point_id in enumerate(near)}
-        return sorted(reduce(sub, without, known[0]), key=known[1].__getitem__)
+            known = self._frequent[place] = self._by_distance(lat, lon, radius_m, ())
+        near: Iterable[str] = known
+        for excluded in without:
+            near = filterfalse(excluded.__contains__, near)
+        return list(near)
 
     def _by_distance(self, lat: float, lon: float, radius_m: float, without: Collection[set[str]]) -> list[str]:
         size = radius_m / _DEGREE_M / _CELLS_PER_RADIUS

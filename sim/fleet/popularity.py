@@ -1,0 +1,70 @@
+"""Draws of different points, weighted by popularity. All ways here have the same distribution, and differ in cost."""
+
+import math
+from bisect import bisect_right
+from collections.abc import Mapping, Sequence
+from itertools import accumulate, repeat
+from random import Random
+
+_UNKNOWN_WEIGHT = 1e-9
+"""Of a point that the scenario doesn't know."""
+_FEW_POINTS, _FEW_CHOICES = 50, 8
+_SMALL_GROUP = 200
+_REDRAWS_MAX = 30
+
+
+def choose(weights: Mapping[str, float], ids: Sequence[str], count: int, rng: Random) -> list[str]:
+    """Draw up to ``count`` different points of ``ids``, the first choice first."""
+    if len(ids) > _FEW_POINTS and 0 < count <= _FEW_CHOICES:
+        return _in_turn(weights, ids, count, rng)
+    return _by_keys(weights, ids, count, rng)
+
+
+class PointGroup:
+    """Points that are drawn from again and again. A draw from many of them takes O(log n)."""
+
+    def __init__(self, weights: Mapping[str, float], ids: Sequence[str]) -> None:
+        self._weights = weights
+        self._ids = ids
+        self._ends = list(accumulate(map(weights.__getitem__, ids)))
+
+    def choose(self, count: int, rng: Random, without: Sequence[str] = ()) -> list[str]:
+        """Draw up to ``count`` different points that are not in ``without``, the first choice first."""
+        ids, ends, chosen = self._ids, self._ends, list(without)
+        wanted = len(without) + count
+        if len(ids) > _SMALL_GROUP:
+            # A point that is drawn twice is drawn anew. Where one has nearly all the weight, that would never end.
+            for _ in range(count + _REDRAWS_MAX):
+                if len(chosen) == wanted:
+                    return chosen[len(without) :]
+                drawn = ids[bisect_right(ends, rng.random() * ends[-1], 0, len(ends) - 1)]
+                if drawn not in chosen:
+                    chosen.append(drawn)
+        left = [each for each in ids if each not in chosen]
+        return chosen[len(without) :] + _by_keys(self._weights, left, wanted - len(chosen), rng)
+
+
+def _by_keys(weights: Mapping[str, float], ids: Sequence[str], count: int, rng: Random) -> list[str]:
+    """Sort by exponential keys (Efraimidis and Spirakis, 2006). Takes a random number for each of ``ids``."""
+    random = rng.random
+    if count == 0:
+        for _ in ids:
+            random()
+        return []
+    log, weight = math.log, weights.get
+    keys = [-log(1.0 - random()) / weight(identifier, _UNKNOWN_WEIGHT) for identifier in ids]
+    if count == 1:
+        return [ids[keys.index(min(keys))]] if keys else []
+    return [ids[at] for at in sorted(range(len(keys)), key=keys.__getitem__)[:count]]
+
+
+def _in_turn(weights: Mapping[str, float], ids: Sequence[str], count: int, rng: Random) -> list[str]:
+    """Draw one point after the other from cumulative weights. For a few of many points."""
+    left, weights_left = list(ids), list(map(weights.get, ids, repeat(_UNKNOWN_WEIGHT)))
+    chosen = []
+    for _ in range(count):
+        ends = list(accumulate(weights_left))
+        at = bisect_right(ends, rng.random() * ends[-1], 0, len(ends) - 1)
+        chosen.append(left.pop(at))
+        del weights_left[at]
+    return chosen
