@@ -18,7 +18,7 @@ DURABLE = (
     "PRAGMA synchronous = FULL",  # a commit returns after fsync: acknowledged means durable
     "PRAGMA busy_timeout = 5000",  # ms; people may open the file with other tools
     "PRAGMA cache_size = -16384",  # KiB; the working set of a busy node
-    "PRAGMA wal_autocheckpoint = 2000",  # pages; the writer process checkpoints sooner, between two commits
+    "PRAGMA wal_autocheckpoint = 2000",  # pages; the writer process makes its own checkpoints
 )
 """Pragmas of a node's connections."""
 

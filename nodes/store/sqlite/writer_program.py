@@ -6,18 +6,21 @@ library only, to start fast.
 
 import ctypes
 import json
+import os
 import signal
 import socket
 import sqlite3
 import sys
+from collections.abc import Sequence
 from contextlib import suppress
+from threading import Thread
 from typing import Any
 
 LENGTH_BYTES = 8
 """Each message is JSON text, after its length (little-endian)."""
 _PR_SET_PDEATHSIG = 1
-_CHECKPOINT_ROWS = 750
-"""Changed rows between two checkpoints. The next commit waits for a checkpoint, so larger ones set the p99."""
+_CHECKPOINT_ROWS = 2_000
+"""Changed rows between two checkpoints: about 6 MB of log under load."""
 
 
 def main(file_descriptor: int, path: str, *settings: str) -> None:
@@ -28,24 +31,79 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     node = socket.socket(fileno=file_descriptor)
-    connection = sqlite3.connect(path, isolation_level=None)
-    for setting in settings:
-        connection.execute(setting)
-    checkpointed = 0
+    connection = _connect(path, settings)
+    checkpoints = Checkpoints(connection, path, settings)
     with node.makefile("rb") as incoming:
         while len(length := incoming.read(LENGTH_BYTES)) == LENGTH_BYTES:
             size = int.from_bytes(length, "little")
             batch = incoming.read(size)
             if len(batch) < size:
                 break  # the node has ended while it sent this
-            answer = json.dumps(_execute(connection, json.loads(batch))).encode()
+            failure = _execute(connection, json.loads(batch))
+            answer = json.dumps(failure).encode()
             node.sendall(len(answer).to_bytes(LENGTH_BYTES, "little") + answer)
-            # SQLite would checkpoint within a commit. After the answer, the node has replies to send meanwhile.
-            if connection.total_changes - checkpointed >= _CHECKPOINT_ROWS:
-                checkpointed = connection.total_changes
-                with suppress(sqlite3.Error):  # as SQLite does: all is in the log, and a commit reports a failed disk
-                    connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchall()
-    connection.close()
+            if failure is None:
+                checkpoints.after_commit()
+    checkpoints.close()
+
+
+class Checkpoints:
+    """Copies SQLite's log into the database, mostly beside the commits, which otherwise wait for it 15 % of the time.
+
+    1. A thread copies what the log holds, and syncs the file. SQLite itself syncs only when it has copied the whole log.
+    2. Between two commits, the writer copies the little that came meanwhile. Only then can the log start from its beginning.
+
+    Before SQLite 3.51.3, a checkpoint that begins while another connection restarts the log can damage the database. A restart
+    needs a log that was copied completely. So the thread makes one checkpoint only, which begins after a commit, and the writer
+    makes none until the thread has ended.
+    """
+
+    def __init__(self, writer: sqlite3.Connection, path: str, settings: Sequence[str]) -> None:
+        writer.execute("PRAGMA wal_autocheckpoint = 0")
+        self._writer = writer
+        self._copier = _connect(path, settings)
+        self._file = os.open(path, os.O_RDONLY)
+        self._thread: Thread | None = None
+        self._last_step_at = 0
+        """The writer's ``total_changes`` at the last step."""
+
+    def after_commit(self) -> None:
+        """Begin or finish a checkpoint if it is due. If the thread takes too long, wait for it, to bound the log."""
+        is_due = self._writer.total_changes - self._last_step_at >= _CHECKPOINT_ROWS
+        if self._thread is None:
+            if is_due:
+                self._last_step_at = self._writer.total_changes
+                self._thread = Thread(target=self._copy)
+                self._thread.start()
+        elif is_due or not self._thread.is_alive():
+            self._thread.join()
+            self._thread, self._last_step_at = None, self._writer.total_changes
+            _checkpoint(self._writer)
+
+    def close(self) -> None:
+        """Close both connections."""
+        if self._thread is not None:
+            self._thread.join()
+        self._copier.close()
+        self._writer.close()
+        os.close(self._file)  # last: closing any descriptor of a file releases all of the process's POSIX locks on it
+
+    def _copy(self) -> None:
+        _checkpoint(self._copier)
+        with suppress(OSError):  # it only saves the writer time
+            os.fsync(self._file)
+
+
+def _checkpoint(connection: sqlite3.Connection) -> None:
+    with suppress(sqlite3.Error):  # as SQLite does: all is in the log, and a commit reports a failed disk
+        connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchall()
+
+
+def _connect(path: str, settings: Sequence[str]) -> sqlite3.Connection:
+    connection = sqlite3.connect(path, isolation_level=None, check_same_thread=False)
+    for setting in settings:
+        connection.execute(setting)
+    return connection
 
 
 def _execute(connection: sqlite3.Connection, batch: list[tuple[str, list[Any]]]) -> tuple[int | None, str] | None:

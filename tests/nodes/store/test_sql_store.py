@@ -271,14 +271,14 @@ async def test_keys_are_recovered_only_while_they_stand(tmp_path: Path) -> None:
 
 
 async def test_the_writer_keeps_the_log_short(tmp_path: Path) -> None:
-    """Shorter than SQLite's own checkpoints would, at 2,000 pages of 4 KiB."""
+    """Although commits never pause, so that no checkpoint beside them reaches the log's end. They write 37 MB."""
     store = store_in(tmp_path)
     store.open(NOW)
     for first in range(1, 12_000, 20):
         await store.append(Batch([created(ver, f"server1.p{ver}") for ver in range(first, first + 20)]))
     log_bytes = (tmp_path / "server1.db-wal").stat().st_size
     await store.close()
-    assert log_bytes < 4_000_000
+    assert log_bytes < 8_000_000
     again = store_in(tmp_path)
     assert len(again.open(NOW).points) == 12_000
     await again.close()
