@@ -61,9 +61,6 @@ class Listener:
 class BusWorld(World, ABC):
     """A broker that can be killed, hung and started again, and buses that are stopped when the test ends."""
 
-    broker_counts_silence = True
-    """Whether the broker ends connections that say nothing, as MQTT demands."""
-
     def __init__(self) -> None:
         self._made: list[Bus] = []
 
@@ -111,7 +108,6 @@ class LiveBusWorld(BusWorld):
     def __init__(self, broker: TestBroker) -> None:
         super().__init__()
         self._broker = broker
-        self.broker_counts_silence = not broker.is_embedded
 
     def make(self, name: str, limits: Limits) -> Bus:
         address = BrokerAddress.parse(self._broker.url)

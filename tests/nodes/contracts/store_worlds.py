@@ -26,8 +26,6 @@ from tests.nodes.gated_store import Disk, GatedStore
 class StoreWorld(World, ABC):
     """One disk, and stores on it, one after another. The tests close what they open."""
 
-    can_be_filled = True
-
     @abstractmethod
     def new(self) -> Store:
         """Return another store on the disk, as a process that starts makes it."""
@@ -68,7 +66,6 @@ class SqlWorld(StoreWorld):
 
     def __init__(self, place: Path | URL) -> None:
         self.place = place
-        self.can_be_filled = isinstance(place, Path)
 
     def new(self) -> SqlStore:
         return SqlStore(self.place, "server1", answer_retention_s=86_400)

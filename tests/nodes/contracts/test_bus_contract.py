@@ -210,11 +210,10 @@ async def test_a_connection_that_breaks_publishes_the_will(world: BusWorld) -> N
     assert late.heard[0] == Message("recarga/c/server1/death", b"life 1", retain=True)
 
 
+@pytest.mark.parametrize("world", ["mosquitto", "virtual"], indirect=True)  # amqtt never ends a silent connection
 @played
 async def test_a_client_that_falls_silent_is_taken_for_dead(world: BusWorld, monkeypatch: pytest.MonkeyPatch) -> None:
     """MQTT 3.1.1, 3.1.2.10: after one and a half keep-alives the broker ends the connection, and the will is said."""
-    if not world.broker_counts_silence:
-        pytest.skip("does not apply: amqtt never ends a silent connection")
     world.be_impatient(monkeypatch)
     bus, listener = await world.new("server1")
     _, watcher = await world.new("server2")

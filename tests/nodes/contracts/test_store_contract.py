@@ -24,7 +24,7 @@ from nodes.errors import StoreError, StoreFull, StoreHeld
 from nodes.records import Answer, Batch, CachedResponse
 from tests.nodes.contracts.author import NOW, SPEC, Author, numbered_batch
 from tests.nodes.contracts.playing import played
-from tests.nodes.contracts.store_worlds import MemoryWorld, StoreWorld, VirtualStoreWorld, store_world
+from tests.nodes.contracts.store_worlds import StoreWorld, VirtualStoreWorld, store_world
 
 HOUR = 3_600_000
 
@@ -34,16 +34,10 @@ def world(request: pytest.FixtureRequest, tmp_path: Path) -> StoreWorld:
     return store_world(request.param, request, tmp_path)
 
 
-@pytest.fixture
-def on_disk(world: StoreWorld) -> None:
-    if isinstance(world, MemoryWorld):
-        pytest.skip("does not apply: memory dies with its process, and knows no other")
-
-
-@pytest.fixture
-def fillable(world: StoreWorld) -> None:
-    if not world.can_be_filled:
-        pytest.skip("does not apply: a server's disk is a file system of its own, which test_postgres_server.py fills")
+on_disk = pytest.mark.parametrize("world", ["sqlite", "postgres", "virtual"], indirect=True)
+"""Memory dies with its process, and knows no other."""
+fillable = pytest.mark.parametrize("world", ["memory", "sqlite", "virtual"], indirect=True)
+"""A server's disk is a file system of its own, which ``test_postgres_server.py`` fills."""
 
 
 @played
@@ -324,7 +318,7 @@ async def test_what_was_just_appended_is_found(world: StoreWorld) -> None:
     await store.close()
 
 
-@pytest.mark.usefixtures("on_disk")
+@on_disk
 @played
 async def test_the_epoch_rises_though_nothing_else_happens(world: StoreWorld) -> None:
     """It is durable before the store says so: a process that dies at once has used its epoch up."""
@@ -335,7 +329,7 @@ async def test_the_epoch_rises_though_nothing_else_happens(world: StoreWorld) ->
     await store.close()
 
 
-@pytest.mark.usefixtures("on_disk")
+@on_disk
 @pytest.mark.parametrize("seed", range(3))
 @played
 async def test_a_crash_leaves_whole_batches_and_all_that_were_acknowledged(world: StoreWorld, seed: int) -> None:
@@ -353,7 +347,7 @@ async def test_a_crash_leaves_whole_batches_and_all_that_were_acknowledged(world
     await store.close()
 
 
-@pytest.mark.usefixtures("fillable")
+@fillable
 @played
 async def test_a_full_disk_takes_nothing_and_keeps_what_it_has(world: StoreWorld) -> None:
     """The node stops; when there is room, it finds everything that it acknowledged, and nothing else."""
@@ -413,7 +407,7 @@ async def test_a_closed_store_takes_nothing_and_tells_nothing(world: StoreWorld)
     await again.close()
 
 
-@pytest.mark.usefixtures("on_disk")
+@on_disk
 @played
 async def test_a_store_that_is_open_is_not_opened_again(world: StoreWorld) -> None:
     """Two who write would both be right and both be wrong; the first goes on as if nothing had been."""

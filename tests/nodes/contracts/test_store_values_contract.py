@@ -13,7 +13,7 @@ from nodes.domain.reservation import Reservation
 from nodes.records import Answer, Batch, CachedResponse, JournalEvent
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.contracts.playing import played
-from tests.nodes.contracts.store_worlds import MemoryWorld, StoreWorld, store_world
+from tests.nodes.contracts.store_worlds import StoreWorld, store_world
 
 HOUR = 3_600_000
 
@@ -21,12 +21,6 @@ HOUR = 3_600_000
 @pytest.fixture(params=["memory", "sqlite", "postgres", "virtual"])
 def world(request: pytest.FixtureRequest, tmp_path: Path) -> StoreWorld:
     return store_world(request.param, request, tmp_path)
-
-
-@pytest.fixture
-def on_disk(world: StoreWorld) -> None:
-    if isinstance(world, MemoryWorld):
-        pytest.skip("does not apply: memory lists and orders nothing for people")
 
 
 @played
@@ -58,7 +52,7 @@ async def test_whatever_it_is_given_comes_back_to_the_last_bit(world: StoreWorld
     await again.close()
 
 
-@pytest.mark.usefixtures("on_disk")
+@pytest.mark.parametrize("world", ["sqlite", "postgres", "virtual"], indirect=True)  # memory lists nothing
 @played
 async def test_ids_are_in_order_of_their_characters(world: StoreWorld) -> None:
     """Pages of several nodes are put together in that order; a database's language has another one."""
