@@ -183,15 +183,19 @@ class Journey:
         return outcome
 
     def _visit_stops(self, trip: Json, wished_s: float) -> Generator[Event, Any, None]:
-        """Charge at each stop in turn. A driver who cancels does so after the first stop."""
-        driver, rng = self._driver, self._rng
-        stops: list[Json] = list(trip["stops"])
-        if rng.random() < driver.kind.trip_give_back_share:
-            yield from self._cancel_stop(stops.pop(rng.randrange(len(stops))))
+        """Charge at each stop in turn, or cancel it on the way there. A driver who cancels the trip does so after one stop."""
+        driver, rng, stops = self._driver, self._rng, trip["stops"]
+        given_back = stops[rng.randrange(len(stops))] if rng.random() < driver.kind.trip_give_back_share else None
         results = _StopResults()
-        for stop in stops[:1] if driver.plan.cancels else stops:
+        for stop in stops:
+            if stop is given_back:
+                yield from self._cancel_stop(stop)
+                continue
             if rng.random() >= driver.kind.no_show_share:
-                yield from self._visit(stop, wished_s, results)
+                after_first_s = (stop["start_ms"] - stops[0]["start_ms"]) / _MS  # is driving, not waiting
+                yield from self._visit(stop, wished_s + after_first_s, results)
+            if driver.plan.cancels:
+                break
         if driver.plan.cancels:
             yield from self._cancel_trip(trip)
         driver.end(results.outcome, attempts=driver.attempts, stops=len(trip["stops"]), **results.facts)
