@@ -33,7 +33,7 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
     node = socket.socket(fileno=file_descriptor)
     connection = _connect(path, settings)
     checkpoints = Checkpoints(connection, path, settings)
-    with node.makefile("rb") as incoming:
+    with suppress(ConnectionError), node.makefile("rb") as incoming:  # the node was killed
         while len(length := incoming.read(LENGTH_BYTES)) == LENGTH_BYTES:
             size = int.from_bytes(length, "little")
             batch = incoming.read(size)
