@@ -323,7 +323,7 @@ def _broken(broken: Mapping[str, Promise]) -> str:
 def _not_twice(promise: Promise, reserve: Tally, trips: Tally, points: int) -> str:
     if not reserve.accepted and not trips.accepted:
         offered = reserve.offered + trips.offered
-        asked = f"none of {offered:,} requests was accepted" if offered else "there were no requests"
+        asked = f"none of {offered:,} requests was accepted" if offered else "none asked to"
         return f"No vehicle reserved a charger ({asked}), so none could be promised twice."
     acknowledged = count(reserve.accepted, "acknowledged reservation")
     if trips.accepted:

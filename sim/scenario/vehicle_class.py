@@ -48,7 +48,7 @@ class VehicleClass(ScenarioModel):
     wanted_wh: WattHours | None = None
     """Energy that the driver wants, in watt-hours: 20 kWh are 20000. Default: as much as fits."""
     connectors: Annotated[list[ConnectorName], Field(min_length=1)] | None = None
-    """Connectors that the vehicles can use, such as ``[CCS2, Type 2]``. Default: all."""
+    """Connectors that the vehicles can use, such as ``[CCS2, Type 2]``. Default: all. Not for classes with trips."""
     priority: Annotated[int, Field(ge=0, le=100)] = 0
     """Of the drivers who wait for a charger, those with a higher priority are served first."""
     patience_s: DurationS = Distribution(uniform=(0, 1_800))
@@ -98,5 +98,8 @@ class VehicleClass(ScenarioModel):
     def _has_simple_trips(self) -> "VehicleClass":
         given = next((key for key in ("connectors", "ready_by") if getattr(self, key) is not None), None)
         if self.trip_share and given is not None:
-            raise ValueError(f"{given}: expected trip_share 0; trips have times of their own, and use all connectors")
+            raise ValueError(
+                f"{given}: not possible in a class with trips, which have times of their own and use all connectors; "
+                "remove it, or set trip_share to 0"
+            )
         return self

@@ -139,7 +139,7 @@ def test_trips_are_told_beside_reservations_or_without_them(tmp_path: Path) -> N
 def test_a_run_in_which_nobody_asked_can_be_reported(tmp_path: Path) -> None:
     report = _report(nothing_asked(), tmp_path, KEPT)
     assert (report.bookings.offered, report.latency_ms, report.fates) == (0, {}, [])
-    assert report.explanation.startswith("No vehicle reserved a charger (there were no requests)")
+    assert report.explanation.startswith("No vehicle reserved a charger (none asked to)")
 
 
 def test_times_are_in_the_scenarios_zone(tmp_path: Path) -> None:
