@@ -184,11 +184,12 @@ class Journey:
 
     def _visit_stops(self, trip: Json, wished_s: float) -> Generator[Event, Any, None]:
         """Charge at each stop in turn, or cancel it on the way there. A driver who cancels the trip does so after one stop."""
-        driver, rng, stops = self._driver, self._rng, trip["stops"]
-        given_back = stops[rng.randrange(len(stops))] if rng.random() < driver.kind.trip_give_back_share else None
+        driver, rng = self._driver, self._rng
+        stops: list[Json] = trip["stops"]
+        given_back = rng.randrange(len(stops)) if rng.random() < driver.kind.trip_give_back_share else None
         results = _StopResults()
-        for stop in stops:
-            if stop is given_back:
+        for at, stop in enumerate(stops):
+            if at == given_back:
                 yield from self._cancel_stop(stop)
                 continue
             if rng.random() >= driver.kind.no_show_share:
