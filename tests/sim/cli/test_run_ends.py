@@ -66,6 +66,7 @@ def test_sigterm_while_vehicles_drive(long_run: Command, tmp_path: Path) -> None
 
 def test_ctrl_c_while_the_network_starts(long_run: Command) -> None:
     """Half started is the hardest moment to stop in order."""
+    long_run.wait_for_line('"phase":"starting the network"')  # before that, an import starts ``uname`` for a moment
     wait_until(long_run.children)
     children = long_run.children()
     long_run.process.send_signal(signal.SIGINT)
