@@ -36,7 +36,7 @@ class Places:
         self._ids = [point_id for _, _, point_id in located]
         self._on_sphere = {point_id: on_sphere(lat, lon) for lat, lon, point_id in located}
         self._cells: dict[_Cell, tuple[set[str], float]] = {}
-        """The points within the radius of any place in a cell, and some more; and the radius as a chord."""
+        """The points within the radius of any place in a cell, and some more; and the square of the radius as a chord."""
         self._last: tuple[float, float, float] | None = None
         self._frequent: dict[tuple[float, float, float], list[str]] = {}
         """For places that were searched twice in a row, as those of sites are: the points within the radius, nearest first."""
@@ -65,11 +65,15 @@ class Places:
                 self._cells.clear()
             reach_m = radius_m * (1 + 0.75 / _CELLS_PER_RADIUS)  # no place is more than 0.71 cells from the middle
             around = self._around((cell[1] + 0.5) * size, (cell[2] + 0.5) * size, reach_m)
-            known = self._cells[cell] = around, _chord(radius_m)
+            known = self._cells[cell] = around, _chord(radius_m) ** 2
         around, longest = known
-        here, places, dist = on_sphere(lat, lon), self._on_sphere, math.dist
+        (x, y, z), places = on_sphere(lat, lon), self._on_sphere
+        # Squares, as the nodes compute them: ``math.dist`` rounds differently, and would order near ties differently.
         found = [
-            (chord, each) for each in reduce(sub, without, around) if (chord := dist(places[each], here)) <= longest
+            (chord, each)
+            for each in reduce(sub, without, around)
+            for px, py, pz in (places[each],)
+            if (chord := (px - x) ** 2 + (py - y) ** 2 + (pz - z) ** 2) <= longest
         ]
         found.sort()
         return [point_id for _, point_id in found]

@@ -1,6 +1,6 @@
 """Points near a place, for runs without nodes."""
 
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from nodes.domain.point import Connector, Location, Point, PointSpec
@@ -12,6 +12,7 @@ LATS = st.floats(-89.9, 89.9)
 LONS = st.floats(-180, 180)
 
 
+@example([(0.0, 0.0)], 0.0, 3e-179, 1.0)  # distances whose squares are both 0
 @given(st.lists(st.tuples(LATS, LONS), max_size=30), LATS, LONS, st.floats(1, 200_000))
 def test_finds_the_same_points_as_a_node(around, lat, lon, radius_m):
     """Some of the points are close enough to be found."""
