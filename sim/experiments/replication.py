@@ -18,10 +18,8 @@ from sim.measure.run_metadata import MODEL
 from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram
 
-RESULT_SCHEMA = 4
+RESULT_SCHEMA = 5
 """Part of the cache key. Raise it when a measure changes its meaning or a sweep needs more of a result: old results are then computed again."""
-_MODEL_SCHEMA = 2
-"""The same for results without nodes alone."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +57,7 @@ def task_of(cell: Cell, seed: int, warm_up: WarmUp, command: str, *, with_report
     loaded = cell.with_seed(seed)
     what = [RESULT_SCHEMA, VERSION, loaded.hash, warm_up, *_file_hashes(loaded.scenario)]
     if not has_nodes:
-        what += [MODEL, _MODEL_SCHEMA]
+        what.append(MODEL)
     key = sha256(orjson.dumps(what)).hexdigest()[:16]
     return Task(key, cell.number, seed, dict(loaded.resolved), warm_up, command, with_report, has_nodes)
 
