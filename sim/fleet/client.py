@@ -127,6 +127,7 @@ class FleetClient:
     """
 
     has_nodes: ClassVar[bool] = True
+    """False in a run without nodes, whose answers have no versions."""
 
     scenario: Scenario
     environment: Environment

@@ -193,7 +193,7 @@ class Journey:
                 yield from self._cancel_stop(stop)
                 continue
             if rng.random() >= driver.kind.no_show_share:
-                after_first_s = (stop["start_ms"] - stops[0]["start_ms"]) / _MS  # is driving, not waiting
+                after_first_s = (stop["start_ms"] - stops[0]["start_ms"]) / _MS  # planned, so not counted as waiting
                 yield from self._visit(stop, wished_s + after_first_s, results)
             if driver.plan.cancels:
                 break

@@ -9,8 +9,11 @@ from random import Random
 _UNKNOWN_WEIGHT = 1e-9
 """Of a point that the scenario doesn't know."""
 _FEW_POINTS, _FEW_CHOICES = 50, 8
+"""Up to 8 choices from more than 50 points are drawn in turn, all others by sorting."""
 _SMALL_GROUP = 200
+"""A draw from a group of at most this many points goes through all of them."""
 _REDRAWS_MAX = 30
+"""Draws of points that were already chosen, after which the rest is drawn by sorting."""
 
 
 def choose(weights: Mapping[str, float], ids: Sequence[str], count: int, rng: Random) -> list[str]:

@@ -41,10 +41,6 @@ class TestBroker:
             await self._process.wait()
             self._process = None
 
-    @property
-    def is_embedded(self) -> bool:
-        return self._command[0] == sys.executable
-
     def hang(self) -> None:
         self._signal(signal.SIGSTOP)
 

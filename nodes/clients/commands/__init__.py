@@ -120,7 +120,7 @@ def open_application(settings: Settings) -> None:
 
 
 def _run(application: "ClientApp") -> None:
-    import asyncio  # a tenth of the time of --help
+    import asyncio  # imported here, so that --help starts faster
 
     async def main() -> None:
         # In a container, this is process 1: the kernel drops SIGTERM for it unless there is a handler.

@@ -330,7 +330,7 @@ def add_command(app: typer.Typer, function: CommandFunction[...], name: str | No
 
 def run(settings: Settings, function: Callable[[CommandContext], Awaitable[None]]) -> NoReturn:
     """Run a command's function, print its error if it fails, and end the process with its exit code."""
-    import asyncio  # a tenth of the time of --help
+    import asyncio  # imported here, so that --help starts faster
 
     async def main() -> None:
         network = open_network(settings)

@@ -94,8 +94,7 @@ class ModelClient(FleetClient):
         answer: Json | None,
     ) -> None:
         """Record a request and its outcome, which have the same time. ``answer``: what the history keeps of its body."""
-        now_s = self.environment._now  # noqa: SLF001 - hot path: the property is slower
-        time_ns = round(now_s * 1e9)
+        time_ns = self.bridge.elapsed_ns()
         self.counts[f"{f}.{outcome.kind}"] += 1
         invoke: Json = {
             "index": 0,
@@ -111,7 +110,7 @@ class ModelClient(FleetClient):
         if point_id is not None:
             invoke["point"] = point_id
         completion = invoke.copy()
-        invoke["intended_ns"], invoke["civil_ms"] = time_ns, self.start_ms + int(now_s * 1000)
+        invoke["intended_ns"], invoke["civil_ms"] = time_ns, self.civil_ms()
         completion["type"], completion["value"], completion["status"] = outcome.kind, answer, outcome.status
         if outcome.error:
             self.counts[f"error.{outcome.error}"] += 1

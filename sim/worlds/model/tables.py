@@ -22,15 +22,25 @@ _ROWS_AT_ONCE = 5_000
 _TABLES = {Point: "charging_point", Reservation: "reservation", Session: "session"}
 _COLUMNS = {record: row_items(record, "record") for record in _TABLES}
 """By record: the columns that it fills, and the expressions of their values. The others stay null."""
-# For None, a bool and a member of an enumeration, ``sqlite3`` looks for an adapter, which takes ten times as long as an int.
+# Binding None, a bool or a member of an enumeration is slow: ``sqlite3`` looks for an adapter each time.
 _COLUMNS[Reservation] |= {
     "status": "record.status._value_",
-    "extended": "+record.extended",
-    "open_ended": "+record.open_ended",
+    "extended": "1 if record.extended else 0",
+    "open_ended": "1 if record.open_ended else 0",
 }
 _COLUMNS[Session]["status"] = "record.status._value_"
-for _of_stations in "station_id transaction_id id_tag stop_reason meter_start_wh meter_stop_wh meter_peak_wh".split():  # noqa: SIM905 - one line
-    del _COLUMNS[Session][_of_stations]
+_OF_STATIONS = (
+    "station_id",
+    "transaction_id",
+    "id_tag",
+    "stop_reason",
+    "meter_start_wh",
+    "meter_stop_wh",
+    "meter_peak_wh",
+)
+"""Always null: a run without nodes has no OCPP stations."""
+for _column in _OF_STATIONS:
+    del _COLUMNS[Session][_column]
 _ROW_OF: dict[type, Callable[[Any], tuple[Any, ...]]] = {
     record: compiled("record", f"({', '.join(columns.values())})", json_text=json_text)
     for record, columns in _COLUMNS.items()
