@@ -3,14 +3,12 @@
 The HTML page is a single file without network access, in the style of a run's report.
 """
 
-import csv
 import io
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from importlib.resources import files
 from importlib.resources.abc import Traversable
 from pathlib import Path
-from typing import Any
 
 import orjson
 from jinja2 import Environment, FunctionLoader, StrictUndefined
@@ -25,6 +23,7 @@ from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
 from sim.report import wording
+from sim.report.tables import write_csv
 
 SERIES_MAX = 6
 """Curves in a chart. More can't be told apart; the table has them."""
@@ -192,13 +191,16 @@ def read_sweep(folder: Path) -> SweepReport:
 
 def _table(report: SweepReport) -> str:
     """Return the CSV file, in long format: one line per cell and measure, for pandas, R and spreadsheets."""
-    text = io.StringIO()
     paths = [axis.path for axis in report.axes]
-    rows = csv.writer(text, lineterminator="\n")
-    rows.writerow(["cell", *paths, "measure", "value", "low", "high", "half_width", "replications", "currency"])
+    header = ["cell", *paths, "measure", "value", "low", "high", "half_width", "replications", "currency"]
+    rows = []
     for cell in report.cells:
-        settings: list[Any] = [yaml_text(cell.settings[path]) for path in paths]
+        values = [cell.settings[path] for path in paths]
+        # As text, a negative number would be guarded like a formula.
+        settings = [value if type(value) in (int, float) else yaml_text(value) for value in values]
         for name, each in cell.estimates.items():
             figures = [each.value, each.low, each.high, each.half_width, each.count]
-            rows.writerow([cell.number, *settings, name, *figures, cell.currency if name == REVENUE else None])
+            rows.append([cell.number, *settings, name, *figures, cell.currency if name == REVENUE else None])
+    text = io.StringIO(newline=None)  # lines end with LF
+    write_csv(text, header, rows)
     return text.getvalue()

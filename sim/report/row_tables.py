@@ -1,12 +1,10 @@
 """Tables with a row per vehicle, charging session or request. They are written row by row, because a run may have millions."""
 
-import csv
 import os
 import sqlite3
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
 from datetime import datetime, tzinfo
-from functools import partial
 from heapq import merge
 from operator import itemgetter
 from pathlib import Path
@@ -18,7 +16,7 @@ from sim.errors import LaboratoryError, ReportError
 from sim.history import FUNCTIONS, Json, read_history, select_history
 from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.recording import OBSERVERS
-from sim.report.tables import no_formula
+from sim.report.tables import write_csv
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 
@@ -102,13 +100,15 @@ def _write(
     zone = load_scenario(folder.scenario).scenario.time.zone
     path, columns = folder.tables / f"{name}.csv", ROW_TABLES[name]
     written = path.with_name(f"{path.name}.new")
-    convert = [partial(_local, zone=zone) if kind == "time" else no_formula for kind in columns.values()]
+    are_times = [kind == "time" for kind in columns.values()]
     try:
         folder.tables.mkdir(exist_ok=True)
         with written.open("w", encoding="utf-8", newline="") as file:
-            writer = csv.writer(file)
-            writer.writerow(columns)
-            writer.writerows([each(value) for each, value in zip(convert, row, strict=True)] for row in rows_of(folder))
+            rows = (
+                [_local(value, zone) if is_time else value for is_time, value in zip(are_times, row, strict=True)]
+                for row in rows_of(folder)
+            )
+            write_csv(file, columns, rows)
         written.replace(path)
         _write_parquet(path, columns)
     except (LaboratoryError, DatabaseInUseError, sqlite3.Error) as error:

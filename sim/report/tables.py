@@ -4,7 +4,8 @@ import csv
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, fields
 from io import StringIO
-from typing import Any
+from itertools import chain
+from typing import Any, TextIO
 
 from sim.measure.columns import BOOKINGS, Outcome, Tally
 from sim.measure.faults import Moment, ViewsMeanwhile
@@ -58,10 +59,13 @@ def as_parquet(content: bytes) -> bytes | None:
 def _csv(rows: Sequence[Row]) -> bytes:
     names = dict.fromkeys(name for row in rows for name in row)
     text = StringIO()
-    writer = csv.DictWriter(text, list(names), restval="")
-    writer.writeheader()
-    writer.writerows(({name: no_formula(value) for name, value in row.items()}) for row in rows)
+    write_csv(text, names, (map(row.get, names) for row in rows))
     return text.getvalue().encode()
+
+
+def write_csv(file: TextIO, header: Iterable[str], rows: Iterable[Iterable[Any]]) -> None:
+    """Write a table (RFC 4180) in which no cell is a formula, not even in the header. None is an empty cell."""
+    csv.writer(file).writerows(map(no_formula, row) for row in chain([header], rows))
 
 
 def no_formula(value: Any) -> Any:

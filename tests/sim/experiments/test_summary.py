@@ -123,6 +123,19 @@ def test_the_files_hold_the_same_and_are_read_again(tmp_path: Path) -> None:
     assert "https://" not in page
 
 
+@pytest.mark.parametrize(
+    ("setting", "written"),
+    [("=1+1", "'=1+1"), ("@SUM(A1)", "'@SUM(A1)"), ("-x", "'-x"), ("a\r=1+1", "a\n=1+1"), (-5, "-5"), (True, "true")],
+)
+def test_no_cell_of_the_table_is_a_formula(tmp_path: Path, setting: str | int, written: str) -> None:
+    """Settings and their paths come from users. Negative numbers stay numbers."""
+    report = summed(tmp_path, rising)
+    axes = [replace(report.axes[0], path="+path", values=[setting])]
+    write_sweep(replace(report, axes=axes, cells=[replace(report.cells[0], settings={"+path": setting})]), tmp_path)
+    with (tmp_path / "sweep.csv").open(newline="") as file:
+        assert {row["'+path"] for row in csv.DictReader(file)} == {written}
+
+
 @pytest.mark.parametrize("content", ["", "[]", '{"schema_version": 99}', '{"schema_version": 2}'])
 def test_a_damaged_file_is_refused_in_one_line(tmp_path: Path, content: str) -> None:
     """With its name."""
