@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from functools import partial
 from typing import Any
 
+import httptools
 from starlette.types import Send
 from uvicorn.protocols.http.httptools_impl import STATUS_LINE, HttpToolsProtocol, RequestResponseCycle
 
@@ -143,14 +144,17 @@ def _refusal(status: str) -> bytes:
 
 _LOOK_S = 1.0
 """How often timeouts are checked; all of them are longer."""
+_PIECE_BYTES = 8_192
+"""Bytes that are parsed between two checks of the limits. One read may bring 256 kB, such as 60,000 headers."""
 _TOO_LARGE = _refusal("431 Request Header Fields Too Large")
 _TOO_SLOW = _refusal("408 Request Timeout")
 _TOO_MANY = _refusal("503 Service Unavailable")
+_NO_TUNNELS = _refusal("400 Bad Request")
 
 
 class LimitedHttpProtocol(HttpToolsProtocol):
     """uvicorn's protocol with limits. Without them it accepts heads and trailers of any length and any number of
-    pipelined requests, and never times out.
+    pipelined requests, and never times out. It also ignores offers of other protocols than WebSocket (RFC 9110, 7.8).
 
     Methods that run for every request name the base class: ``super()`` is slow before Python 3.12.
     """
@@ -169,6 +173,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     """When the last response was complete, if nothing has arrived since."""
     _in_head = False
     _in_body = False
+    _declines_upgrade = False
+    """Whether the present request's head has to be parsed again, without its ``Upgrade``."""
     _unread: tuple[int, float] | None = None
     """Unsent bytes, and since when the client has read none of them."""
 
@@ -199,14 +205,48 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         Bytes count towards ``head_bytes_max`` only if the request is still incomplete after them; ``on_body`` subtracts
         those of the body.
         """
-        if self.transport.is_closing():
-            return
         self._idle_s = None
-        HttpToolsProtocol.data_received(self, data)
-        if self._in_head or self._in_body:
-            self._framing_bytes += len(data)
-            if self._framing_bytes > self.limits.head_bytes_max:
-                self._close(_TOO_LARGE)
+        self._unset_keepalive_if_required()
+        for begin in range(0, len(data), _PIECE_BYTES):
+            piece = data[begin : begin + _PIECE_BYTES]
+            if not self._parse(piece):
+                return
+            if self._in_head or self._in_body:
+                self._framing_bytes += len(piece)
+                if self._framing_bytes > self.limits.head_bytes_max:
+                    self._close(_TOO_LARGE)
+
+    def _parse(self, data: bytes) -> bool:
+        """Pass bytes to the parser. Returns False if the connection is closed, or isn't HTTP any more.
+
+        Unlike uvicorn, it doesn't log invalid requests: anybody could fill the log.
+        """
+        while not self.transport.is_closing():
+            try:
+                self.parser.feed_data(data)
+            except httptools.HttpParserError:
+                self.send_400_response("Invalid HTTP request received.")
+            except httptools.HttpParserUpgrade as upgrade:
+                if self._declines_upgrade:
+                    data = self._restart_without_upgrade() + data[upgrade.args[0] :]
+                elif not self.transport.is_closing():
+                    self.handle_websocket_upgrade()
+                    return False
+            else:
+                return True
+        return False
+
+    def _restart_without_upgrade(self) -> bytes:
+        """Replace the parser, and return the present request's head without its ``Upgrade``.
+
+        httptools takes all that follows such a head for the other protocol, also the body.
+        """
+        parser, self.parser = self.parser, httptools.HttpRequestParser(self)
+        self.parser.set_dangerous_leniencies(lenient_data_after_close=True)  # as uvicorn does
+        self._declines_upgrade = False
+        line = b"%s %s HTTP/%s" % (parser.get_method(), self.url, parser.get_http_version().encode())
+        headers = [b": ".join(header) for header in self.headers if header[0] != b"upgrade"]
+        return b"\r\n".join([line, *headers, b"", b""])
 
     def handle_websocket_upgrade(self) -> None:
         """See ``HttpToolsProtocol``. From now on the connection belongs to a ``LimitedWebSocket``."""
@@ -243,6 +283,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """
         if self._in_head:
             HttpToolsProtocol.on_header(self, name, value)
+            if len(self.headers) > self.limits.headers_max:
+                self._close(_TOO_LARGE)
             return
         self._trailers += 1
         if self._trailers > self.limits.headers_max:
@@ -250,10 +292,13 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
     def on_headers_complete(self) -> None:
         """See ``httptools.HttpRequestParser``."""
-        if len(self.headers) > self.limits.headers_max:
-            self._close(_TOO_LARGE)
-        elif len(self.pipeline) >= self.limits.pipelined_max:
+        if len(self.pipeline) >= self.limits.pipelined_max:
             self._close(b"")
+        elif self.parser.should_upgrade() and not self._should_upgrade():
+            if self.parser.get_method() == b"CONNECT":  # an upgrade even without the header
+                self._close(_NO_TUNNELS)
+            self._declines_upgrade = True
+            return
         self._framing_bytes, self._in_head, self._in_body = 0, False, True
         if not self.transport.is_closing():
             HttpToolsProtocol.on_headers_complete(self)
@@ -267,7 +312,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     def on_message_complete(self) -> None:
         """See ``httptools.HttpRequestParser``."""
         self._awaited_s, self._in_body = None, False
-        if not self.transport.is_closing():
+        if not self.transport.is_closing() and not self._declines_upgrade:
             HttpToolsProtocol.on_message_complete(self)
 
     def on_response_complete(self) -> None:
