@@ -2,12 +2,23 @@
 broker.
 """
 
+import asyncio
 import logging
+from contextlib import suppress
+from io import BytesIO
+from typing import Any
 
+from amqtt.adapters import StreamReaderAdapter, StreamWriterAdapter
 from amqtt.broker import Broker
-from amqtt.errors import BrokerError
+from amqtt.errors import BrokerError, MQTTError
+from amqtt.mqtt.packet import MQTTFixedHeader
+from amqtt.session import Session
 
+from nodes.config import Limits
 from nodes.errors import ConfigError
+
+_PACKET_BYTES_MAX = 2 * Limits().gossip_bytes_max
+"""As for Mosquitto in the compose files. MQTT allows 256 MB, of which amqtt would make several copies."""
 
 
 class EmbeddedBroker:
@@ -16,7 +27,7 @@ class EmbeddedBroker:
     def __init__(self, host: str, port: int) -> None:
         logging.getLogger("amqtt").setLevel(logging.ERROR)
         logging.getLogger("transitions").setLevel(logging.ERROR)
-        self._broker = Broker(
+        self._broker = _Broker(
             {
                 "listeners": {"default": {"type": "tcp", "bind": f"{host}:{port}", "max_connections": 1_000}},
                 "plugins": {"amqtt.plugins.authentication.AnonymousAuthPlugin": {"allow_anonymous": True}},
@@ -34,3 +45,65 @@ class EmbeddedBroker:
     async def stop(self) -> None:
         """Close all connections and stop."""
         await self._broker.shutdown()
+
+
+class _Broker(Broker):  # type: ignore[misc] # amqtt has no types
+    """amqtt 0.12 with a limit for packets, and without messages for clients that haven't subscribed to them."""
+
+    async def stream_connected(
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, listener_name: str
+    ) -> None:
+        """Serve a client."""
+        try:
+            await self.external_connected(_PacketReader(reader), StreamWriterAdapter(writer), listener_name)
+        finally:
+            writer.close()
+
+    async def _initialize_client_session(self, *arguments: Any) -> tuple[Any, Session]:
+        """Amqtt would resume a clean session, which ends with its connection (MQTT 3.1.1, 3.1.2.4)."""
+        handler, session = await super()._initialize_client_session(*arguments)
+        if session.parent and session.clean_session:
+            await self._del_all_subscriptions(session)
+            session.parent, session.clean_session = 0, False
+        return handler, session
+
+    async def _publish_retained_messages_for_subscription(
+        self, subscription: tuple[str, int], session: Session
+    ) -> None:
+        """When a client connects, amqtt calls this with the subscriptions of all clients."""
+        subscribers = self.subscriptions.get(subscription[0], ())
+        if any(each.client_id == session.client_id for each, _ in subscribers):
+            await super()._publish_retained_messages_for_subscription(subscription, session)
+
+
+class _PacketReader:
+    """amqtt's ``ReaderAdapter`` for a stream that ends at the first packet that is too long, or shorter than its fields."""
+
+    def __init__(self, reader: asyncio.StreamReader) -> None:
+        self._stream = StreamReaderAdapter(reader)
+        self._header: MQTTFixedHeader | None = None
+        """That of the packet which is arriving: amqtt cancels a read that takes long, and begins another."""
+        self._packet = BytesIO()
+        self._left = 0
+        """Unread bytes of the packet; negative: the stream has ended."""
+
+    async def read(self, n: int) -> bytes:
+        """Return the next bytes. Raises ``ConnectionResetError`` or ``IncompleteReadError`` at the end."""
+        if n and not self._left:
+            await self._read_packet()
+        if not 0 <= n <= self._left:
+            self._left = -1
+            raise ConnectionResetError
+        self._left -= n
+        return self._packet.read(n)
+
+    async def _read_packet(self) -> None:
+        with suppress(MQTTError):  # a malformed length
+            self._header = self._header or await MQTTFixedHeader.from_stream(self._stream)
+        if self._header is not None and self._header.remaining_length <= _PACKET_BYTES_MAX:
+            packet = self._header.to_bytes() + await self._stream.read(self._header.remaining_length)
+            self._header, self._packet, self._left = None, BytesIO(packet), len(packet)
+
+    def feed_eof(self) -> None:
+        """End the stream."""
+        self._stream.feed_eof()
