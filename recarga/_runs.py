@@ -26,7 +26,7 @@ from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 
 if TYPE_CHECKING:
-    from sim.report.model import Report
+    from sim.report.model import Note, Report
     from sim.runs.progress import Progress
 
 
@@ -74,6 +74,16 @@ class Run:
             print(run.explanation)
         """
         return self._report.explanation
+
+    @property
+    def notes(self) -> "list[Note]":
+        """Limits and defaults that changed the figures, each with ``key``, ``text``, ``vehicles`` and ``is_warning``.
+
+        ::
+
+            assert not [note.text for note in run.notes if note.is_warning]
+        """
+        return list(self._report.notes)
 
     @property
     def summary(self) -> dict[str, Any]:
@@ -218,7 +228,9 @@ class Run:
             >>> run.headline
             'smoke: PASS, 23 of 60 vehicles charged (38.3 %); waiting time 4 min 31 s on average, p90 9 min 50 s'
         """
-        return f"{self._report.run.name}: {self.verdict}, {served_words(self._service)}"
+        keys = ", ".join(dict.fromkeys(note.key for note in self.notes if note.is_warning))
+        warned = f"; see notes for warnings about {keys}" if keys else ""
+        return f"{self._report.run.name}: {self.verdict}, {served_words(self._service)}{warned}"
 
     @property
     def _service(self) -> Service:

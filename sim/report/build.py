@@ -24,6 +24,7 @@ from sim.measure.simulated_latency import has_fixed_latency
 from sim.measure.staleness import refused_by_view, staleness, staleness_figures
 from sim.measure.timeline import heatmap, timeline
 from sim.report.model import SCHEMA_VERSION, Report, Run
+from sim.report.notes import notes_of
 from sim.report.random_day import sweep_command, vehicles_expected
 from sim.report.run_files import RunFiles, read_run_files
 from sim.report.verdict import explain, explain_model, judge, promises_from
@@ -109,6 +110,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         ),
         outages=recording.outages.figures(databases, played),
         scenario=files.scenario_text,
+        notes=notes_of(files),
     )
 
 

@@ -86,6 +86,21 @@ class Run(BaseModel):
         return clock(civil_ms, zone, seconds=seconds, date=days > 0)
 
 
+class Note(BaseModel):
+    """What to know before reading the figures: a limit or a default changed them."""
+
+    model_config = ConfigDict(frozen=True)
+
+    key: str
+    """The key of the scenario that changes it."""
+    text: str
+    """What happened, why, and what to do, in whole sentences."""
+    vehicles: int | None = None
+    """Vehicles that it affected; None: it isn't about single vehicles."""
+    is_warning: bool = True
+    """True: the figures may not answer the question that was asked. False: an assumption that they rest on."""
+
+
 class Report(BaseModel):
     """A report."""
 
@@ -135,10 +150,22 @@ class Report(BaseModel):
     """Outcomes that add up, waiting times, and when and where chargers were short."""
     outages: Outages | None = None
     """Chargers that failed, or were out of service by plan; None in files of older versions."""
+    notes: list[Note] = []
+    """Limits and defaults that changed the figures, warnings first."""
 
     def to_json(self) -> dict[str, Any]:
         """Return the content of ``report.json``."""
         return self.model_dump(mode="json")
+
+    @property
+    def warnings(self) -> list[str]:
+        """The texts of the notes that are warnings."""
+        return [note.text for note in self.notes if note.is_warning]
+
+    @property
+    def assumptions(self) -> list[str]:
+        """The texts of the other notes."""
+        return [note.text for note in self.notes if not note.is_warning]
 
     @property
     def bookings(self) -> Tally:

@@ -55,11 +55,14 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None) 
     generator = ["", "Load generator", report.generator.verdict, _lateness(report)]
     promises = [_promises(report.promises, [generator])] if report.run.has_nodes else []
     sections = [*promises, *_limits(report), _requests(report), *_contended(report)]
+    warnings, answers = [f"WARNING: {text}" for text in report.warnings], [*_answers(report), *_assumptions(report)]
     if console.is_terminal:
         console.print(_banner(report))
-        console.print(Text(visible("\n".join(_answers(report)))))
+        for warning in warnings:
+            console.print(Text(visible(warning), style="bold yellow"))
+        console.print(Text(visible("\n".join(answers))))
     else:
-        _plain(console, f"{report.verdict}: {report.run.name}: {report.explanation}", *_answers(report), "")
+        _plain(console, f"{report.verdict}: {report.run.name}: {report.explanation}", *warnings, *answers, "")
     _print(console, sections, report.promises)
     for name, text in _last_lines(report, run_dir):
         if console.is_terminal:
@@ -130,6 +133,11 @@ def _answers(report: Report) -> list[str]:
         *shortage(report),
         *outages,
     ]
+
+
+def _assumptions(report: Report) -> list[str]:
+    lines = [f"  {text}" for text in report.assumptions]
+    return ["Defaults and terms that shaped these figures:", *lines] if lines else []
 
 
 def _last_lines(report: Report, run_dir: Path) -> Iterator[tuple[str, str]]:
