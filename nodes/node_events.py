@@ -5,6 +5,7 @@ from typing import Generic, ParamSpec
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.event_stream import EventStream, StreamItem
+from nodes.cluster.gossip.messages import relayed_payload
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.topics import Kind, is_watched
 from nodes.cluster.gossip.view import NodeView, View
@@ -114,5 +115,10 @@ class NodeBusListener:
             if topic.kind is Kind.POINTS:
                 return  # watchers get the public messages of these points, at most once a second each
             self._event_stream.publish(
-                lambda: StreamItem(event.type.removeprefix("recarga."), event.node, topic.subject, message.payload)
+                lambda: StreamItem(
+                    event.type.removeprefix("recarga."),
+                    event.node,
+                    topic.subject,
+                    relayed_payload(message.topic, self._server.config.cluster, message.payload),
+                )
             )

@@ -108,6 +108,23 @@ def _taken_json(point: Point, now_ms: int) -> Json | None:
     return {"until_ms": entry.end_ms, "open_ended": held.open_ended, "no_show_ms": point.unused_until_ms(held)}
 
 
+_STATION_FAULT = "station: "
+_ERROR_CODES = frozenset(
+    """ConnectorLockFailure EVCommunicationError GroundFailure HighTemperature InternalError LocalListConflict NoError
+    OtherError OverCurrentFailure OverVoltage PowerMeterFailure PowerSwitchFailure ReaderFailure ResetFailure UnderVoltage
+    WeakSignal""".split()  # noqa: SIM905 - shorter than one line for each
+)
+"""``ChargePointErrorCode`` of OCPP 1.6."""
+
+
+def public_fault(fault: str | None) -> str | None:
+    """Return what everybody may read of a point's fault. Of a station's that is the error code: its free text may quote a card."""
+    if fault is None or not fault.startswith(_STATION_FAULT):
+        return fault
+    code = fault.removeprefix(_STATION_FAULT).partition(",")[0]
+    return _STATION_FAULT + (code if code in _ERROR_CODES else "Faulted")
+
+
 def point_json(point: Point, now_ms: int) -> Json:
     """Return a point as JSON data at ``now_ms``."""
     free = point.calendar.next_free(now_ms, point.spec.terms.min_window_s * 1000)
@@ -117,7 +134,7 @@ def point_json(point: Point, now_ms: int) -> Json:
         **spec_json(point.spec),
         "status": point.status(now_ms),
         "maintenance": point.maintenance,
-        "fault": point.fault,
+        "fault": public_fault(point.fault),
         "next_free": {"start_ms": free.start_ms, "end_ms": point.calendar.next_start(free.start_ms)},
         "taken": _taken_json(point, now_ms),
         "session_id": None if point.session is None else point.session.id,

@@ -23,6 +23,7 @@ from nodes.problems import (
     error_answer,
     problem,
 )
+from nodes.util.logs import logged_path
 
 _log = logging.getLogger(__name__)
 
@@ -59,7 +60,7 @@ class UnexpectedErrors:
             await self._app(scope, receive, send)
         except Exception as error:
             if scope["type"] == "http":
-                _log.error("%s %s: %s: %s", scope["method"], scope["path"], type(error).__name__, error)
+                _log.error("%s %s: %s: %s", scope["method"], logged_path(scope["path"]), type(error).__name__, error)
                 response = respond(problem(INTERNAL_ERROR, "unexpected error; the node's log has the details"))
                 with suppress(Exception):  # the server refuses a second response, if one has begun
                     await response(scope, receive, send)

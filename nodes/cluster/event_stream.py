@@ -4,16 +4,16 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Generator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field
 from functools import partial
 
+from nodes.cluster._event_members import PUBLIC, RESTRICTED
 from nodes.cluster.gossip.view import NodeView
-from nodes.domain.events import ReservationPrepared, ReservationReserved, SessionStarted
-from nodes.domain.ids import owner_of
-from nodes.domain.trip import TripBegun, TripConfirmed
+from nodes.domain.events import PointChanged, PointCreated
+from nodes.domain.ids import is_trip_id, owner_of
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.records import JournalEvent
-from nodes.representation import Json, json_bytes
+from nodes.representation import Json, json_bytes, public_fault, spec_json
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,6 +26,8 @@ class StreamItem:
     data: bytes
     """JSON."""
     ver: int | None = None
+    source: JournalEvent | None = field(default=None, repr=False, compare=False)
+    """The whole event, if it is this node's. Never sent."""
 
     @property
     def id(self) -> str | None:
@@ -51,6 +53,8 @@ class EventStream:
     """
 
     def __init__(self, *, readers_max: int, backlog: int) -> None:
+        self.on_item: Callable[[StreamItem], None] | None = None
+        """Called with every item, as a reader gets it that is never late. Virtual runs record them."""
         self._readers_max = readers_max
         self._backlog = backlog
         self._readers: dict[int, asyncio.Queue[StreamItem | None]] = {}
@@ -67,9 +71,11 @@ class EventStream:
 
     def publish(self, make: Callable[[], StreamItem]) -> None:
         """Queue an item for every reader. It is created only if there is one."""
-        if not self._readers:
+        if not self._readers and self.on_item is None:
             return
         item = make()
+        if self.on_item is not None:
+            self.on_item(item)
         for number, queue in list(self._readers.items()):
             if queue.qsize() >= self._backlog:
                 del self._readers[number]
@@ -80,7 +86,7 @@ class EventStream:
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Publish events of this node."""
-        if self._readers:
+        if self._readers or self.on_item is not None:
             for stamped in events:
                 self.publish(partial(own_event_item, owner_of(stamped.point_id), stamped))
 
@@ -152,29 +158,34 @@ def missed_item(node_id: str, ver: int) -> StreamItem:
 
 
 def own_event_item(node_id: str, stamped: JournalEvent) -> StreamItem:
-    """Return the stream item of an event of this node.
+    """Return the public stream item of an event of this node. That of a trip doesn't say which trip it is."""
+    subject = None if is_trip_id(stamped.point_id) else stamped.point_id
+    return _event_item(node_id, stamped, subject, PUBLIC.get(type(stamped.event), ()))
 
-    It contains neither the driver nor the trip, so that nothing links two reservations of one driver.
-    """
+
+def restricted_event_item(node_id: str, stamped: JournalEvent) -> StreamItem:
+    """Return the stream item of an event of this node for its operators, and for the event's driver."""
+    kind = type(stamped.event)
+    return _event_item(node_id, stamped, stamped.point_id, PUBLIC.get(kind, ()) + RESTRICTED.get(kind, ()))
+
+
+def _event_item(node_id: str, stamped: JournalEvent, subject: str | None, names: Sequence[str]) -> StreamItem:
     event = stamped.event
-    if isinstance(event, (ReservationReserved, SessionStarted)):
-        event = replace(event, driver_id="")
-    elif isinstance(event, ReservationPrepared):
-        event = replace(event, driver_id="", trip_id="", trip_stop=0, trip_points=())
-    elif isinstance(event, TripBegun):
-        event = replace(event, driver_id="", fingerprint="", stops=())
-    elif isinstance(event, TripConfirmed):
-        event = replace(event, stops=())
+    shown = {name: getattr(event, name) for name in names}
+    if isinstance(event, (PointCreated, PointChanged)):
+        shown["spec"] = spec_json(event.spec)
+    if isinstance(event, PointChanged):
+        shown["fault"] = public_fault(event.fault)
     data: Json = {
         "type": event.type,
         "node": node_id,
-        "point_id": stamped.point_id,
-        "witness": (stamped.epoch, stamped.point_seq),
+        "point_id": subject,
+        "witness": None if subject is None else (stamped.epoch, stamped.point_seq),
         "ver": stamped.ver,
         "at_ms": stamped.at_ms,
-        "data": event,
+        "data": shown,
     }
-    return StreamItem(event.type, node_id, stamped.point_id, json_bytes(data), stamped.ver)
+    return StreamItem(event.type, node_id, subject or node_id, json_bytes(data), stamped.ver, stamped)
 
 
 def member_item(node: NodeView) -> StreamItem:

@@ -17,6 +17,7 @@ from nodes.domain.frozen import replaced
 from nodes.domain.point import Point
 from nodes.domain.refusals import (
     MeterWentBack,
+    PointOccupied,
     Refusal,
     ReservationOver,
     ReservationPending,
@@ -48,7 +49,7 @@ def start_reservation(point: Point, command: StartReservation, now_ms: int) -> S
     if reservation is None:
         return UnknownReservation(command.reservation_id)
     if reservation.status is ReservationStatus.ACTIVE:
-        return []
+        return _started_already(point, reservation, command.driver_id)
     return _start(point, reservation, command.max_energy_wh, now_ms)
 
 
@@ -57,7 +58,7 @@ def plug_in(point: Point, command: PlugIn, now_ms: int) -> Sequence[Event] | Ref
     first = point.first()
     if first is not None and first.driver_id == command.driver_id:
         if first.status is ReservationStatus.ACTIVE:
-            return []
+            return _started_already(point, first, command.driver_id)
         if now_ms >= _start_from_ms(point, first) and _blocking_entry(point, first, now_ms) is None:
             return _start(point, first, command.max_energy_wh, now_ms)
     return _walk_in(point, command, now_ms)
@@ -169,6 +170,15 @@ def _start(point: Point, reservation: Reservation, max_energy_wh: int | None, no
             currency=currency,
         )
     ]
+
+
+def _started_already(point: Point, reservation: Reservation, driver_id: str | None) -> Sequence[Event] | Refusal:
+    """Accept a repeated start, whose response is the session, unless that is another driver's: a card of the same group
+    may use a reservation, and a second card may take over a session.
+    """
+    if point.session is not None and driver_id not in (None, point.session.driver_id):
+        return PointOccupied(reservation.end_ms, reservation.open_ended)
+    return []
 
 
 def _walk_in(point: Point, command: PlugIn, now_ms: int) -> Sequence[Event] | Refusal:

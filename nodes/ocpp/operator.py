@@ -281,9 +281,15 @@ class StationOperator:
             "warning": None if actor is None else actor.warnings.last,
             "warning_ms": None if actor is None else actor.warnings.last_ms,
             "connectors": {
-                str(number): {"point_id": station.point_of(number), "status": status.get(number)} for number in numbers
+                str(number): self._connector_json(station, number, status.get(number)) for number in numbers
             },
         }
+
+    def _connector_json(self, station: Station, number: int, status: str | None) -> Json:
+        point_id = station.point_of(number)
+        point = None if point_id is None else self._server.point(point_id)
+        fault = {} if point is None or point.fault is None else {"fault": point.fault}
+        return {"point_id": point_id, "status": status} | fault
 
 
 def _new_password(station: Station, new_hash: str, status: str | None) -> dict[str, Any]:

@@ -15,7 +15,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from nodes.ports import Peers
 from nodes.records import Answer
 from nodes.request import Ping, Request
-from nodes.util.logs import request_context
+from nodes.util.logs import logged_path, request_context
 from nodes.version import VERSION
 
 _UNWATCHED = ("/healthz", "/readyz", "/metrics", "/v1/ping")
@@ -45,7 +45,7 @@ class Traces:
             with self._tracer.start_as_current_span(
                 scope["method"], context=_W3C.extract(headers), kind=SpanKind.SERVER
             ) as span:
-                span.set_attributes({"http.request.method": scope["method"], "url.path": scope["path"]})
+                span.set_attributes({"http.request.method": scope["method"], "url.path": logged_path(scope["path"])})
                 await app(scope, receive, _noting(send, span))
                 _name_span(span, scope)
 

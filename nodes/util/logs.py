@@ -28,6 +28,12 @@ def note_trip(trip_id: str) -> None:
         found.trip_id = trip_id
 
 
+def logged_path(path: str) -> str:
+    """Return a request's path for logs and traces, without the card in it: whoever knows a card's id can charge with it."""
+    before, cards, _ = path.partition("/v1/cards/")
+    return f"{before}{cards}{{id}}" if cards else path
+
+
 _TEXT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
 _OWN = frozenset(vars(logging.makeLogRecord({}))) | {"message", "asctime", "taskName"}
 """Attributes of every log record. All others come from ``extra``."""

@@ -10,7 +10,7 @@ import time
 
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
-from nodes.util.logs import RequestContext, request_context
+from nodes.util.logs import RequestContext, logged_path, request_context
 
 REQUEST_HEADER, TRIP_HEADER = "X-Request-Id", "Recarga-Trip-Id"
 _REQUEST, _TRIP = REQUEST_HEADER.lower().encode(), TRIP_HEADER.lower().encode()
@@ -73,7 +73,7 @@ def _log_request(scope: Scope, status: int, took_ms: float) -> None:
     level = logging.DEBUG if scope["path"] in _WATCHED else logging.INFO
     if not _log.isEnabledFor(level):
         return
-    method, path = scope["method"], scope["path"]
+    method, path = scope["method"], logged_path(scope["path"])
     extra = {"method": method, "path": path, "status": status, "ms": round(took_ms, 3)}
     by = next((value for name, value in scope["headers"] if name == b"recarga-forwarded-by"), None)
     if by is not None:

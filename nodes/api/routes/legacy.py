@@ -27,7 +27,7 @@ from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector, Location, Point, PointSpec, PointStatus
 from nodes.domain.refusals import Refusal
 from nodes.node import Node
-from nodes.problems import NOT_FOUND, UNKNOWN_NODE, is_refusal, problem
+from nodes.problems import KEY_INVALID, NOT_FOUND, UNKNOWN_NODE, is_refusal, problem
 from nodes.records import Answer
 from nodes.request import FindPoints, Request
 
@@ -265,6 +265,9 @@ async def _reserve(node: Node, http: HttpRequest, reserva: ReservaBody) -> Answe
     headers = read_headers(http)
     if headers.flaw is not None:
         return problem(*headers.flaw)
+    if headers.key is not None and ids.is_trip_id(headers.key.partition("/")[0]):
+        # Without a token, keys are shared with those of trips' stops: a caller could find the stops, or block them.
+        return problem(KEY_INVALID, "keys that begin with the id of a trip are reserved for nodes; choose another key")
     server_id = _node_id(node, reserva.server_id)
     if server_id is None:
         return problem(UNKNOWN_NODE, f"Servidor {reserva.server_id} não encontrado")

@@ -1,7 +1,7 @@
 """``/v1/nodes``, ``/v1/ping`` and ``/v1/events``: the nodes of the cluster, and the event stream."""
 
 import asyncio
-from collections.abc import AsyncGenerator, AsyncIterator
+from collections.abc import AsyncIterator
 from contextlib import aclosing, suppress
 from typing import Annotated
 
@@ -16,7 +16,8 @@ from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.fields import NodeId, PointId
 from nodes.api.schemas.requests import PingBody
 from nodes.api.schemas.responses import NodeList, RemovedAnswer
-from nodes.cluster.event_stream import EVENTS_MISSED, NextItem, StreamItem, missed_item, own_event_item, resume_ver
+from nodes.cluster.event_reader import read_events
+from nodes.cluster.event_stream import EVENTS_MISSED, NextItem, StreamItem, resume_ver
 from nodes.config import Limits
 from nodes.node import Node
 from nodes.node_list import known_nodes
@@ -47,7 +48,6 @@ async def remove_node(node: Node, node_id: str) -> Answer:
     return Answer(200, orjson.dumps(removed))
 
 
-_REPLAY_AT_ONCE = 500
 _LOOK_AGAIN_S = 1.0
 """How often a stream's token is checked again: as often as the key file."""
 
@@ -130,14 +130,18 @@ def network_router(exchange: RequestHandler) -> APIRouter:
         ] = None,
     ) -> AsyncIterator[ServerSentEvent]:
         """This node's events once they are durable, with an id such as `server1:17` (17 is their `ver`), and other nodes'
-        events from gossip. They don't contain drivers.
+        events from gossip. They contain no names and no cards. Only a trip's driver and the node's operators are told which
+        trip an event is about.
 
         A reader that is too slow is disconnected and can resume from the last id. If this node can't resume there, because the
         id is another node's or too old, the stream begins with the event `events.missed`: read the state again. A stream
         ends within a second after its token has expired or been revoked. The number of streams per caller is limited: 429.
         """
         after = after_ver if last_event_id is None else resume_ver(node.id, last_event_id)
-        async with aclosing(_items(node, after, _while_signed_in(exchange, http, next_item))) as items:
+        identity = identity_of(http)
+        reader = None if identity is None else identity.principal
+        reading = read_events(node.server, node.store, reader, after, _while_signed_in(exchange, http, next_item))
+        async with aclosing(reading) as items:
             async for item in items:
                 is_wanted = (point_id is None or item.subject == point_id) and (node_id is None or item.node == node_id)
                 if is_wanted or item.type == EVENTS_MISSED:
@@ -172,26 +176,3 @@ def _while_signed_in(exchange: RequestHandler, http: HttpRequest, next_item: Nex
         return None
 
     return next_one
-
-
-async def _items(node: Node, after_ver: int | None, next_item: NextItem) -> AsyncGenerator[StreamItem, None]:
-    """Yield the events after ``after_ver``, then new ones, without a gap or repetition.
-
-    If that is not possible, ``missed_item`` comes first.
-    """
-    last_ver = after_ver
-    if last_ver is not None and last_ver > node.server.journal.durable_ver:  # another node's, or of a lost history
-        last_ver = node.server.journal.durable_ver
-        yield missed_item(node.id, last_ver)
-    while last_ver is not None and last_ver < node.server.journal.durable_ver:
-        past = await node.store.read_journal(last_ver, _REPLAY_AT_ONCE)
-        if past and past[0].ver > last_ver + 1:  # somebody has deleted old events
-            yield missed_item(node.id, past[0].ver - 1)
-        for stamped in past:
-            yield own_event_item(node.id, stamped)
-        if not past:
-            break
-        last_ver = past[-1].ver
-    while (item := await next_item()) is not None:
-        if item.ver is None or last_ver is None or item.ver > last_ver:
-            yield item

@@ -2,11 +2,12 @@
 
 from typing import Annotated
 
+import orjson
 from fastapi import APIRouter, Depends, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.documentation import command_docs, listed, problems, query_docs, success
-from nodes.api.middleware.caller import driver_of
+from nodes.api.middleware.caller import driver_of, identity_of
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes.driver_bookings import RequestedPage, list_bookings, page_of_driver_or_point
 from nodes.api.schemas.fields import SessionPath, WhoseQuery
@@ -14,13 +15,26 @@ from nodes.api.schemas.requests import MeterBody, StopBody
 from nodes.api.schemas.responses import SessionAnswer, SessionPage
 from nodes.domain.commands import Meter, Stop
 from nodes.domain.ids import SESSION_ID_PATTERN, point_of
+from nodes.principal import Role
 from nodes.request import BookingKind, ReadSession
+
+_FOR_CHARGERS = """id point_id reservation_id status started_ms ended_ms energy_wh implausible_wh cost_minor price_per_kwh_minor
+currency max_power_w max_energy_wh metered_ms reason stop_reason meter_start_wh meter_stop_wh witness""".split()  # noqa: SIM905 - shorter than one line for each
+"""The members of a session that a charger reads. It can ask for any session, and their ids are public."""
+_ANONYMOUS = {"driver_id": "", "id_tag": None, "station_id": None, "transaction_id": None}
+"""Members that the schema of a session requires."""
 
 
 def sessions_router(exchange: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1/sessions", tags=["sessions"])
     limits = exchange.node.config.limits
+
+    async def ask(http: HttpRequest, operation: str, action: ReadSession | Meter | Stop) -> Response:
+        response = await exchange.ask(http, operation, point_of(action.session_id), action)
+        identity = identity_of(http)
+        is_charger = identity is not None and identity.principal.role is Role.CHARGER
+        return _for_charger(response) if is_charger and response.status_code == 200 else response
 
     @router.get(
         "",
@@ -49,10 +63,8 @@ def sessions_router(exchange: RequestHandler) -> APIRouter:
         http: HttpRequest,
         driver_id: WhoseQuery = None,
     ) -> Response:
-        """Also after it has ended. Drivers can only get their own; others are not found."""
-        return await exchange.ask(
-            http, "getSession", point_of(session_id), ReadSession(session_id, driver_of(http, driver_id))
-        )
+        """Also after it has ended. Drivers can only get their own; others are not found. Chargers get no driver and no card."""
+        return await ask(http, "getSession", ReadSession(session_id, driver_of(http, driver_id)))
 
     @router.post(
         "/{id}/meter",
@@ -71,7 +83,7 @@ def sessions_router(exchange: RequestHandler) -> APIRouter:
         If a session ended without a reading, the first one that comes within a day completes its bill.
         """
         reading = Meter(session_id, body.energy_wh, driver_of(http, body.driver_id))
-        return await exchange.ask(http, "meter", point_of(session_id), reading)
+        return await ask(http, "meter", reading)
 
     @router.post(
         "/{id}/stop",
@@ -87,6 +99,14 @@ def sessions_router(exchange: RequestHandler) -> APIRouter:
         """
         wish = body or StopBody()
         action = Stop(session_id, wish.energy_wh, driver_of(http, wish.driver_id))
-        return await exchange.ask(http, "stop", point_of(session_id), action)
+        return await ask(http, "stop", action)
 
     return router
+
+
+def _for_charger(response: Response) -> Response:
+    """Return a response with a session as a charger may read it."""
+    session = orjson.loads(response.body)
+    response.body = orjson.dumps({name: session[name] for name in _FOR_CHARGERS if name in session} | _ANONYMOUS)
+    response.headers["Content-Length"] = str(len(response.body))
+    return response

@@ -52,6 +52,9 @@ class ConnectorAnswer(AnswerModel):
 
     point_id: PointId | None = Field(description="null: it has no charging point yet, and can't charge")
     status: str | None = Field(description="in OCPP's word; null: not reported yet", examples=["Available"])
+    fault: str | None = Field(
+        default=None, description="only while its point has a fault: the whole text, with the station's own words"
+    )
 
 
 class StationAnswer(AnswerModel):

@@ -281,6 +281,22 @@ def read_message(topic_text: str, cluster: str, payload: bytes) -> tuple[Topic, 
     return (topic, event) if _is_consistent(topic, event) else "forged"
 
 
+@lru_cache(maxsize=64)
+def relayed_payload(topic_text: str, cluster: str, payload: bytes) -> bytes:
+    """Return a valid message as the event stream passes it on: with the members that this node knows, and no others.
+
+    Cached like ``read_message``.
+    """
+    message = read_message(topic_text, cluster, payload)
+    assert not isinstance(message, str), f"a message is {message}"
+    topic, event = message
+    known = event.model_dump(exclude_unset=True)
+    known["datacontenttype"] = "application/json"
+    if topic.kind is Kind.AVAILABILITY:
+        known["data"] |= {"node": event.node, "witness": (event.epoch, event.pointseq), "stale": False}
+    return json_bytes(known)
+
+
 def _is_consistent(topic: Topic, event: Event[Any]) -> bool:
     """Whether the event is about its topic, and sent by the node that owns it."""
     data = event.data

@@ -96,3 +96,13 @@ async def test_requests_have_no_ids_by_default(tmp_path: Path) -> None:
     async with running_node(tmp_path) as client:
         reply = await client.get("/v1/points", headers={"X-Request-Id": "a"})
         assert "X-Request-Id" not in reply.headers
+
+
+async def test_the_log_does_not_name_a_card(network: list[Client], caplog: pytest.LogCaptureFixture) -> None:
+    """Whoever knows its id can charge with it."""
+    caplog.set_level(logging.INFO, "nodes.requests")
+    records: list[dict[str, Any]] = []
+    with logged(records):
+        assert (await network[0].send("PUT", "/v1/cards/04A1B2C3", {"driver_id": "ana"})).status == 200
+    assert "/v1/cards/{id}" in [record["path"] for record in records]
+    assert "04A1B2C3" not in json.dumps(records)

@@ -299,11 +299,13 @@ async def test_no_event_says_that_two_stops_are_of_one_trip(net: Network, role: 
         async for line in response.content:
             if line.startswith(b"data: "):
                 seen.append(orjson.loads(line[6:]))
-                if seen[-1]["type"] == "trip.settled" and seen[-1]["point_id"] == planned.body["id"]:
+                if seen[-1]["type"] == "trip.settled" and any(
+                    each["data"].get("reservation_id") in stops for each in seen
+                ):
                     break
     of_stops = [item["data"] for item in seen if item["data"].get("reservation_id") in stops]
     assert {item["reservation_id"] for item in of_stops} == stops
-    assert planned.body["id"] not in orjson.dumps(of_stops).decode()
+    assert planned.body["id"] not in orjson.dumps(of_stops if role == "operator" else seen).decode()
     told = [{name: value for name, value in item.items() if name.startswith("trip")} for item in of_stops]
     assert all(told.count(each) > 1 or not each for each in told), "nor is the order of stops told"
     assert (await net.caller("driver", "ana").send("DELETE", f"/v1/trips/{planned.body['id']}")).status == 200

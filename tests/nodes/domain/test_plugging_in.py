@@ -2,7 +2,7 @@
 
 import pytest
 
-from nodes.domain.commands import ChangePoint, PlugIn, ReportFault, StartReservation
+from nodes.domain.commands import BeginTransaction, ChangePoint, PlugIn, ReportFault, StartReservation
 from nodes.domain.events import ReservationReserved, SessionStarted
 from nodes.domain.point import PointStatus
 from nodes.domain.refusals import (
@@ -215,3 +215,13 @@ def test_a_point_never_has_two_active_sessions() -> None:
     assert [s.id for s in point.sessions.values() if s.status == "ACTIVE"] == [
         point.point.session and point.point.session.id
     ]
+
+
+def test_a_repeated_start_does_not_return_the_session_of_another_driver_of_the_group() -> None:
+    """Its response would have that driver's name and card."""
+    point = new_point()
+    reservation = reserved(point, at(0), at(60), at(-5))
+    accepted(point, BeginTransaction("CP1", "t1", "rui", "TAG2", at(0), 0, True, group=("ana",)), at(0))
+    for start in (StartReservation(reservation.id, "ana"), PlugIn("ana")):
+        assert refused(point, start, at(1)) == PointOccupied(at(60))
+    assert accepted(point, StartReservation(reservation.id), at(1)) == [], "an operator names no driver"

@@ -1,0 +1,65 @@
+"""The members of events that the event stream shows. Whatever isn't listed here stays in the journal.
+
+No list has a driver's name, a card, or anything that links the stops of a trip.
+"""
+
+from nodes.domain.events import (
+    PointChanged,
+    PointCreated,
+    ReservationConfirmed,
+    ReservationExtended,
+    ReservationPrepared,
+    ReservationReleased,
+    ReservationReserved,
+    SessionAttached,
+    SessionMetered,
+    SessionRecorded,
+    SessionSettled,
+    SessionStarted,
+    SessionStopped,
+)
+from nodes.domain.trip import TripAborted, TripBegun, TripCancelAsked, TripCancelEnded, TripConfirmed, TripSettled
+
+_PRICE = ("price_per_kwh_minor", "currency")
+_WINDOW = ("reservation_id", "start_ms", "end_ms", *_PRICE, "created_ms")
+_START = ("session_id", "reservation_id", "start_ms", "began_ms", "max_power_w", *_PRICE, "meter_start_wh")
+_READING = ("session_id", "energy_wh", "cost_minor", "implausible_wh", "metered_ms", "meter_stop_wh")
+
+PUBLIC: dict[type, tuple[str, ...]] = {
+    PointCreated: ("spec",),
+    PointChanged: ("spec", "maintenance", "fault"),
+    ReservationReserved: (*_WINDOW, "open_ended"),
+    ReservationPrepared: _WINDOW,
+    ReservationConfirmed: ("reservation_id",),
+    ReservationReleased: ("reservation_id", "status", "released_ms", "reason"),
+    ReservationExtended: ("reservation_id", "end_ms"),
+    SessionStarted: _START,
+    SessionAttached: ("session_id", "started_ms", "meter_start_wh"),
+    SessionRecorded: (*_START, "reason"),
+    SessionMetered: _READING,
+    SessionStopped: (*_READING, "reservation_id", "status", "reservation_status", "end_ms", "stopped_ms", "reason"),
+    SessionSettled: (*_READING, "status", "ended_ms"),
+    TripBegun: (),
+    TripConfirmed: (),
+    TripAborted: (),
+    TripSettled: (),
+    TripCancelAsked: (),
+    TripCancelEnded: (),
+}
+"""For every reader: what happens at a point, but not who is there."""
+
+# A transaction's id can be a hash over the card, and a station without a password is known by its id alone.
+_TRANSACTION = ("station_id", "transaction_id")
+
+RESTRICTED: dict[type, tuple[str, ...]] = {
+    SessionStarted: (*_TRANSACTION, "max_energy_wh"),
+    SessionAttached: _TRANSACTION,
+    SessionRecorded: _TRANSACTION,
+    SessionMetered: ("meter_peak_wh",),
+    SessionStopped: ("meter_peak_wh", "stop_reason"),
+    SessionSettled: ("meter_peak_wh", "stop_reason"),
+    TripBegun: ("created_ms",),
+    TripAborted: ("reason", "stop"),
+    TripCancelEnded: ("outcomes",),
+}
+"""Further members for the node's operators, and for the driver whom the event names or whose trip it is."""
