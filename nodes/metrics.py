@@ -12,6 +12,7 @@ from prometheus_client.registry import Collector
 
 from nodes.cluster.peers.circuit_breaker import BreakerState
 from nodes.domain.point import PointStatus
+from nodes.ports import Refused
 
 if TYPE_CHECKING:
     from nodes.node import Node
@@ -117,6 +118,7 @@ class _State(Collector):
             "1 while the node is connected to the MQTT broker",
             int(node.point_index.connected),
         )
+        yield self._broker_refusals()
         yield _counter("recarga_journal_commits", "Group commits, with one fsync each", journal.commits)
         yield _counter("recarga_journal_records", "Events and cached responses written to disk", journal.records)
         yield self._points()
@@ -146,6 +148,17 @@ class _State(Collector):
                 "recarga_gossip_published", "Gossip messages acknowledged by the broker", node.gossiper.published
             )
             yield _counter("recarga_gossip_failed", "Failed attempts to publish gossip", node.gossiper.failed)
+
+    def _broker_refusals(self) -> Metric:
+        family = GaugeMetricFamily(
+            "recarga_broker_refused",
+            "1 while the MQTT broker refuses the node's login, a subscription, or its messages",
+            labels=["what"],
+        )
+        refusal = self._node.point_index.refusal
+        for what in Refused:
+            family.add_metric([what], int(refusal is not None and refusal.what is what))
+        return family
 
     def _breakers(self) -> Iterable[Metric]:
         state = GaugeMetricFamily(

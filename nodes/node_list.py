@@ -29,6 +29,7 @@ def _self_json(node: Node) -> Json:
         "heard_ms": node.clock.now_ms(),
         "stale": False,
         "lag": {"events": 0, "since_ms": None},
+        "broker": None if node.bus is None else _broker_json(node),
         **_own_reason(node).json(),
     }
 
@@ -47,9 +48,19 @@ def _node_json(node: Node, view: NodeView) -> Json:
         "ver": view.ver,
         "since_ms": view.since_ms,
         "heard_ms": view.heard_ms,
-        "stale": not node.point_index.connected or node.view.is_stale(view.node_id),
+        "stale": not node.point_index.receives_gossip or node.view.is_stale(view.node_id),
         "lag": _lag(view),
+        "broker": None,
         **reason.json(),
+    }
+
+
+def _broker_json(node: Node) -> Json:
+    refusal = node.point_index.refusal
+    return {
+        "connected": node.point_index.connected,
+        "refused": None if refusal is None else refusal.what,
+        "detail": None if refusal is None else refusal.detail,
     }
 
 

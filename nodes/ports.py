@@ -6,7 +6,8 @@ Each port has a live adapter (``nodes.util.clocks``, ``nodes.store``, ``nodes.cl
 """
 
 from collections.abc import Callable, Sequence
-from typing import Protocol
+from enum import StrEnum
+from typing import Protocol, runtime_checkable
 
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.reservation import Reservation
@@ -162,6 +163,32 @@ class Bus(Protocol):
 
     async def stop(self) -> None:
         """Disconnect in order, so that the last will isn't published. The listener isn't called after that."""
+
+
+class Refused(StrEnum):
+    """What a broker refuses."""
+
+    LOGIN = "login"
+    SUBSCRIPTION = "subscription"
+    MESSAGES = "messages"
+    """It acknowledges the node's messages, but doesn't deliver them."""
+
+
+@statically_frozen
+class BrokerRefusal:
+    """What a broker refuses at present. ``detail`` has the reason or the topics, and never a user or password."""
+
+    what: Refused
+    detail: str
+
+
+@runtime_checkable
+class ReportsRefusals(Protocol):
+    """An optional part of ``Bus``, for brokers with access control."""
+
+    @property
+    def refusal(self) -> BrokerRefusal | None:
+        """What the broker refuses; None: nothing, as far as is known."""
 
 
 class Peers(Protocol):

@@ -248,6 +248,14 @@ class Lag(BaseModel):
     events: int
 
 
+class BrokerState(BaseModel):
+    """A node's connection to the message broker, and what the broker refuses."""
+
+    connected: bool
+    refused: str | None = None
+    detail: str | None = None
+
+
 class ReasonValues(BaseModel):
     """Values of a membership reason: the node that reported it, and failed direct and indirect probes."""
 
@@ -274,6 +282,8 @@ class KnownNode(ApiObject):
     reason_code: str = ""
     """Empty if the node is of an older version."""
     reason_values: ReasonValues = ReasonValues()
+    broker: BrokerState | None = None
+    """Only for the node that answers, if it has a broker."""
 
 
 class Identity(ApiObject):

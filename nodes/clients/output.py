@@ -105,7 +105,14 @@ class Localizer:
         return self("reservation.RESERVED") if status == "RESERVED" else self.status(status)
 
     def reason(self, node: "KnownNode") -> str:
-        """Return the reason for a node's state; one of a newer node, which has no translation, in the node's English."""
+        """Return the reason for a node's state; one of a newer node, which has no translation, in the node's English.
+
+        Trouble with the broker takes the place of "this client is connected to it".
+        """
+        broker = node.broker
+        if broker is not None and node.reason_code == "SELF" and (broker.refused or not broker.connected):
+            key = f"broker.{broker.refused or 'away'}"
+            return plain(broker.detail) if find_text(key) is None else self(key, detail=plain(broker.detail))
         key = f"reason.{node.reason_code}"
         if find_text(key) is None:
             return plain(node.reason)

@@ -93,6 +93,19 @@ TEXTS: dict[str, tuple[str, str]] = {
     "is.FORKED": ("outdated data", "dados antigos"),
     "is.REMOVED": ("removed", "removido"),
     # reasons for a node's state (nodes.cluster.membership.reason)
+    "broker.away": ("it has no connection to the message broker", "está sem conexão com o broker de mensagens"),
+    "broker.login": (
+        "the message broker refuses its login ({detail})",
+        "o broker de mensagens recusa o login dele ({detail})",
+    ),
+    "broker.subscription": (
+        "the message broker refuses its subscription to {detail}",
+        "o broker de mensagens recusa a assinatura de {detail}",
+    ),
+    "broker.messages": (
+        "the message broker does not deliver its messages: check the access list",
+        "o broker de mensagens não entrega as mensagens dele: verifique a lista de acesso",
+    ),
     "reason.SELF": ("this client is connected to it", "este cliente está conectado a ele"),
     "reason.NEVER_MET": ("no contact so far", "nenhum contato até agora"),
     "reason.MET": ("it responds", "está respondendo"),

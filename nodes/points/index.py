@@ -12,7 +12,7 @@ from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Connector, Point, PointStatus
 from nodes.points.places import Near, Places
-from nodes.ports import Clock
+from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
 from nodes.records import Answer, Timing
 from nodes.representation import Json, point_json
 from nodes.request import NodeState
@@ -41,9 +41,10 @@ class Filters:
 class PointIndex:
     """All known points, sorted by id and by place: own ones in their present state, others in that of the view."""
 
-    def __init__(self, server: NodeActor, view: View, clock: Clock) -> None:
+    def __init__(self, server: NodeActor, view: View, clock: Clock, bus: ReportsRefusals | None = None) -> None:
         self.connected = False
-        """Whether gossip reaches this node; if not, the other nodes' points are stale."""
+        """Whether this node is connected to the broker."""
+        self._bus = bus
         self._server = server
         self._view = view
         self._clock = clock
@@ -139,8 +140,18 @@ class PointIndex:
             item["status"] = PointStatus.UNKNOWN
         return item
 
+    @property
+    def refusal(self) -> BrokerRefusal | None:
+        """What the broker refuses, if anything."""
+        return None if self._bus is None else self._bus.refusal
+
+    @property
+    def receives_gossip(self) -> bool:
+        """Whether gossip reaches this node; if not, the other nodes' points are stale."""
+        return self.connected and self.refusal is None
+
     def _is_stale(self, node_id: str) -> bool:
-        return not self.connected or self._view.is_stale(node_id)
+        return not self.receives_gossip or self._view.is_stale(node_id)
 
     def _by_id(self, filters: Filters, after: str) -> Iterator[str]:
         """Yield the ids after ``after`` in order; only those of the nodes asked for."""

@@ -22,6 +22,7 @@ from nodes.domain.point import Location, PointSpec, PointStatus, Terms
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip, TripStatus
+from nodes.ports import Refused
 from nodes.record_models import ModelOf
 from nodes.request import NodeState
 from nodes.trips.answers import STOP_MEMBERS
@@ -262,6 +263,14 @@ class ReasonValues(AnswerModel):
     indirect: int | None = Field(description="number of failed pings by other nodes on the responding node's behalf")
 
 
+class BrokerAnswer(AnswerModel):
+    """A node's connection to the MQTT broker."""
+
+    connected: bool
+    refused: Refused | None = Field(description="what the broker refuses at present; null: nothing")
+    detail: str | None = Field(description="the reason or the topics of the refusal", examples=["not authorized"])
+
+
 class NodeAnswer(AnswerModel):
     """Another node as the responding one sees it."""
 
@@ -280,6 +289,9 @@ class NodeAnswer(AnswerModel):
     heard_ms: Millis
     stale: bool
     lag: LagAnswer
+    broker: BrokerAnswer | None = Field(
+        default=None, description="of the responding node; null for the others, and if it has no broker"
+    )
     reason: str = Field(description="reason for the state, in English", examples=["no answer to 3 probes, 2 indirect"])
     reason_code: ReasonCode = Field(description="the reason as a stable code", examples=["UNANSWERED"])
     reason_values: ReasonValues

@@ -1,17 +1,18 @@
 """The ``Bus`` port over MQTT 3.1.1, with reconnects."""
 
 import asyncio
-import logging
 import ssl
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from nodes.cluster.gossip.mqtt_connection import MqttConnection, MqttError
+from nodes.cluster.gossip.broker_refusals import RefusalTracker
+from nodes.cluster.gossip.mqtt_connection import LoginRefused, MqttConnection, MqttError
 from nodes.config import Limits
 from nodes.errors import BusError, ConfigError
-from nodes.ports import BusListener, Clock, Message, Rng
+from nodes.ports import BrokerRefusal, BusListener, Clock, Message, Rng
+from nodes.util.redaction import redacted_url
 from nodes.util.tasks import end
 
 _PORTS = {"mqtt": 1883, "mqtts": 8883}
@@ -21,8 +22,6 @@ _KEEPALIVE_S = 10
 _CLOSE_S = 1.0
 """Time for the last packets to leave when a connection is closed."""
 
-_log = logging.getLogger(__name__)
-
 
 @dataclass(frozen=True, slots=True)
 class BrokerAddress:
@@ -31,19 +30,24 @@ class BrokerAddress:
     host: str
     port: int = 1883
     username: str | None = None
-    password: str | None = None
+    password: str | None = field(default=None, repr=False)
     is_tls: bool = False
 
     @classmethod
     def parse(cls, url: str) -> "BrokerAddress":
         """Parse a broker's URL. Raises ``ConfigError``."""
-        parts = urlsplit(url)
+        hint = "; write / ? # [ ] and % in a password as %2F %3F %23 %5B %5D and %25" if "@" in url else ""
+        invalid = ConfigError(
+            f"broker: expected mqtt://host:port or mqtts://host:port, got {redacted_url(url)!r}{hint}"
+        )
         try:
+            parts = urlsplit(url)
             port = parts.port or _PORTS.get(parts.scheme, 0)
-        except ValueError as error:
-            raise ConfigError(f"broker: {url!r}: {error}") from error
-        if parts.scheme not in _PORTS or not parts.hostname or parts.path not in ("", "/"):
-            raise ConfigError(f"broker: expected mqtt://host:port or mqtts://host:port, got {url!r}")
+        except ValueError:
+            raise invalid from None  # its text may quote the password
+        is_cut = "@" in parts.query + parts.fragment  # by a ? or # in the password
+        if parts.scheme not in _PORTS or not parts.hostname or parts.path not in ("", "/") or is_cut:
+            raise invalid
         username = None if parts.username is None else unquote(parts.username)
         password = None if parts.password is None else unquote(parts.password)
         return cls(parts.hostname, port, username, password, is_tls=parts.scheme == "mqtts")
@@ -68,9 +72,16 @@ class MqttBus:
         self._limits = limits
         self._connection: MqttConnection | None = None
         self._task: asyncio.Task[None] | None = None
+        self._refusals = RefusalTracker(f"{address.host}:{address.port}")
+
+    @property
+    def refusal(self) -> BrokerRefusal | None:
+        """See ``ReportsRefusals``."""
+        return self._refusals.refusal
 
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         """See ``Bus.start``."""
+        self._refusals.on_started(subscriptions)
         self._task = asyncio.get_running_loop().create_task(self._run(listener, subscriptions))
 
     async def publish(self, *messages: Message) -> None:
@@ -80,6 +91,7 @@ class MqttBus:
             raise BusError("not connected")
         if not messages:
             return
+        self._refusals.on_publishing(messages, asyncio.get_running_loop().time())
         try:
             async with asyncio.timeout(self._limits.broker_timeout_s):
                 await connection.publish(messages)
@@ -99,9 +111,12 @@ class MqttBus:
             before, started_s = self.connects, loop.time()
             try:
                 await self._serve(listener, subscriptions)
+            except LoginRefused as error:
+                self._refusals.on_login_refused(error.reason)
             except (MqttError, OSError) as error:  # also TimeoutError and those of TLS
-                reason = str(error) or "it does not respond"
-                _log.info("broker %s:%d: %s", self._address.host, self._address.port, reason)
+                has_failed_long = pause_ms == longest_ms and self.connects == before
+                is_lasting = has_failed_long or isinstance(error, ssl.SSLCertVerificationError)
+                self._refusals.on_failed(str(error) or "it does not respond", is_lasting=is_lasting)
             # Two nodes with one id would else end each other's connections all the time
             if self.connects > before and (loop.time() - started_s) * 1000 > longest_ms:
                 pause_ms = first_ms
@@ -110,6 +125,11 @@ class MqttBus:
 
     async def _serve(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         """Connect and deliver messages until the connection ends. Raises ``MqttError`` or ``OSError`` then."""
+
+        def deliver(message: Message) -> None:
+            self._refusals.on_message(message)
+            listener.on_message(message)
+
         early: list[Message] = []
         will = listener.will()
         async with asyncio.timeout(self._limits.broker_timeout_s):
@@ -118,15 +138,16 @@ class MqttBus:
             async with asyncio.timeout(self._limits.broker_timeout_s):
                 address = self._address
                 await connection.open(self._client_id, will, _KEEPALIVE_S, address.username, address.password)
-                await connection.subscribe(subscriptions)
+                refused = await connection.subscribe(subscriptions)
+            self._refusals.on_subscribed(refused)
             self.connects += 1
             self._connection = connection
             listener.on_connected()
             try:
                 for message in early:
                     listener.on_message(message)
-                connection.on_message = listener.on_message
-                await _keep_alive(connection)
+                connection.on_message = deliver
+                await self._keep_alive(connection, refused)
             finally:
                 self._connection = None
                 listener.on_disconnected()
@@ -148,14 +169,22 @@ class MqttBus:
         )
         return connection
 
+    async def _keep_alive(self, connection: MqttConnection, refused: Sequence[str]) -> None:
+        """Ping the broker until the connection ends, or the broker has been silent for too long. Raises ``MqttError`` then.
 
-async def _keep_alive(connection: MqttConnection) -> None:
-    """Ping the broker until the connection ends, or the broker has been silent for too long. Raises ``MqttError`` then."""
-    loop = asyncio.get_running_loop()
-    while loop.time() - connection.heard_s < 1.5 * _KEEPALIVE_S:
-        connection.ping()
-        await asyncio.wait([connection.ended], timeout=_KEEPALIVE_S / 2)
-        if connection.ended.done():
-            raise MqttError("the connection has ended")
-    connection.abort()
-    raise MqttError("the broker does not respond")
+        What it has refused is tried again with each ping. The connection stays meanwhile, for what it allows.
+        """
+        loop = asyncio.get_running_loop()
+        while loop.time() - connection.heard_s < 1.5 * _KEEPALIVE_S:
+            connection.ping()
+            await asyncio.wait([connection.ended], timeout=_KEEPALIVE_S / 2)
+            if connection.ended.done():
+                raise MqttError("the connection has ended")
+            async with asyncio.timeout(self._limits.broker_timeout_s):
+                if refused:
+                    refused = await connection.subscribe(refused)
+                    self._refusals.on_subscribed(refused)
+                elif (probe := self._refusals.check_echo(loop.time())) is not None:
+                    await connection.publish([probe])
+        connection.abort()
+        raise MqttError("the broker does not respond")

@@ -47,6 +47,14 @@ class MqttError(Exception):
     """The broker refused the connection, or the connection has ended."""
 
 
+class LoginRefused(MqttError):
+    """The broker refused the connection."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(f"the broker refused the connection: {reason}")
+        self.reason = reason
+
+
 class _Exchange:
     """Packets that were sent together, until the broker has acknowledged each."""
 
@@ -54,7 +62,8 @@ class _Exchange:
 
     def __init__(self, packets: int) -> None:
         self.left = packets
-        self.done: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self.done: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
+        """With the return codes of the last acknowledgement."""
 
 
 class MqttConnection(asyncio.Protocol):
@@ -106,13 +115,16 @@ class MqttConnection(asyncio.Protocol):
                 flags |= 0x40
                 texts.append(password.encode())
         head = _text(b"MQTT") + pack(">BBH", 4, flags, keepalive_s)
-        await self._exchange([_packet(Packet.CONNECT, head, *map(_text, texts))], [0])
+        codes = await self._exchange([_packet(Packet.CONNECT, head, *map(_text, texts))], [0])
+        if any(codes):
+            raise LoginRefused(_REFUSALS.get(codes[0], f"return code {codes[0]}"))
 
-    async def subscribe(self, topics: Sequence[str]) -> None:
-        """Subscribe to topic filters with QoS 1 (3.8)."""
+    async def subscribe(self, topics: Sequence[str]) -> list[str]:
+        """Subscribe to topic filters with QoS 1 (3.8). Returns those that the broker has refused (3.9.3)."""
         packet_id = self._new_id()
         filters = (_text(topic.encode()) + b"\x01" for topic in topics)
-        await self._exchange([_packet(Packet.SUBSCRIBE, pack(">H", packet_id), *filters)], [packet_id])
+        codes = await self._exchange([_packet(Packet.SUBSCRIBE, pack(">H", packet_id), *filters)], [packet_id])
+        return [topic for topic, code in zip(topics, codes, strict=False) if code >= 0x80]
 
     async def publish(self, messages: Sequence[Message]) -> None:
         """Publish messages in that order, and wait until the broker has acknowledged all (3.3)."""
@@ -172,9 +184,9 @@ class MqttConnection(asyncio.Protocol):
             if kind == Packet.PUBLISH:
                 acknowledgements += self._receive(first, body)
             elif kind in (Packet.PUBACK, Packet.SUBACK):
-                self._acknowledge(unpack_from(">H", body)[0])
+                self._acknowledge(unpack_from(">H", body)[0], body[2:])
             elif kind == Packet.CONNACK:
-                self._acknowledge(0, refusal=body[1])
+                self._acknowledge(0, bytes([body[1]]))
         if acknowledgements:
             self._write(acknowledgements)
 
@@ -217,25 +229,22 @@ class MqttConnection(asyncio.Protocol):
         self.on_message(Message(topic, body[begin:], retain=bool(first & _RETAIN)))
         return acknowledgement
 
-    async def _exchange(self, packets: Sequence[bytes], ids: Sequence[int]) -> None:
-        """Send packets, and wait until the broker has acknowledged all."""
+    async def _exchange(self, packets: Sequence[bytes], ids: Sequence[int]) -> bytes:
+        """Send packets, and wait until the broker has acknowledged all. Returns the return codes."""
         if self._transport is None:
             raise MqttError("the connection has ended")
         exchange = _Exchange(len(ids))
         self._exchanges.update(dict.fromkeys(ids, exchange))
         self._write(b"".join(packets))
-        await exchange.done
+        return await exchange.done
 
-    def _acknowledge(self, packet_id: int, refusal: int = 0) -> None:
+    def _acknowledge(self, packet_id: int, codes: bytes) -> None:
         exchange = self._exchanges.pop(packet_id, None)
         if exchange is None or exchange.done.done():
             return
         exchange.left -= 1
-        if refusal:
-            reason = _REFUSALS.get(refusal, f"return code {refusal}")
-            exchange.done.set_exception(MqttError(f"the broker refused the connection: {reason}"))
-        elif not exchange.left:
-            exchange.done.set_result(None)
+        if not exchange.left:
+            exchange.done.set_result(codes)
 
     def _new_id(self) -> int:
         """Return a packet id that is not in use (2.3.1)."""

@@ -88,6 +88,10 @@ export const en = {
   "node.FORKED": "Outdated data",
   "node.UNKNOWN": "Unknown",
 
+  "broker.away": "It has no connection to the message broker.",
+  "broker.login": "The message broker refuses its login ({detail}).",
+  "broker.subscription": "The message broker refuses its subscription to {detail}.",
+  "broker.messages": "The message broker does not deliver its messages: check the access list.",
   "reason.SELF": "This page comes from this server.",
   "reason.NEVER_MET": "No contact so far.",
   "reason.MET": "It responds.",

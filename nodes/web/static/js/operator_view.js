@@ -49,11 +49,11 @@ export function operatorView(place) {
   );
 
   function drawNodes() {
-    keyed(nodeList, nodes, ({ id }) => id, () => h("li", { class: "card node" }, h("div", { class: "body" }, h("p", { class: "line" }, h("strong", {}), h("span", { class: "tag state" })), h("p", { class: "reason" }), h("dl", { class: "figures" }, ["points", "heard", "lag"].map((name) => h("div", {}, h("dt", {}, t(`operator.${name}`)), h("dd", {})))), h("p", { class: "soft small mono" }))), fillNode);
+    keyed(nodeList, nodes, ({ id }) => id, () => h("li", { class: "card node" }, h("div", { class: "body" }, h("p", { class: "line" }, h("strong", {}), h("span", { class: "tag state" })), h("p", { class: "reason" }), h("dl", { class: "figures" }, ["points", "heard", "lag"].map((name) => h("div", {}, h("dt", {}, t(`operator.${name}`)), h("dd", {})))), h("p", { class: "soft small mono" }), h("p", { class: "note bad" }))), fillNode);
   }
 
   function fillNode(element, node) {
-    const [line, reason, figures, address] = element.firstChild.children;
+    const [line, reason, figures, address, broker] = element.firstChild.children;
     const [count, heard, lag] = [...figures.children].map((each) => each.lastChild);
     element.dataset.state = connection.state === "away" ? "UNKNOWN" : node.state;
     setText(line.firstChild, node.id);
@@ -63,6 +63,9 @@ export function operatorView(place) {
     setText(heard, node.self ? ago(now() - (readMs ?? now())) : ago(now() - node.heard_ms));
     setText(lag, node.lag.events === 0 ? t("operator.no_lag") : t("operator.events", { n: node.lag.events }));
     setText(address, `${node.url ?? ""} · ${t("operator.epoch", { epoch: node.epoch })}`);
+    const trouble = node.broker?.refused ?? (node.broker?.connected === false ? "away" : null);
+    broker.hidden = trouble === null;
+    setText(broker, trouble === null ? "" : (tOrNull(`broker.${trouble}`, node.broker) ?? node.broker.detail));
   }
 
   function drawRows() {

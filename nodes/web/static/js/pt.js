@@ -88,6 +88,10 @@ export const pt = {
   "node.FORKED": "Dados antigos",
   "node.UNKNOWN": "Desconhecido",
 
+  "broker.away": "Está sem conexão com o broker de mensagens.",
+  "broker.login": "O broker de mensagens recusa o login dele ({detail}).",
+  "broker.subscription": "O broker de mensagens recusa a assinatura de {detail}.",
+  "broker.messages": "O broker de mensagens não entrega as mensagens dele: verifique a lista de acesso.",
   "reason.SELF": "Esta página vem deste servidor.",
   "reason.NEVER_MET": "Nenhum contato até agora.",
   "reason.MET": "Está respondendo.",
