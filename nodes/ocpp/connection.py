@@ -6,19 +6,23 @@ import asyncio
 import logging
 from collections import deque
 from collections.abc import Awaitable, Callable
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 import orjson
 
+from nodes.ocpp.frames import ID_CHARS_MAX, head_of, read_frame
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version, check, error_code
 
 _CALL, _RESULT, _ERROR = 2, 3, 4
 """Message types of OCPP-J."""
-_ID_CHARS_MAX = 36
 _UNKNOWN_ID = "-1"
 """Message id of an error about a message whose own id can't be read (2.0.1, part 4, 4.2.3)."""
 _WAITING_MAX = 100
 """Calls of the peer that may wait. By the standard it waits for each response, so that more than one is a fault."""
+_WAITING_BYTES = 256 * 1024
+"""With that much waiting, the transport is asked to read no more (``Connection.wait_for_room``)."""
+_TURN_TIMEOUTS = 3
+"""An own call waits for its turn as long as that many calls before it take to time out."""
 
 _log = logging.getLogger(__name__)
 
@@ -37,6 +41,10 @@ class Disconnected(Exception):
     """The connection has ended. Whether the peer got the call is unknown."""
 
 
+class NotSent(TimeoutError):
+    """A call has waited too long for the responses to those before it. The peer doesn't know of it."""
+
+
 class TryLater(Exception):
     """The call can't be answered now. The connection is closed, so that a station keeps the message and repeats it. After an
     error it would give up after a few attempts, and lose what it has measured.
@@ -51,6 +59,26 @@ AnswerInvalid = Callable[[str, object, CallFailed], Awaitable[Json]]
 """Like ``Answer``, for a call that violates its schema; also takes the error that the standard wants."""
 
 
+class Observer(Protocol):
+    """Learns what happens on a connection besides the peer's calls, and judges its responses."""
+
+    def on_sent(self, action: str, payload: Json) -> None:
+        """An own call has been sent."""
+
+    def on_refused(self, error: CallFailed) -> None:
+        """A message of the peer is unreadable, or one too many."""
+
+    def tolerates(self, action: str, response: object, error: CallFailed) -> bool:
+        """Whether a response is taken although it violates its schema."""
+
+
+class _WaitingCall(NamedTuple):
+    message_id: str
+    action: str
+    payload: Any
+    size_bytes: int
+
+
 class Connection:
     """Calls and responses of one connection.
 
@@ -63,6 +91,9 @@ class Connection:
 
     Calls of the peer are answered one after the other. Own calls are sent one at a time: the next one waits for the response
     to the one before, as the standard demands.
+
+    Calls that have arrived are processed even if the connection ends before their response: a station that restarts sends its
+    ``StopTransaction``, closes the connection at once, and may never repeat it.
     """
 
     def __init__(
@@ -72,8 +103,13 @@ class Connection:
         answer: Answer,
         new_id: Callable[[], str],
         answer_invalid: AnswerInvalid | None = None,
+        *,
+        observer: Observer | None = None,
+        after: "Connection | None" = None,
     ) -> None:
-        """``new_id`` returns message ids, each only once for a station. Without ``answer_invalid`` such calls are refused."""
+        """``new_id`` returns message ids, each only once for a station. Without ``answer_invalid`` such calls are refused.
+        ``after``: the peer's connection before, whose calls are processed first.
+        """
         self.version = version
         self.ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when the connection has ended."""
@@ -84,18 +120,30 @@ class Connection:
         self._turn = asyncio.Lock()
         self._response: tuple[str, asyncio.Future[Any]] | None = None
         """Id and future response of the own call that is under way."""
-        self._waiting: deque[tuple[str, str, Any]] = deque()
+        self._observer = observer
+        self._waiting: deque[_WaitingCall] = deque()
+        self._waiting_bytes = 0
+        self._has_room = asyncio.Event()
+        self._has_room.set()
+        self._takes_calls = True
         self._answering: asyncio.Task[None] | None = None
+        self._earlier = None if after is None else after.backlog
+
+    @property
+    def backlog(self) -> asyncio.Task[None] | None:
+        """Done when the calls that have arrived, also on earlier connections, are processed; None: they are."""
+        return self._answering or self._earlier
 
     def receive(self, text: str | bytes) -> None:
         """Take a message that has arrived."""
+        data = text.encode(errors="replace") if isinstance(text, str) else text
         try:
-            frame = orjson.loads(text)
-        except orjson.JSONDecodeError as error:
-            return self._refuse(_UNKNOWN_ID, CallFailed(ErrorCode.FRAMEWORK_ERROR, f"malformed JSON: {error}"))
+            frame = read_frame(data)
+        except CallFailed as error:
+            return self._refuse_unreadable(data, error)
         match frame:
-            case [2, str(message_id), str(action), payload] if 0 < len(message_id) <= _ID_CHARS_MAX:
-                self._take(message_id, action, payload)
+            case [2, str(message_id), str(action), payload] if 0 < len(message_id) <= ID_CHARS_MAX:
+                self._take(_WaitingCall(message_id, action, payload, len(data)))
             case [3, str(message_id), payload]:
                 self._settle(message_id, payload)
             case [4, str(message_id), str(code), description, *details]:
@@ -105,8 +153,12 @@ class Connection:
                     self._refuse(_id_of(frame), CallFailed(ErrorCode.TYPE_NOT_SUPPORTED, f"message type {kind}"))
             case _:
                 expected = "expected [2, id, action, payload], [3, id, payload] or [4, id, code, description, details]"
-                self._refuse(_id_of(frame), CallFailed(ErrorCode.FRAMEWORK_ERROR, expected))
+                self._refuse_unreadable(data, CallFailed(ErrorCode.FRAMEWORK_ERROR, expected), _id_of(frame))
         return None
+
+    async def wait_for_room(self) -> None:
+        """Wait while many or large calls wait. A transport that reads only afterwards slows a flood down, and loses nothing."""
+        await self._has_room.wait()
 
     async def call(
         self, action: str, payload: Json, timeout_s: float, message_id: str | None = None, *, is_lenient: bool = False
@@ -114,61 +166,98 @@ class Connection:
         """Send a call and return the payload of the response. ``message_id``: by default a new one. ``is_lenient``: any object
         is a valid response.
 
+        ``timeout_s`` begins when the call is sent. Before, it waits for its turn, three times as long at most (``NotSent``).
         Raises ``CallFailed`` if the response is an error or invalid, ``TimeoutError`` and ``Disconnected`` if there is none.
         """
-        async with asyncio.timeout(timeout_s), self._turn:
+        try:
+            async with asyncio.timeout(_TURN_TIMEOUTS * timeout_s):
+                await self._turn.acquire()
+        except TimeoutError:
+            raise NotSent("it was not sent, because earlier calls are still unanswered") from None
+        try:
             if self.ended.done():
                 raise Disconnected
             message_id = message_id or self._new_id()
             response: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
             self._response = message_id, response
-            try:
-                self._send([_CALL, message_id, action, payload])
+            self._send([_CALL, message_id, action, payload])
+            if self._observer is not None:
+                self._observer.on_sent(action, payload)
+            async with asyncio.timeout(timeout_s):
                 result = await response
-            finally:
-                self._response = None
+        finally:
+            self._response = None
+            self._turn.release()
         if not (is_lenient and isinstance(result, dict)):
-            check(self.version, action, result, is_response=True)
+            try:
+                check(self.version, action, result, is_response=True)
+            except CallFailed as error:
+                if self._observer is None or not self._observer.tolerates(action, result, error):
+                    raise
         checked: Json = result
         return checked
 
     def end(self) -> None:
-        """The connection has ended: calls fail, and what waits is dropped. A call that is being answered goes on."""
+        """The connection has ended: own calls fail. The peer's calls are still processed, without a response."""
+        self._end(keeps_calls=True)
+
+    def close(self, code: int, reason: str, *, keeps_calls: bool = False) -> None:
+        """Close the connection. The peer's calls that wait are dropped, unless ``keeps_calls``."""
+        self._link.close(code, reason)
+        self._end(keeps_calls=keeps_calls)
+
+    def _end(self, *, keeps_calls: bool) -> None:
+        if not keeps_calls:  # a call that is being answered goes on
+            self._takes_calls = False
+            self._waiting.clear()
+            self._has_room.set()
         if self.ended.done():
             return
         self.ended.set_result(None)
-        self._waiting.clear()
         if self._response is not None and not self._response[1].done():
             self._response[1].set_exception(Disconnected())
 
-    def close(self, code: int, reason: str) -> None:
-        """Close the connection."""
-        self._link.close(code, reason)
-        self.end()
-
-    def _take(self, message_id: str, action: str, payload: object) -> None:
+    def _take(self, call: _WaitingCall) -> None:
+        if not self._takes_calls:
+            return
         if len(self._waiting) >= _WAITING_MAX:
-            return self._refuse(message_id, CallFailed(ErrorCode.GENERIC_ERROR, "wait for the response to each call"))
-        self._waiting.append((message_id, action, payload))
+            self._refuse_message(
+                call.message_id, CallFailed(ErrorCode.GENERIC_ERROR, "wait for the response to each call")
+            )
+            return
+        self._waiting.append(call)
+        self._count_waiting(call.size_bytes)
         if self._answering is None:
             self._answering = asyncio.get_running_loop().create_task(self._answer_all())
-        return None
+
+    def _count_waiting(self, more_bytes: int) -> None:
+        self._waiting_bytes += more_bytes
+        if len(self._waiting) < _WAITING_MAX and self._waiting_bytes < _WAITING_BYTES:
+            self._has_room.set()
+        else:
+            self._has_room.clear()
 
     async def _answer_all(self) -> None:
+        if self._earlier is not None:
+            await asyncio.wait([self._earlier])
+            self._earlier = None
         while self._waiting:
-            message_id, action, payload = self._waiting.popleft()
+            message_id, action, payload, size_bytes = self._waiting.popleft()
+            self._count_waiting(-size_bytes)
             try:
                 response = await self._answer_one(action, payload)
             except CallFailed as error:
                 self._refuse(message_id, error)
             except TryLater as reason:
                 _log.warning("%s is not answered, the connection is closed: %s", action, reason)
-                self.close(1013, "try again later")
+                self.close(1013, "try again later")  # later calls must not overtake it
             except Exception as error:  # noqa: BLE001 - the station repeats the call
                 _log.exception("%s failed", action)
                 self._refuse(message_id, CallFailed(ErrorCode.INTERNAL_ERROR, type(error).__name__))
             else:
                 self._send([_RESULT, message_id, response])
+            if self._waiting:
+                await asyncio.sleep(0)  # most answers never wait: let the link send, and other connections be served
         self._answering = None
 
     def _answer_one(self, action: str, payload: Any) -> Awaitable[Json]:
@@ -189,6 +278,21 @@ class Connection:
         else:
             self._response[1].set_result(result)
 
+    def _refuse_unreadable(self, data: bytes, error: CallFailed, message_id: str = _UNKNOWN_ID) -> None:
+        """Refuse a message under its own id, if that is readable. A response gets no error: it fails its call."""
+        kind, message_id = head_of(data) or (_CALL, message_id)
+        if kind == _CALL:
+            self._refuse_message(message_id, error)
+            return
+        self._settle(message_id, CallFailed(error.code, f"the response is unreadable: {error.description}"))
+        if self._observer is not None:
+            self._observer.on_refused(error)
+
+    def _refuse_message(self, message_id: str, error: CallFailed) -> None:
+        if self._observer is not None:
+            self._observer.on_refused(error)
+        self._refuse(message_id, error)
+
     def _refuse(self, message_id: str, error: CallFailed) -> None:
         code = error_code(error.code, self.version) if isinstance(error.code, ErrorCode) else error.code
         self._send([_ERROR, message_id, code, error.description[:255], error.details])
@@ -201,7 +305,7 @@ class Connection:
 def _id_of(frame: object) -> str:
     """Return the id of a malformed message, if it has one."""
     match frame:
-        case [_, str(message_id), *_] if 0 < len(message_id) <= _ID_CHARS_MAX:
+        case [_, str(message_id), *_] if 0 < len(message_id) <= ID_CHARS_MAX:
             return message_id
     return _UNKNOWN_ID
 

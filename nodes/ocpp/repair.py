@@ -1,94 +1,183 @@
 """Makes a payload that violates its schema fit it, where its meaning is clear. Much firmware deviates in small ways."""
 
+import hashlib
 from contextlib import suppress
-from typing import Any
+from typing import Any, NamedTuple
 
-from nodes.ocpp.schemas import Json, Version, request_schema
+from nodes.ocpp.schemas import Json, Version, request_schema, response_schema
 from nodes.ocpp.times import UnreadableTime, read_time
 
-_TEXT_CHARS = 36
-"""Texts are cut to their limit, but not to less than this: a card's identifier may be as long."""
+_TEXT_CHARS = 100
+"""Texts are cut to their limit, but not to less than this, so that serial numbers stay whole."""
+_ID_CHARS = 36
+"""The longest identifier of a card or transaction."""
+_CARDS = frozenset({"idTag", "idToken"})
+_NEEDED_WHOLE = frozenset({"transactionId", "csr"})
+"""Texts that are of no use when they are cut."""
 _OTHER = ("Other", "OtherError", "Trigger", "ISO14443")
 """What stands for an unknown or missing word, in those enumerations that have one of these."""
 _MEANING_OF_SAMPLE = frozenset({"format", "location", "measurand", "multiplier", "phase", "unit", "unitOfMeasure"})
 """Members whose default would turn another measurement into an energy register, or change its size."""
+_ITEMS_MAX = 20_000
+"""Items of all lists of a payload that are read, in about 0.2 s. The largest real messages have half as many."""
 _UNSET_CLOCK = "1970-01-01T00:00:00Z"
+
+
+class Repaired(NamedTuple):
+    """A payload that fits its schema."""
+
+    payload: Json
+    is_harmless: bool
+    """Whether nothing had to be guessed or left out that the node uses: there were only texts that are too long, unknown
+    members, and optional members that are ``null`` or empty.
+    """
 
 
 class _Unreadable(Exception):
     """A value can't be made to fit."""
 
 
-def repaired(version: Version, action: str, payload: object) -> Json | None:
-    """Return the payload of a call with the types and values that its schema demands; None: something required is unreadable.
+class _TooManyItems(Exception):
+    """No more items of lists are read."""
+
+
+def repair(version: Version, action: str, payload: object, *, is_response: bool = False) -> Repaired | None:
+    """Return a payload with the types and values that its schema demands; None: something required is unreadable.
 
     Unknown members are dropped, and so are optional members and items of lists that are unreadable. An unreadable time is
     replaced by that of the message, or else by that of a clock that was never set.
     """
-    schema = request_schema(version, action)
+    schema = (response_schema if is_response else request_schema)(version, action)
     if schema is None or not isinstance(payload, dict):
         return None
-    time = _time(payload.get("timestamp"), _UNSET_CLOCK)
+    walk = _Repair(schema.get("definitions", {}), _time(payload.get("timestamp"), _UNSET_CLOCK))
     with suppress(_Unreadable):
-        return _Repair(schema.get("definitions", {}), time).of_object(schema, payload)
+        return Repaired(walk.of_object(schema, payload), walk.is_harmless)
     return None
+
+
+def repaired(version: Version, action: str, payload: object) -> Json | None:
+    """Return only the payload of ``repair``, for a call."""
+    found = repair(version, action, payload)
+    return None if found is None else found.payload
 
 
 class _Repair:
     """Walks through one payload and its schema."""
 
     def __init__(self, definitions: Json, time: str) -> None:
+        self.is_harmless = True
         self._definitions = definitions
         self._time = time
+        self._items_left = _ITEMS_MAX
+        self._open_lists = 0
 
     def of_object(self, schema: Json, value: object) -> Json:
         """Return an object with the members that are readable. Raises ``_Unreadable``."""
         if not isinstance(value, dict):
             raise _Unreadable
+        members, required = schema.get("properties", {}), schema.get("required", ())
+        if not value.keys() <= members.keys():
+            value = self._respelled(members, value)
         found = {}
-        for name, member in schema.get("properties", {}).items():
-            is_required = name in schema.get("required", ())
-            if is_required or value.get(name) not in (None, ""):
+        for name, member in members.items():
+            if name in required or value.get(name) not in (None, ""):
                 try:
-                    found[name] = self._of_value(member, value.get(name))
+                    found[name] = self._of_value(name, member, value.get(name))
                 except _Unreadable:
-                    if is_required or name in _MEANING_OF_SAMPLE:
+                    self.is_harmless = False
+                    if name in required or name in _MEANING_OF_SAMPLE:
                         raise
         return found
 
-    def _of_value(self, schema: Json, value: object) -> Any:
+    def _respelled(self, members: Json, value: Json) -> Json:
+        """Return an object with its members in the schema's case: without ``Unit``, kWh would count as Wh."""
+        names = {name.lower(): name for name in members}
+        unknown = [name for name in value if name not in members]
+        respelled = {names[name.lower()]: value[name] for name in unknown if name.lower() in names}
+        has_foreign_meaning = "measurand" in members and not _MEANING_OF_SAMPLE.isdisjoint(unknown)
+        if respelled or has_foreign_meaning:
+            self.is_harmless = False
+        return respelled | value
+
+    def _of_value(self, name: str, schema: Json, value: object) -> Any:
         if "$ref" in schema:
             schema = self._definitions[schema["$ref"].rpartition("/")[2]]
+        found: object = value
         match schema.get("type"):
             case "object":
                 return self.of_object(schema, value)
             case "array":
-                return self._of_array(schema, value)
+                return self._of_array(name, schema, value)
             case "string" if "enum" in schema:
-                return _word(schema["enum"], value)
+                found = _word(schema["enum"], value)
             case "string" if schema.get("format") == "date-time":
-                return _time(value, self._time)
+                found = _time(value, self._time)
             case "string":
-                return _text(value, schema.get("maxLength"))
+                return self._of_text(name, schema.get("maxLength"), value)
             case "integer":
-                return round(_number(value))
+                found = round(_number(value))
             case "number":
-                return _number(value)
+                found = _number(value)
             case "boolean" if not isinstance(value, bool):
                 raise _Unreadable
-        return value
+        if found != value:
+            self.is_harmless = False
+        return found
 
-    def _of_array(self, schema: Json, value: object) -> list[Any]:
-        found = []
-        for item in value if isinstance(value, list) else [value]:
-            with suppress(_Unreadable):
-                found.append(self._of_value(schema["items"], item))
+    def _of_text(self, name: str, chars_max: int | None, value: object) -> str:
+        if isinstance(value, bool) or not isinstance(value, (str, int, float)):
+            raise _Unreadable
+        text = str(value)
+        is_too_long = chars_max is not None and len(text) > chars_max
+        if not isinstance(value, str) or (is_too_long and name in _NEEDED_WHOLE):
+            self.is_harmless = False
+        if chars_max is None or not is_too_long:
+            return text
+        return _identifier(text) if name in _CARDS or name == "transactionId" else text[: max(_TEXT_CHARS, chars_max)]
+
+    def _of_array(self, name: str, schema: Json, value: object) -> list[Any]:
+        """Return the readable items. Of too many, the first and last ones are kept: their readings decide the bill."""
+        items = value if isinstance(value, list) else [value]
+        found: dict[int, Any] = {}
+        self._open_lists += 1
+        try:
+            for step in range(len(items)):
+                self._count_item()
+                index = len(items) - 1 - step // 2 if step % 2 else step // 2
+                with suppress(_Unreadable):
+                    found[index] = self._of_value(name, schema["items"], items[index])
+        except _TooManyItems:
+            if self._open_lists > 1:  # a part of a reading's samples could be a part of its phases
+                raise
+        finally:
+            self._open_lists -= 1
+        if items is not value or len(found) < len(items):
+            self.is_harmless = False
         if len(found) < schema.get("minItems", 0):
             raise _Unreadable
-        return found
+        return [found[index] for index in sorted(found)]
+
+    def _count_item(self) -> None:
+        self._items_left -= 1
+        if self._items_left < 0:
+            raise _TooManyItems
+
+
+def _identifier(text: str) -> str:
+    """Return an identifier that is short enough to be stored. Merely cut, it could be that of another card or transaction, so
+    it ends with a digest of the whole, after a character that no registered card has.
+    """
+    text = text.strip()
+    if len(text) <= _ID_CHARS:
+        return text
+    digest = hashlib.sha256(text.upper().encode()).hexdigest()[:12].upper()
+    return f"{text[: _ID_CHARS - len(digest) - 1]}…{digest}"
 
 
 def _word(words: list[str], value: object) -> str:
+    if value in words:
+        return str(value)
     known = {each.lower(): each for each in words}
     for each in (value.strip() if isinstance(value, str) else "", *_OTHER):
         if each.lower() in known:
@@ -102,12 +191,6 @@ def _time(value: object, otherwise: str) -> str:
             read_time(value, 0)
             return value
     return otherwise
-
-
-def _text(value: object, chars_max: int | None) -> str:
-    if isinstance(value, bool) or not isinstance(value, (str, int, float)):
-        raise _Unreadable
-    return str(value) if chars_max is None else str(value)[: max(_TEXT_CHARS, chars_max)]
 
 
 def _number(value: object) -> float:

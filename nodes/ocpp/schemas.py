@@ -86,13 +86,22 @@ def check(version: Version, action: str, payload: object, *, is_response: bool =
     validator = _validator(version, _name_of(version, action, is_response=is_response))
     if validator is None:
         raise CallFailed(ErrorCode.NOT_IMPLEMENTED, f"{version} has no action {action[:50]!r}")
-    if validator.is_valid(payload):
+    try:
+        validator.validate(payload)  # it stops at the first error; ``iter_errors`` collects all of them first
+    except ValidationError as error:
+        place = "/".join(map(str, error.instance_path))
+        text = f"{place}: {_shortened(error.message)}" if place else _shortened(error.message)
+        code, details = _CODES.get(error.kind.name, ErrorCode.PROPERTY_VIOLATION), {"place": place} if place else {}
+    except ValueError as error:  # the library can't read it: it is nested too deeply
+        code, text, details = ErrorCode.FORMAT_VIOLATION, str(error), {}
+    else:
         return
-    error: ValidationError = next(iter(validator.iter_errors(payload)))
-    place = "/".join(map(str, error.instance_path))
-    text = f"{place}: {error.message}" if place else error.message
-    details = {"place": place} if place else {}
-    raise CallFailed(_CODES.get(error.kind.name, ErrorCode.PROPERTY_VIOLATION), text[:250], details)
+    raise CallFailed(code, text[:250], details)
+
+
+def _shortened(message: str) -> str:
+    """Return an error's message without the middle of a long value: the reason follows it."""
+    return message if len(message) <= 180 else f"{message[:90]}…{message[-90:]}"
 
 
 def is_known(version: Version, action: str) -> bool:
@@ -106,10 +115,18 @@ def request_schema(version: Version, action: str) -> Json | None:
     return _schema(version, name) if name in _names(version) else None
 
 
+def response_schema(version: Version, action: str) -> Json | None:
+    """Return the JSON schema of a call's response; None: that version has no such action."""
+    name = _name_of(version, action, is_response=True)
+    return _schema(version, name) if name in _names(version) else None
+
+
 def _name_of(version: Version, action: str, *, is_response: bool) -> str:
     if is_response:
         return f"{action}Response"
-    return action if version is Version.V1_6 else f"{action}Request"
+    if version is Version.V1_6 and not action.endswith("Response"):  # which would name the schema of a response
+        return action
+    return f"{action}Request"
 
 
 def _validator(version: Version, name: str) -> Draft4Validator | Draft6Validator | None:

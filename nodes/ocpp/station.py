@@ -4,15 +4,17 @@ The messages of a station are handled one after the other, also if it connects a
 """
 
 import asyncio
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from typing import Protocol
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.station import Registration, Station
 from nodes.errors import StoreError
 from nodes.ocpp.authorization import Authorization
-from nodes.ocpp.connection import Connection, TryLater
+from nodes.ocpp.connection import Connection, Link, TryLater
 from nodes.ocpp.connectors import IN_USE, Connectors
 from nodes.ocpp.messages import (
     Authorize,
@@ -29,7 +31,7 @@ from nodes.ocpp.messages import (
     TransactionReport,
 )
 from nodes.ocpp.registry import StationRegistry
-from nodes.ocpp.repair import repaired
+from nodes.ocpp.repair import repair
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json
 from nodes.ocpp.station_warnings import MAKE_LENIENT, StationWarnings
 from nodes.ocpp.times import UnreadableTime
@@ -42,6 +44,26 @@ HEARTBEAT_S = 300
 PENDING_S = 10
 """How often a station that isn't accepted asks again, and so how long it takes until it knows that it is."""
 _WITH_ENERGY = ("MeterValues", "StartTransaction", "StopTransaction", "TransactionEvent")
+_REQUESTED_BY = {
+    "GetBaseReport": ("NotifyReport",),
+    "GetReport": ("NotifyReport",),
+    "GetMonitoringReport": ("NotifyMonitoringReport",),
+    "GetChargingProfiles": ("ReportChargingProfiles",),
+    "GetDisplayMessages": ("NotifyDisplayMessages",),
+    "CustomerInformation": ("NotifyCustomerInformation",),
+    "GetDiagnostics": ("DiagnosticsStatusNotification",),
+    "GetLog": ("LogStatusNotification",),
+    "UpdateFirmware": ("FirmwareStatusNotification",),
+    "SignedUpdateFirmware": ("SignedFirmwareStatusNotification",),
+    "PublishFirmware": ("PublishFirmwareStatusNotification",),
+}
+"""What a station sends because of a command. It may do so while it is pending (2.0.1, B02.FR.09)."""
+_TRIGGERS = ("TriggerMessage", "ExtendedTriggerMessage")
+_TRIGGERED_AS = {
+    "StatusNotification": ("StatusNotification", "NotifyEvent"),
+    "FirmwareStatusNotification": ("FirmwareStatusNotification", "SignedFirmwareStatusNotification"),
+}
+"""Requested messages that may come under another action, too."""
 
 
 class StationHost(Protocol):
@@ -105,6 +127,10 @@ class StationActor:
         """Whether it has booted since the node's start. Then it reports all its connectors by itself."""
         self.certificate_request: str | None = None
         """The last one, which its operator has signed by an authority. The node is none."""
+        self._last_connection: Connection | None = None
+        """Also after its end: calls of it may still wait."""
+        self._requested: set[str] = set()
+        """Actions that it has been asked to send on this connection."""
         self._registry = registry
         self._clock = clock
         self._host = host
@@ -113,6 +139,47 @@ class StationActor:
     def record(self) -> Station:
         """The station's record."""
         return self.connectors.record
+
+    def connect(self, dialect: Dialect, link: Link, new_id: Callable[[], str]) -> Connection:
+        """Begin a connection. The one before is closed; what has arrived on it is processed first."""
+        self.make_way()
+        self.dialect, self.knows, self._requested = dialect, None, set()
+        answer, answer_invalid = partial(self.answer, dialect), partial(self.answer_invalid, dialect)
+        self.connection = self._last_connection = Connection(
+            dialect.version, link, answer, new_id, answer_invalid, observer=self, after=self._last_connection
+        )
+        return self.connection
+
+    def make_way(self) -> None:
+        """Close the connection, if there is one, because the station connects again."""
+        if self.connection is not None and not self.connection.ended.done():
+            self.connection.close(1000, "the station has connected again", keeps_calls=True)
+
+    def on_sent(self, action: str, payload: Json) -> None:
+        """See ``Observer.on_sent``."""
+        self._requested.update(_REQUESTED_BY.get(action, ()))
+        if action in _TRIGGERS:
+            name = payload["requestedMessage"]
+            self._requested.update(
+                ("SignCertificate",) if name.startswith("Sign") else _TRIGGERED_AS.get(name, (name,))
+            )
+
+    def on_refused(self, error: CallFailed) -> None:
+        """See ``Observer.on_refused``."""
+        self.heard_ms = self._clock.now_ms()
+        self.warnings.warn_of_message(f"a message was refused, and what it reports is lost: {error.description}")
+
+    def tolerates(self, action: str, response: object, error: CallFailed) -> bool:
+        """See ``Observer.tolerates``."""
+        readable = repair(self.dialect.version, action, response, is_response=True)
+        if readable is None or not readable.is_harmless:
+            return False
+        self._warn_of_harmless(f"the response to {action}", error)
+        return True
+
+    def _warn_of_harmless(self, name: str, error: CallFailed) -> None:
+        if not self.is_deleted and not self.record.lenient:
+            self.warnings.warn_of_harmless(f"{name} was accepted, although it deviates from OCPP: {error.description}")
 
     async def answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
         """Answer a call that fits its schema. Raises ``CallFailed`` and ``TryLater``."""
@@ -131,25 +198,29 @@ class StationActor:
             except StoreError as error:
                 raise TryLater(str(error)) from error
             self._host.check_history()
-        if self.record.registration is Registration.ACCEPTED:
+        is_of_this_connection = dialect is self.dialect  # each has its own
+        if is_of_this_connection and self.record.registration is Registration.ACCEPTED:
             self.be_ready(self.connection)
         return response
 
     async def answer_invalid(self, dialect: Dialect, action: str, payload: object, error: CallFailed) -> Json:
-        """Answer a call that violates its schema: with that error, unless the station is lenient.
+        """Answer a call that violates its schema: with that error, unless that is harmless or the station lenient.
 
         Energy that it reports is billed either way, because a station drops a message after a few errors.
         """
+        if self.is_deleted:
+            raise TryLater(f"{self.id} was deleted")
         self.heard_ms = self._clock.now_ms()
-        readable = repaired(dialect.version, action, payload)
-        if readable is not None and self.record.lenient:
-            return await self._answer_in_turn(dialect, action, readable)
+        readable = repair(dialect.version, action, payload)
+        if readable is not None and (readable.is_harmless or self.record.lenient):
+            self._warn_of_harmless(action, error)
+            return await self._answer_in_turn(dialect, action, readable.payload)
         advice = "" if readable is None else f". {MAKE_LENIENT}"
         name = "a call" if error.code is ErrorCode.NOT_IMPLEMENTED else action
         self.warnings.warn_of_message(f"{name} was refused: {error.description}{advice}")
         if readable is not None and action in _WITH_ENERGY:
             with suppress(CallFailed):
-                await self._answer_in_turn(dialect, action, readable)
+                await self._answer_in_turn(dialect, action, readable.payload)
         raise error
 
     @property

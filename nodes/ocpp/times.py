@@ -1,11 +1,17 @@
 """Times in OCPP messages."""
 
-from datetime import UTC, datetime
+import re
+from datetime import UTC, datetime, timedelta
 
 from nodes.ocpp.schemas import CallFailed, ErrorCode
 
 _BEHIND_MS = 366 * 86_400_000
 """A clock that is further behind was never set: it starts at 1970 or 2000."""
+_CHARS_MAX = 64
+_LEAP_SECOND = re.compile(r"(?<=[T ]\d\d:\d\d:)60")
+_END_OF_DAY = re.compile(r"(?<=[T ])24(?=:00)")
+_ZONE = re.compile(r" ?(?:Z|UTC|GMT)?([+-]\d\d(?::?\d\d)?)Z?$")
+_UTC = re.compile(r" ?(?:Z|UTC|GMT)$")
 
 
 class UnreadableTime(CallFailed):
@@ -18,13 +24,28 @@ def read_time(text: str, now_ms: int) -> int:
     A time that is still to come, or of a clock that was never set, is replaced by ``now_ms``. Raises ``UnreadableTime``.
     """
     try:
-        moment = datetime.fromisoformat(text.strip())
-    except ValueError as error:
+        moment = _moment(text.strip())
+    except (ValueError, OverflowError) as error:
         raise UnreadableTime(
             ErrorCode.PROPERTY_VIOLATION, f"expected a time such as 2026-12-18T10:00:00Z, got {text[:40]!r}"
         ) from error
     ms = round((moment if moment.tzinfo else moment.replace(tzinfo=UTC)).timestamp() * 1000)
     return ms if now_ms - _BEHIND_MS <= ms <= now_ms else now_ms
+
+
+def _moment(text: str) -> datetime:
+    """Read a time, also in the forms that ``fromisoformat`` refuses: lower case and a leap second (RFC 3339), 24:00 (ISO 8601),
+    and ``UTC`` or an offset in addition to ``Z``.
+    """
+    if len(text) > _CHARS_MAX:
+        raise ValueError("too long")
+    try:
+        return datetime.fromisoformat(text)
+    except ValueError:
+        text = _UTC.sub("Z", _ZONE.sub(r"\1", text.upper()))
+    text, leap_seconds = _LEAP_SECOND.subn("59", text)
+    text, days = _END_OF_DAY.subn("00", text)
+    return datetime.fromisoformat(text) + timedelta(days=days, seconds=leap_seconds)
 
 
 def time_text(ms: int) -> str:

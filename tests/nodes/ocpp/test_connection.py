@@ -6,7 +6,7 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.ocpp.connection import Connection, Disconnected, TryLater
+from nodes.ocpp.connection import Connection, Disconnected, NotSent, TryLater
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 
 HEARTBEAT = '[2,"1","Heartbeat",{}]'
@@ -54,6 +54,23 @@ async def test_a_call_is_answered_under_its_id(version: Version) -> None:
     ("text", "in_1_6", "in_2_0_1"),
     [
         ("[2,", ["-1", "FormationViolation"], ["-1", "RpcFrameworkError"]),
+        ('[2,"7","Heartbeat",{,}]', ["7", "FormationViolation"], ["7", "RpcFrameworkError"]),
+        ('\ufeff [ 2 , "7" , "Heartbeat", {"a": NaN', ["7", "FormationViolation"], ["7", "RpcFrameworkError"]),
+        ('[2,"7","Heartbeat",{"a":1e999}]', ["7", "FormationViolation"], ["7", "RpcFrameworkError"]),
+        pytest.param(
+            f'[2,"7","Heartbeat",{"[" * 300}{"]" * 300}]',
+            ["7", "FormationViolation"],
+            ["7", "RpcFrameworkError"],
+            id="deep",
+        ),
+        pytest.param(
+            f'[2,"7","Heartbeat",[{"{}," * 200_000}0]]',
+            ["7", "FormationViolation"],
+            ["7", "RpcFrameworkError"],
+            id="many",
+        ),
+        ('[3,"7",{,}]', None, None),
+        ('[2,"7","HeartbeatResponse",{}]', ["7", "NotImplemented"], ["7", "NotImplemented"]),
         ("{}", ["-1", "FormationViolation"], ["-1", "RpcFrameworkError"]),
         ('[2,"7","Heartbeat"]', ["7", "FormationViolation"], ["7", "RpcFrameworkError"]),
         ('[9,"7","Heartbeat",{}]', None, ["7", "MessageTypeNotSupported"]),
@@ -65,7 +82,7 @@ async def test_a_call_is_answered_under_its_id(version: Version) -> None:
     ],
 )
 async def test_a_wrong_message_gets_the_error_of_the_standard(
-    text: str, in_1_6: list[str] | None, in_2_0_1: list[str]
+    text: str, in_1_6: list[str] | None, in_2_0_1: list[str] | None
 ) -> None:
     for version, expected in ((Version.V1_6, in_1_6), (Version.V2_0_1, in_2_0_1)):
         connection, wire = connected(version)
@@ -141,3 +158,67 @@ async def test_what_cannot_be_answered_now_is_repeated_by_the_station() -> None:
     connection.receive(HEARTBEAT)
     await turns()
     assert (wire.sent, wire.closed, connection.ended.done()) == ([], 1013, True)
+
+
+async def test_no_call_overtakes_one_that_the_station_has_to_repeat() -> None:
+    tried = []
+
+    async def busy(action: str, _payload: dict[str, Any]) -> dict[str, Any]:
+        tried.append(action)
+        raise TryLater("the disk is full")
+
+    connection, _ = connected(answer=busy)
+    for _ in range(2):
+        connection.receive(HEARTBEAT)
+        connection.receive(HEARTBEAT)
+        await turns()
+    assert tried == ["Heartbeat"]
+
+
+async def test_calls_of_ended_connections_are_processed_before_those_of_the_next() -> None:
+    """Also if a connection without calls lies between."""
+    seen, disk = [], asyncio.Event()
+
+    async def answer(_action: str, payload: dict[str, Any]) -> dict[str, Any]:
+        seen.append(payload["idTag"])
+        await disk.wait()
+        return {}
+
+    connection = None
+    for tags in ("ABC", "", "DE", "F"):
+        connection = Connection(Version.V1_6, Wire(), answer, str, after=connection)
+        for tag in tags:
+            connection.receive(f'[2,"1","Authorize",{{"idTag":"{tag}"}}]')
+        connection.end()
+        await turns()
+    disk.set()
+    await connection.backlog
+    assert seen == list("ABCDEF")
+
+
+async def test_an_unreadable_response_fails_its_call_at_once() -> None:
+    connection, _ = connected()
+    calling = asyncio.ensure_future(connection.call("Reset", {"type": "Soft"}, 600))
+    await turns()
+    connection.receive('[3,"n1",{"status":"Accepted",}]')
+    with pytest.raises(CallFailed, match="the response is unreadable: malformed JSON"):
+        await calling
+
+
+async def test_the_time_of_a_call_begins_when_it_is_sent_and_its_wait_is_bounded(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    now_s = 0.0
+    monkeypatch.setattr(asyncio.get_running_loop(), "time", lambda: now_s)
+    connection, wire = connected()
+    calls = [asyncio.ensure_future(connection.call("Reset", {"type": "Soft"}, 30)) for _ in range(5)]
+    await turns()
+    for number in range(1, 5):
+        now_s += 29
+        await turns()
+        connection.receive(f'[3,"n{number}",{{"status":"Accepted"}}]')
+        await turns()
+    assert [await each for each in calls[:4]] == [{"status": "Accepted"}] * 4
+    with pytest.raises(NotSent):
+        await calls[4]
+    assert len(wire.sent) == 4

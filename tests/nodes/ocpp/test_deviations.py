@@ -18,7 +18,8 @@ from tests.nodes.ocpp.stations import POINTS, Site, Station201, ago, connected, 
 from tests.nodes.ocpp.test_gateway_16 import reading, start, stop
 from tests.nodes.ocpp.test_transactions import Transaction
 
-BOOT = {"chargePointVendor": "A Vendor With A Long Name GmbH", "chargePointModel": "M", "iccid": None}
+BOOT = {"chargePointVendor": "A Vendor With A Long Name GmbH", "chargePointModel": 22, "iccid": None}
+HARMLESS = [{"idTag": "X" * 21}, {"transactionData": None}, {"connectorId": 1}]
 ENERGY = {"value": "6000"}
 TIME = "2026-12-18T10:00:00Z"
 
@@ -45,8 +46,8 @@ async def warning(place: Site, name: str = "CP1") -> str:
 
 async def test_a_station_that_cannot_boot_is_listed_with_the_reason_and_boots_when_lenient(tmp_path: Path) -> None:
     async with site(tmp_path) as place, raw(place) as station:
-        assert await send(station, "BootNotification", BOOT | {"iccid": ""}) == "PropertyConstraintViolation"
-        assert (await warning(place)).startswith("BootNotification was refused: chargePointVendor: ")
+        assert await send(station, "BootNotification", BOOT | {"chargePointVendor": "V"}) == "TypeConstraintViolation"
+        assert (await warning(place)).startswith("BootNotification was refused: chargePointModel: ")
         assert (await warning(place)).endswith("Make the station lenient to accept it")
         assert (await place.accept(lenient=True))["warning"] is None
     async with site(tmp_path) as place, raw(place) as station:
@@ -60,10 +61,8 @@ async def test_a_station_that_cannot_boot_is_listed_with_the_reason_and_boots_wh
 @pytest.mark.parametrize(
     "deviation",
     [
-        {"idTag": "X" * 21},
-        {"transactionData": None},
+        *HARMLESS,
         {"reason": "Bored"},
-        {"connectorId": 1},
         {"meterStop": 7_000.4},
         {"meterStop": "7000"},
         {"timestamp": "0000-00-00T00:00:00Z"},
@@ -78,11 +77,12 @@ async def test_a_stop_that_violates_its_schema_is_billed_once(place: Site, devia
         begin = {"connectorId": 1, "idTag": "TAG1", "meterStart": 1_000, "timestamp": ago(minutes=30)}
         number = (await send(station, "StartTransaction", begin))["transactionId"]
         end = {"transactionId": number, "meterStop": 7_000, "timestamp": ago(seconds=1)} | deviation
-        assert [isinstance(await send(station, "StopTransaction", end), dict) for _ in range(2)] == [lenient] * 2
+        answers = [await send(station, "StopTransaction", end) for _ in range(2)]
+        assert [isinstance(each, dict) for each in answers] == [lenient or deviation in HARMLESS] * 2
     assert [(each["energy_wh"], each["status"]) for each in await place.sessions("ana")] == [(6_000, "COMPLETED")]
 
 
-@pytest.mark.parametrize("deviation", [{"reservationId": None}, {"timestamp": ""}], ids=str)
+@pytest.mark.parametrize("deviation", [{"reservationId": "none"}, {"timestamp": ""}], ids=str)
 async def test_a_charge_whose_start_was_refused_is_billed_once(place: Site, deviation: Any) -> None:
     async with raw(place) as station:
         begin = {"connectorId": 1, "idTag": "TAG1", "meterStart": 1_000, "timestamp": ago(minutes=30)} | deviation
@@ -152,9 +152,9 @@ async def test_refusals_are_logged_now_and_then_and_not_for_strangers(
     for name in ("CP1", "STRANGER"):
         async with raw(place, name) as station:
             for _ in range(5):
-                await send(station, "Heartbeat", {"a\nb": 1})
+                await send(station, "Authorize", {"idTag": ["a\nb"]})
     (line,) = (each.getMessage() for each in caplog.records if each.name == "nodes.ocpp.station_warnings")
-    assert line.startswith("station CP1: Heartbeat was refused")
+    assert line.startswith("station CP1: Authorize was refused")
     assert "\n" not in line
 
 

@@ -130,6 +130,7 @@ def test_offline_transactions_are_reported_later_with_their_own_times():
     async def story(station, central):
         await charge(station, seconds=60)  # so that the station knows the card
         await station.until(lambda: not station.memory.messages)
+        await asyncio.sleep(1)  # its last state arrives, too
         central.received.clear()
         station.lose_network()
         assert not await station.present_card(2, "stranger")

@@ -1,0 +1,43 @@
+"""Reads the JSON of an OCPP-J message, at a bounded cost, and finds the id of one that is malformed."""
+
+import re
+
+import orjson
+
+from nodes.ocpp.schemas import CallFailed, ErrorCode
+
+ID_CHARS_MAX = 36
+"""Length of a message id."""
+_CONTAINERS_MAX = 200_000
+"""Objects and arrays of a message; each takes up to 200 bytes of memory. 4 MiB of real readings have 175,000 at most."""
+_DEPTH_MAX = 64
+"""OCPP's own messages have about 10 levels. The libraries that check and write JSON fail at 255."""
+_HEAD = re.compile(rb'\W{0,20}?\[\s{0,20}([234])\s{0,20},\s{0,20}"([ !#-\[\]-~]{1,%d})"' % ID_CHARS_MAX)
+
+
+def read_frame(data: bytes) -> object:
+    """Return the JSON value of a message. Raises ``CallFailed``."""
+    containers = data.count(b"{") + data.count(b"[")  # also those in texts, which is harmless for a bound
+    if containers > _CONTAINERS_MAX:
+        raise CallFailed(ErrorCode.FRAMEWORK_ERROR, f"more than {_CONTAINERS_MAX:,} objects and arrays")
+    try:
+        frame = orjson.loads(data.rstrip(b"\0"))  # firmware in C may send the end of its string, too
+    except orjson.JSONDecodeError as error:
+        raise CallFailed(ErrorCode.FRAMEWORK_ERROR, f"malformed JSON: {error}") from None
+    if containers > _DEPTH_MAX and _is_too_deep(frame):
+        raise CallFailed(ErrorCode.FRAMEWORK_ERROR, f"nested more than {_DEPTH_MAX} levels deep")
+    return frame
+
+
+def head_of(data: bytes) -> tuple[int, str] | None:
+    """Return the type and id with which a message begins, even if its JSON is unreadable."""
+    found = _HEAD.match(data)
+    return None if found is None else (int(found[1]), found[2].decode())
+
+
+def _is_too_deep(frame: object) -> bool:
+    level = [frame] if isinstance(frame, (dict, list)) else []
+    for _ in range(_DEPTH_MAX):
+        members = (each.values() if isinstance(each, dict) else each for each in level)
+        level = [value for values in members for value in values if type(value) in (dict, list)]
+    return bool(level)
