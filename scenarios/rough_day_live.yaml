@@ -44,6 +44,8 @@ faults:
   - {at_s: 8100, kind: partition, groups: [[server2, server3, broker, vehicles], [server1]], for_s: 600}
   - {at_s: 9300, kind: one_way, from: [server2], to: [server1, server3, broker], for_s: 600}
   - {at_s: 9300, kind: one_way, from: [server1, server3, broker], to: [server2], for_s: 600}
+# A node that is cut off holds each connection until the timeout.
+client: {connections_max: 512}
 generator: {late_ms_p99_max: 2000}
 slo:
   # Not strict: with real processes, these figures depend on the machine.

@@ -58,6 +58,11 @@ class AuditInput:
         """Yield the successful operations of these kinds, each with the id in its response."""
         return (found for found in self.history.operations if found.f in functions and found.is_ok)
 
+    @property
+    def has_other_clients(self) -> bool:
+        """Whether the databases may have data of requests that are not in the history: those of deployed nodes do."""
+        return self.history.circumstances.mode == "remote"
+
     def askers(self, *subjects: str) -> list[Operation]:
         """Return the operations that created these reservations and sessions, as far as they were acknowledged."""
         return [self._acknowledged[subject] for subject in subjects if subject in self._acknowledged]

@@ -22,6 +22,8 @@ _STOOD = frozenset({"RESERVED", "ACTIVE", "FULFILLED", "NO_SHOW", "CANCELED"})
 _HELD = frozenset({"PENDING", "RESERVED", "ACTIVE"})
 _BY_THE_POINT = frozenset({"fault", "point-unavailable", "no-show", "window-over"})
 """Reasons for which a point may end a single confirmed stop."""
+_CLOCKS_MS = 2_000
+"""Allowed difference between the clocks of remote nodes."""
 
 
 def check_trips(evidence: AuditInput, findings: Findings) -> None:
@@ -34,9 +36,15 @@ def check_trips(evidence: AuditInput, findings: Findings) -> None:
     if not stops and not asked and not evidence.trips:
         findings.notes.append("there were no trips in this run")
         return
+    unchecked = 0
     for trip_id in {**stops, **evidence.trips}:
+        if evidence.has_other_clients and not _is_exported_whole(evidence, trip_id, stops.get(trip_id, [])):
+            unchecked += 1
+            continue
         findings.checked += 1
         _check_trip(evidence, trip_id, stops.get(trip_id, []), findings)
+    if unchecked:
+        findings.notes.append(f"trips that the exports don't show whole were not checked: {unchecked:,}")
     for request in asked:
         for attempt in request.attempts:
             findings.checked += 1
@@ -56,6 +64,24 @@ def _list_in(column: str) -> list[Any]:
     except orjson.JSONDecodeError:
         return []
     return found if isinstance(found, list) else []
+
+
+def _is_exported_whole(evidence: AuditInput, trip_id: str, stops: list[ReservationRow]) -> bool:
+    """Whether the exports of remote nodes must agree about a trip.
+
+    They need not if a node of the trip is no target. And they are made one after the other, while other clients go on.
+    """
+    trip = evidence.trips.get(trip_id)
+    if any(name.partition(".")[0] not in evidence.databases for name in (trip_id, *_named(trip))):
+        return False
+    if trip is not None and not _is_context(evidence, trip):
+        return True
+    circumstances = evidence.history.circumstances
+    ended_ms = circumstances.civil_ms(circumstances.end_ns)
+    logs = [(row.id, evidence.logs[row.point_id]) for row in stops if row.point_id in evidence.logs]
+    changed_ms = [event.at_ms for name, log in logs for event in log.about.get(name, ())]
+    changed_ms += [] if trip is None else [trip.created_ms]
+    return ended_ms is None or all(at_ms < ended_ms - _CLOCKS_MS for at_ms in changed_ms)
 
 
 def _check_trip(evidence: AuditInput, trip_id: str, stops: list[ReservationRow], findings: Findings) -> None:
@@ -112,8 +138,7 @@ def _was_taken_back(evidence: AuditInput, row: ReservationRow) -> bool:
 
 def _is_context(evidence: AuditInput, trip: TripRow | None) -> bool:
     """Whether the trip is another client's: deployed nodes may have some, whose requests aren't in the history."""
-    is_remote = evidence.history.circumstances.mode == "remote"
-    return is_remote and trip is not None and trip.idempotency_key not in evidence.callers.by_key
+    return evidence.has_other_clients and trip is not None and trip.idempotency_key not in evidence.callers.by_key
 
 
 def _askers(evidence: AuditInput, trip: TripRow | None) -> list[Operation]:

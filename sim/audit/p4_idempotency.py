@@ -36,6 +36,11 @@ def check_reused_keys(evidence: AuditInput, findings: Findings) -> None:
             findings.violated("reused-key-accepted", decision.point, message, operations=[before, decision])
 
 
+def _is_of_the_run(evidence: AuditInput, key: str) -> bool:
+    """Whether a key is unique for sure. Other clients may use one at two nodes, or again after it has expired."""
+    return not evidence.has_other_clients or key in evidence.callers.by_key
+
+
 def _owner(operation: Operation) -> str:
     """Return the node that stores the key: each node has its own."""
     return (operation.point or "").partition(".")[0]
@@ -45,7 +50,7 @@ def check_trip_keys(evidence: AuditInput, findings: Findings) -> None:
     """Check that no key confirmed two trips, and no stop of a trip was promised twice on one point."""
     by_key: dict[str, list[TripRow]] = defaultdict(list)
     for trip in evidence.trips.values():
-        if trip.status in CONFIRMED:
+        if trip.status in CONFIRMED and _is_of_the_run(evidence, trip.idempotency_key):
             by_key[trip.idempotency_key].append(trip)
     for key, trips in by_key.items():
         findings.checked += 1
@@ -209,7 +214,7 @@ def _made_under_keys(evidence: AuditInput) -> dict[str, list[ReservationRow]]:
     """Return the reservations of each key; a trip makes several under one."""
     made: dict[str, list[ReservationRow]] = defaultdict(list)
     for row in evidence.reservations.values():
-        if row.idempotency_key is not None and row.trip_id is None:
+        if row.idempotency_key is not None and row.trip_id is None and _is_of_the_run(evidence, row.idempotency_key):
             made[row.idempotency_key].append(row)
     return made
 

@@ -200,6 +200,16 @@ class Callers:
                 trip = _trip_of(reservation)
                 return [*self.about("cancel", data["reservation_id"]), *self.about("cancel_trip", trip)]
             case "session.started":
+                key = None if reservation is None else reservation.idempotency_key
+                if (
+                    key is not None
+                    and key not in self.by_key
+                    and reservation is not None
+                    and reservation.trip_id is None
+                ):
+                    return self.about(
+                        "start", data["reservation_id"]
+                    )  # of another client, perhaps with the same driver
                 return self.starts_of(data["reservation_id"], event.point_id, data["driver_id"])
             case "session.metered":
                 return self._reading(event, "meter")

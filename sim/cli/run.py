@@ -8,6 +8,7 @@ from collections.abc import Coroutine, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from enum import StrEnum
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -153,6 +154,8 @@ def run(
         except FileExistsError as error:
             raise CommandError(str(error)) from error
         warn(loaded.warnings(), json=json)
+        if mode is not Mode.REMOTE and remote != RemoteOptions():
+            warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
         command = rerun_command(
             scenario, change or (), seed, mode=mode, through_api=through_api, broker=broker, remote=remote
         )
@@ -183,7 +186,10 @@ def _play_remote(
     credentials = remote.credentials()
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=False) as display:
         try:
-            _run_loop(RemoteRun(path, changes, remote.targets, folder, command, display.show, credentials).play())
+            on_warnings = partial(warn, json=json)
+            _run_loop(
+                RemoteRun(path, changes, remote.targets, folder, command, display.show, credentials, on_warnings).play()
+            )
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
 
@@ -206,9 +212,10 @@ def _play(
         try:
             if mode is Mode.LOCAL:
                 from sim.runs.local_run import LocalRun
+                from sim.scenario.modes import warnings_in_mode
 
                 local_run = LocalRun(loaded, folder, command, display.show, broker)
-                warn(local_run.warnings, json=json)
+                warn([*local_run.warnings, *warnings_in_mode(loaded.scenario, "local")], json=json)
                 _run_loop(local_run.play())
             elif mode is Mode.MODEL:
                 from sim.runs.model_run import ModelRun

@@ -154,6 +154,8 @@ class FleetClient:
     """Events that ``next_change`` returned and that have not triggered yet."""
     _pauses: dict[Timeout, None] = field(default_factory=dict)
     """What drivers wait for in ``pause``."""
+    driver_suffix: str = field(default="", kw_only=True)
+    """Ends the id of every driver, on nodes that have other clients and earlier runs. Empty: the nodes are the run's own."""
 
     start_ms: int = field(init=False)
     """Civil time at the scenario's start."""

@@ -7,8 +7,10 @@ from typing import Any, ClassVar
 from simpy.events import AllOf, Event
 
 from nodes.domain.commands import Cancel, Reserve
+from nodes.domain.point import Terms
 from nodes.request import Request
 from sim.fleet.background_client import BackgroundClient
+from sim.fleet.city import City
 from sim.fleet.client import FleetClient
 from sim.fleet.request_outcome import RequestOutcome
 
@@ -35,25 +37,38 @@ class Crowds(BackgroundClient):
         super().__init__(client, rng, per_hour=per_hour, until_s=until_s)
         self._size = size
         self._crowds = 0
+        self.latest: Event | None = None
+        """Triggers when all drivers of the latest crowd have finished; None: there was none yet."""
+
+    @classmethod
+    def of_scenario(cls, client: FleetClient) -> "Crowds":
+        """Return the crowds that the client's scenario asks for."""
+        virtual, until_s = client.scenario.virtual, client.scenario.time.duration_s
+        rng = client.randomness.stream("crowds")
+        return cls(client, rng, per_hour=virtual.crowds_per_hour, size=virtual.crowd_size, until_s=until_s)
 
     def _act(self) -> Generator[Event, Any, None]:
         """Run one crowd: its drivers all want the same point, and the same window or consecutive ones."""
         rng, client = self._rng, self._client
+        if client.closing.triggered:
+            return
         self._crowds += 1
-        terms = client.scenario.network.terms.terms()
-        length_s = max(terms.min_window_s, min(terms.max_window_s, rng.randint(60, 600)))
+        length_s = rng.randint(60, 600)
         start_ms = client.civil_ms() + int(rng.uniform(*_AHEAD_S) * _MS)
         point_id, spread_s = client.city.favourite(rng).id, rng.choice(_BURST_S)
+        terms = _terms_of(client.city, point_id)
+        length_s = max(terms.min_window_s, min(terms.max_window_s, length_s))
         step_ms = rng.choice((0, length_s * _MS))
         drivers = []
         for number in range(self._size):
-            name = f"crowd-{self._crowds}-{number}"
+            name = f"crowd-{self._crowds}-{number}{client.driver_suffix}"
             from_ms = start_ms + number * step_ms
             action = Reserve(name, from_ms, from_ms + length_s * _MS)
             nodes = [rng.choice(client.city.node_ids) for _ in range(2)]
             delays_s = rng.uniform(0, spread_s), rng.uniform(*_HOLD_S)
             drivers.append(client.environment.process(self._driver(point_id, action, nodes, delays_s)))
-        yield AllOf(client.environment, drivers)
+        self.latest = AllOf(client.environment, drivers)
+        yield self.latest
 
     def _driver(
         self, point_id: str, action: Reserve, nodes: list[str], delays_s: tuple[float, float]
@@ -70,3 +85,10 @@ class Crowds(BackgroundClient):
         identifier = outcome.body["id"]
         request = Request(point_id, Cancel(identifier, action.driver_id), f"{key}-cancel")
         yield client.request(self._identities.new(), "cancel", nodes[1], request, {"id": identifier})
+
+
+def _terms_of(city: City, point_id: str) -> Terms:
+    """Return a point's own terms. Those of points files and of remote nodes are not the scenario's."""
+    node_id, _, slug = point_id.partition(".")
+    entry = next(entry for entry in city.files[node_id]["points"] if entry["id"] == slug)
+    return Terms(**entry.get("terms", {}))

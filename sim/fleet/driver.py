@@ -31,7 +31,7 @@ class Driver:
     def __init__(self, plan: Plan, client: FleetClient) -> None:
         self.plan = plan
         self.client = client
-        self.id = f"driver-{plan.vehicle}"
+        self.id = f"driver-{plan.vehicle}{client.driver_suffix}"
         self.rng: Random = client.randomness.stream("act", plan.vehicle if plan.stream is None else plan.stream)
         self.attempts = 0
         """Number of reservations, trips or points tried."""
@@ -132,6 +132,8 @@ class Driver:
         if client.city.stations:
             others = {point.id for point in client.city.station_points}
             ids = [each for each in ids if each not in others]
+        if client.driver_suffix:  # nodes that are shared may have points that are not the scenario's
+            ids = [each for each in ids if each in client.city.by_id]
         if plan.connectors is not None:
             by_id = client.city.by_id
             ids = [each for each in ids if each in by_id and by_id[each].connector in plan.connectors]

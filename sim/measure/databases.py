@@ -2,7 +2,7 @@
 
 import sqlite3
 from array import array
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -67,19 +67,28 @@ class NodeDatabase:
     """By point: its part of the journal."""
     bytes: int = 0
     """Size of its files."""
+    windows_of_others: list[WindowRecord] = field(default_factory=list)
+    """Remote runs: reservations of other clients and earlier runs. They are not in ``windows``."""
 
 
-def read_databases(folder: Path, node_ids: Sequence[str]) -> list[NodeDatabase]:
-    """Read ``<node>.db`` of every node. Raises ``MeasureError`` naming the file that is missing or damaged."""
-    return [_read_database(folder / f"{node_id}.db", node_id) for node_id in node_ids]
+def read_databases(
+    folder: Path, node_ids: Sequence[str], driver_suffix: str = "", unused_points: Collection[str] = ()
+) -> list[NodeDatabase]:
+    """Read ``<node>.db`` of every node. Raises ``MeasureError`` naming the file that is missing or damaged.
+
+    Only reservations and sessions of drivers whose id ends with ``driver_suffix`` are the run's, and ``unused_points``
+    are left out.
+    """
+    unused = frozenset(unused_points)
+    return [_read_database(folder / f"{node_id}.db", node_id, f"%{driver_suffix}", unused) for node_id in node_ids]
 
 
-def _read_database(path: Path, node_id: str) -> NodeDatabase:
+def _read_database(path: Path, node_id: str, drivers: str, unused: frozenset[str]) -> NodeDatabase:
     if not path.is_file():
         raise MeasureError(f"{path}: missing; the database of {node_id} is expected there")
     try:
         with open_read_only(path) as connection:
-            return _read(path, connection)
+            return _read(path, connection, drivers, unused)
     except DatabaseInUseError as error:
         raise MeasureError(str(error)) from error
     except sqlite3.Error as error:
@@ -88,7 +97,8 @@ def _read_database(path: Path, node_id: str) -> NodeDatabase:
         raise MeasureError(f"{path}: cannot be read: {error.strerror}") from error
 
 
-def _read(path: Path, connection: sqlite3.Connection) -> NodeDatabase:
+def _read(path: Path, connection: sqlite3.Connection, drivers: str, unused: frozenset[str]) -> NodeDatabase:
+    """``drivers``: a pattern for SQL's ``LIKE``."""
     nodes = connection.execute("SELECT id, schema_version, epoch, ver FROM node").fetchall()
     if len(nodes) != 1:
         raise MeasureError(f"{path}: expected one row in table node, found {len(nodes)}")
@@ -96,23 +106,25 @@ def _read(path: Path, connection: sqlite3.Connection) -> NodeDatabase:
     if not 1 <= schema_version <= SCHEMA_VERSION:
         raise MeasureError(f"{path}: has schema {schema_version}; this report reads schema {SCHEMA_VERSION}")
     points = connection.execute("SELECT id, name, max_power_w, connector, currency FROM charging_point ORDER BY id")
-    windows = connection.execute(
+    windows = (
         "SELECT point_id, start_ms, COALESCE(released_ms, end_ms), status = 'NO_SHOW' FROM reservation WHERE status <> 'REJECTED'"
-        " ORDER BY point_id, start_ms"
+        " AND (driver_id LIKE ?) = ? ORDER BY point_id, start_ms"
     )
     sessions = connection.execute(
         "SELECT point_id, started_ms, ended_ms, energy_wh, cost_minor, currency, reason IS 'fault' FROM session"
-        " ORDER BY point_id, started_ms"
+        " WHERE driver_id LIKE ? ORDER BY point_id, started_ms",
+        (drivers,),
     )
     return NodeDatabase(
         node_id,
         epoch,
         events,
-        [PointRecord(*row) for row in points],
-        [WindowRecord(*row) for row in windows],
+        [PointRecord(*row) for row in points if row[0] not in unused],
+        [WindowRecord(*row) for row in connection.execute(windows, (drivers, True))],
         [SessionRecord(*row) for row in sessions],
         _logs(connection),
         sum(file.stat().st_size for file in (path, path.with_name(f"{path.name}-wal")) if file.exists()),
+        [WindowRecord(*row) for row in connection.execute(windows, (drivers, False)) if row[0] not in unused],
     )
 
 

@@ -50,6 +50,8 @@ class Measured:
     staleness_ms: Sequence[float] = ()
     """Rising."""
     _ordered: dict[Figure, Sequence[float]] = field(default_factory=dict)
+    counts_lateness: bool = True
+    """False: ``latency_ms`` counts from the send time, too."""
 
     def value(self, figure: Figure) -> float | None:
         """Return a figure; None if there is no data for it."""
@@ -79,7 +81,8 @@ class Measured:
 
     def _times(self, figure: Figure) -> "array[float]":
         operations = self.recording.operations
-        begin = operations.intended_ns if figure.name == "latency_ms" else operations.sent_ns
+        is_from_intended = figure.name == "latency_ms" and self.counts_lateness
+        begin = operations.intended_ns if is_from_intended else operations.sent_ns
         outcome = None if figure.outcome is None else Outcome[figure.outcome.upper()]
         times = array("d")
         for row in self._rows(figure.kind):
@@ -195,6 +198,21 @@ def judge_limit(
     tested = not (verdict == PASS and has_fixed_latency and is_about_latency(comparison))
     note = note if tested else NOT_TESTED
     return LimitVerdict(limit.limit, limit.strict, limit.abort_after_s, verdict, left, right, margin, note, tested)
+
+
+def failed_by_lateness(limits: Sequence[Limit], recording: Recording) -> list[str]:
+    """Return the strict limits that fail, and would hold without the time before requests were sent.
+
+    Only of a run whose requests waited for the load generator's connections: then it is unknown what the nodes can do.
+    """
+    if recording.end is None or not recording.end.connection_waits:
+        return []
+    as_due, as_sent = Measured(recording), Measured(recording, counts_lateness=False)
+    return [
+        limit.limit
+        for limit in limits
+        if limit.strict and (judge_limit(limit, as_due).verdict, judge_limit(limit, as_sent).verdict) == (FAIL, PASS)
+    ]
 
 
 def _holds(comparison: Comparison, left: float, right: float) -> bool:

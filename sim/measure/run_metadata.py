@@ -9,6 +9,7 @@ from typing import Any, TypeVar
 from pydantic import TypeAdapter, ValidationError
 
 from sim.statistics.samples import percentile
+from sim.wording import count, percent
 
 VIRTUAL = "virtual"
 """Mode of runs in virtual time: the load generator is never late, and latencies are simulated."""
@@ -42,6 +43,12 @@ class RunBegin:
     planted: str | None = None
     """The planted bug, if there was one."""
     versions: dict[str, str] = field(default_factory=dict)
+    driver_suffix: str = ""
+    """Remote runs: what the ids of the run's drivers end with. The nodes have data of others, too."""
+    unused_points: list[str] = field(default_factory=list)
+    """Remote runs: points of the nodes that are not the scenario's."""
+    ignored: list[str] = field(default_factory=list)
+    """Remote runs: keys of the scenario that had no effect."""
 
     @property
     def has_nodes(self) -> bool:
@@ -71,6 +78,10 @@ class RunEnd:
     """Virtual runs: counters of the simulated world."""
     aborted_by: str | None = None
     """The limit that aborted the run."""
+    connection_waits: int = 0
+    """Runs on real nodes: requests that waited for one of the load generator's own connections."""
+    connections_max: int | None = None
+    """Its connections to each node."""
 
 
 def facts_from(kind: type[FactsT], value: Any) -> FactsT:
@@ -185,12 +196,21 @@ class GeneratorHealth:
     """Share of the requests to reserve that were refused because their window had begun on arrival."""
     begun_share_max: float | None = None
     """The limit."""
+    connection_waits: int = 0
+    """Requests that were sent late because all of the generator's connections to their node were in use."""
 
 
 def generator_health(
-    end: RunEnd | None, vehicles: int, begun_share: float | None = None, begun_share_max: float = 1.0
+    end: RunEnd | None,
+    vehicles: int,
+    begun_share: float | None = None,
+    begun_share_max: float = 1.0,
+    failed_by_lateness: Sequence[str] = (),
 ) -> GeneratorHealth:
-    """Judge the load generator by the run's ``end`` line, and by the windows that had begun too early."""
+    """Judge the load generator by the run's ``end`` line, and by the windows that had begun too early.
+
+    ``failed_by_lateness``: strict limits that fail only by the time before requests were sent.
+    """
     if end is None:
         reasons = ["the history has no end line: the run was interrupted"]
         return GeneratorHealth(INVALID, reasons, None, None, None, None)
@@ -201,12 +221,16 @@ def generator_health(
             f"(the scenario allows {end.late_ms_p99_max:,.0f} ms)"
         )
     if end.unfinished > 0 and end.aborted_by is None:
-        reasons.append(f"{end.unfinished:,} of {vehicles:,} vehicles had not finished when the run ended")
+        reasons.append(f"{end.unfinished:,} of {count(vehicles, 'vehicle')} had not finished when the run ended")
     if begun_share is not None and begun_share > begun_share_max:
         reasons.append(
-            f"{100 * begun_share:.3g} % of the requests to reserve arrived after their window had begun "
-            f"(the scenario allows {100 * begun_share_max:.3g} %): time.scale is too high for this machine"
+            f"{percent(begun_share)} of the requests to reserve arrived after their window had begun "
+            f"(the scenario allows {percent(begun_share_max)}): time.scale is too high for this machine"
         )
+    if end.connection_waits:
+        reasons += [f"{limit} fails only by the time before requests were sent" for limit in failed_by_lateness]
+    if end.connection_waits and reasons:
+        reasons.append(connection_wait_words(end))
     return GeneratorHealth(
         INVALID if reasons else PASS,
         reasons,
@@ -216,4 +240,13 @@ def generator_health(
         end.unfinished,
         begun_share,
         None if begun_share is None else begun_share_max,
+        end.connection_waits,
+    )
+
+
+def connection_wait_words(end: RunEnd) -> str:
+    """Return how many requests waited for a connection, and what to do about it."""
+    return (
+        f"{count(end.connection_waits, 'request')} waited for one of the load generator's own connections: "
+        f"raise client.connections_max, which is {end.connections_max}"
     )

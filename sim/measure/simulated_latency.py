@@ -1,34 +1,67 @@
 """Whether the load can slow requests in a virtual run. If not, a latency limit that holds there was not tested."""
 
+from statistics import fmean
+
+from nodes.config import Limits
+from sim.engine.randomness import Randomness
+from sim.scenario.distribution import Distribution
 from sim.scenario.limits import OF_REQUESTS, Comparison
 from sim.scenario.schema import Scenario
 from sim.scenario.virtual import Virtual
 
 _HARMLESS_FAULTS = frozenset(
     {"crash", "restore", "broker_crash", "broker_pause", "clock_jump", "clock_drift", "duplicate"}
-    | {"gossip_loss", "gossip_repeat", "gossip_forge"}
+    | {"gossip_loss", "gossip_repeat", "gossip_forge", "disk_full"}
 )
 """Requests fail under these, or don't notice them, but none takes longer."""
 _CRASHES = frozenset({"crash", "restore"})
 """A trip's coordinator waits for the owner of a stop to come back."""
-_SETTINGS = ("latency_ms", "links", "fsync_ms", "read_ms", "limits", "buggify", "crash_at_commit_share")
-"""Members of ``virtual`` that change how long requests take."""
+_WAITING_STRATEGIES = ("row_lock", "optimistic")
+_WAITING_LIMITS = ("segment_records", "peer_requests_max")
+"""Limits of the nodes at which requests wait. At the others they are refused, or don't notice."""
+_WAITING_FAULT_POINTS = frozenset({"peers.no_answer"})
+"""The other fault points cost a turn of the loop or a read, or refuse a request."""
+_SLOWER = 2.0
+"""How many times the default's mean a duration has to be to count as slower, whatever its distribution."""
+_DRAWS = 1_000
 
 
 def has_fixed_latency(scenario: Scenario) -> bool:
-    """Whether a request in virtual time takes as long as the default network and disk, whatever the load.
+    """Whether a request in virtual time takes no longer than the default network and disk, whatever the load.
 
     Computing takes no virtual time, so requests don't wait for each other, except under the strategies with locks
-    and retries.
+    and retries. Only what makes requests slower tests a limit: a faster disk or network leaves it as untested as before.
     """
-    kinds = {fault.kind for fault in scenario.faults} | {kind for kind, _ in scenario.random_faults.rates()}
-    usual, plans_trips = Virtual(), any(each.trip_share > 0 for each in scenario.fleet.classes)
+    virtual = scenario.virtual
+    kinds = {fault.kind for fault in scenario.faults}
+    kinds |= {kind for kind, rate in scenario.random_faults.rates() if rate.per_hour}
+    kinds |= {"crash"} if virtual.crash_at_commit_share else set()
+    plans_trips = any(each.trip_share > 0 for each in scenario.fleet.classes)
     harmless = _HARMLESS_FAULTS - _CRASHES if plans_trips else _HARMLESS_FAULTS
+    return kinds <= harmless and scenario.network.strategy not in _WAITING_STRATEGIES and not _slows_requests(virtual)
+
+
+def _slows_requests(virtual: Virtual) -> bool:
+    """Whether the simulated world is slower than the default one in some respect."""
+    usual, limits = Virtual(), virtual.node_limits()
+    durations = [
+        (virtual.latency_ms, usual.latency_ms),
+        *((link.latency_ms, usual.latency_ms) for link in virtual.links if link.latency_ms is not None),
+        (virtual.fsync_ms, usual.fsync_ms),
+        (virtual.read_ms, usual.fsync_ms),  # a read is a tenth of a commit: it matters once it takes as long
+    ]
     return (
-        kinds <= harmless
-        and scenario.network.strategy == "mailbox"
-        and all(getattr(scenario.virtual, name) == getattr(usual, name) for name in _SETTINGS)
+        any(given != default and _mean(given) > _SLOWER * _mean(default) for given, default in durations)
+        or any(link.loss_share for link in virtual.links)
+        or any(getattr(limits, name) < getattr(Limits(), name) for name in _WAITING_LIMITS)
+        or not _WAITING_FAULT_POINTS.isdisjoint(virtual.buggify)
     )
+
+
+def _mean(duration: Distribution) -> float:
+    """Return the mean of seeded draws, which takes the distribution's bounds into account."""
+    rng = Randomness(0).stream("mean")
+    return fmean(duration.draw(rng) for _ in range(_DRAWS))
 
 
 def is_about_latency(comparison: Comparison) -> bool:

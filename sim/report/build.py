@@ -14,7 +14,7 @@ from sim.measure.drivers import drivers, places_of
 from sim.measure.intervals import Interval
 from sim.measure.latency import latencies
 from sim.measure.latency_breakdown import latency_breakdown, queues, slowest
-from sim.measure.limits import Measured, judge_limit
+from sim.measure.limits import Measured, failed_by_lateness, judge_limit
 from sim.measure.nodes import node_figures
 from sim.measure.operation_table import main_booking, operation_table
 from sim.measure.points import demand_by_point, occupancy, point_figures, requests_by_node, use_by_point
@@ -23,12 +23,12 @@ from sim.measure.run_metadata import INVALID, VIRTUAL, generator_health
 from sim.measure.simulated_latency import has_fixed_latency
 from sim.measure.staleness import refused_by_view, staleness, staleness_figures
 from sim.measure.timeline import heatmap, timeline
+from sim.report.mode_notes import ignored_in_run
 from sim.report.model import SCHEMA_VERSION, Report, Run
 from sim.report.notes import notes_of
 from sim.report.random_day import sweep_command, vehicles_expected
 from sim.report.run_files import RunFiles, read_run_files
 from sim.report.verdict import explain, explain_model, judge, promises_from
-from sim.scenario.modes import ignored_without_nodes
 from sim.scenario.schema import Scenario
 
 
@@ -63,7 +63,11 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
     points = point_figures(databases, demand_by_point(operations), use, played)
     promises = promises_from(audit)
     generator = generator_health(
-        recording.end, recording.begin.vehicles, begun_share(recording), scenario.generator.begun_share_max
+        recording.end,
+        recording.begin.vehicles,
+        begun_share(recording),
+        scenario.generator.begun_share_max,
+        failed_by_lateness(scenario.slo, recording),
     )
     table = operation_table(operations)
     reserve, trips = (table[name].total if name in table else Tally() for name in ("reserve", "trip"))
@@ -73,7 +77,10 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
     measured = Measured(recording, points, sorted(view_staleness.behind_ms))
     is_valid, is_fixed = generator.verdict != INVALID, recording.begin.mode == VIRTUAL and has_fixed_latency(scenario)
     limits = [judge_limit(limit, measured, valid=is_valid, has_fixed_latency=is_fixed) for limit in scenario.slo]
-    run, zone = _run(scenario, recording, played, len(databases)), scenario.time.start.tzinfo or UTC
+    run, zone = (
+        _run(scenario, recording, played, len(databases), ignored_in_run(files)),
+        scenario.time.start.tzinfo or UTC,
+    )
     return Report(
         schema_version=SCHEMA_VERSION,
         run=run,
@@ -114,7 +121,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
     )
 
 
-def _run(scenario: Scenario, recording: Recording, played: Interval, nodes: int) -> Run:
+def _run(scenario: Scenario, recording: Recording, played: Interval, nodes: int, ignored: list[str]) -> Run:
     begin, zone = recording.begin, scenario.time.start.tzinfo
     epoch = datetime.fromtimestamp(0, UTC)
     return Run(
@@ -139,7 +146,7 @@ def _run(scenario: Scenario, recording: Recording, played: Interval, nodes: int)
         planted=begin.planted,
         figures={} if recording.end is None else recording.end.figures,
         aborted_by=None if recording.end is None else recording.end.aborted_by,
-        ignored=[] if begin.has_nodes else ignored_without_nodes(scenario),
+        ignored=ignored,
         vehicles_expected=vehicles_expected(scenario),
         sweep_command=sweep_command(scenario, begin.mode, begin.command),
     )

@@ -218,7 +218,8 @@ def _context(report: Report) -> Mapping[str, object]:
 def _sections(report: Report) -> list[str]:
     order = _SERVERS_FIRST if answers.is_about_servers(report) else tuple(_TITLES)
     reserved = report.bookings.offered or report.queues.nodes or report.staleness.looked
-    broke = report.faults or report.agreed or report.run.ignored or captions.world_words(report)
+    dropped = report.run.ignored and not report.run.has_nodes
+    broke = report.faults or report.agreed or dropped or captions.world_words(report)
     shown = {"latency": report.run.has_nodes, "contention": reserved, "faults": broke}
     return [name for name in order if shown.get(name, True)]
 

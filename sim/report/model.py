@@ -62,7 +62,7 @@ class Run(BaseModel):
     aborted_by: str | None = None
     """The limit that aborted the run."""
     ignored: list[str] = []
-    """Runs without nodes: parts of the scenario that had no effect, such as ``faults``."""
+    """Keys of the scenario that had no effect in this mode; of a run without nodes, whole parts such as ``faults``."""
     vehicles_expected: float | None = None
     """Mean of ``vehicles`` over all seeds; None: the number isn't drawn."""
     sweep_command: str | None = None

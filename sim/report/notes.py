@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from sim.report.mode_notes import mode_notes
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import money, power
@@ -9,7 +10,7 @@ from sim.report.wording import money, power
 
 def notes_of(files: RunFiles) -> list[Note]:
     """Return the notes about a run, warnings first."""
-    return sorted(_about_chargers(files), key=lambda note: not note.is_warning)
+    return sorted([*mode_notes(files), *_about_chargers(files)], key=lambda note: not note.is_warning)
 
 
 def _about_chargers(files: RunFiles) -> Iterator[Note]:

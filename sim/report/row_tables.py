@@ -197,10 +197,13 @@ _DRIVER = "driver-"
 
 
 def _sessions(folder: RunFolder) -> Iterator[Row]:
-    """Yield the sessions in the nodes' databases, by their start."""
+    """Yield the run's sessions in the nodes' databases, by their start. Remote nodes have those of others, too."""
+    suffix = next(read_history(folder.history))["value"].get("driver_suffix", "")
     for started_ms, session, driver, point, ended_ms, *bill, status, reason in _read(folder, _SESSIONS):
-        number = driver.removeprefix(_DRIVER)
-        vehicle = int(number) if number != driver and number.isdecimal() else None
+        if not driver.endswith(suffix):
+            continue
+        number = driver.removeprefix(_DRIVER).removesuffix(suffix)
+        vehicle = int(number) if driver.startswith(_DRIVER) and number.isdecimal() else None
         duration_s = None if ended_ms is None else (ended_ms - started_ms) / 1000
         yield session, vehicle, driver, point, owner_of(point), started_ms, ended_ms, duration_s, *bill, status, reason
 

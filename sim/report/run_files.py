@@ -30,5 +30,6 @@ def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording:
     scenario = load_scenario(folder.scenario).scenario
     if recording is None:
         recording = read_recording(folder.history, on_lines)
-    databases = read_databases(folder.nodes, scenario.network.node_ids)
+    begin = recording.begin
+    databases = read_databases(folder.nodes, scenario.network.node_ids, begin.driver_suffix, begin.unused_points)
     return RunFiles(folder, scenario, folder.scenario.read_text(encoding="utf-8"), recording, databases)

@@ -2,8 +2,9 @@
 
 import asyncio
 import os
+import resource
 import time
-from collections.abc import Generator, Sequence
+from collections.abc import Collection, Generator, Sequence
 from random import SystemRandom
 from typing import Any, BinaryIO
 
@@ -15,7 +16,9 @@ from nodes.request import ReadPoint, Request
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.fleet.client import FleetClient, Identity
+from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
+from sim.fleet.pooled_client import PooledClient
 from sim.history import HistoryWriter
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress, Progress
@@ -34,6 +37,8 @@ _UNPLUG_S = 30.0
 """Wall-clock seconds that vehicles have to unplug after ``closing``."""
 _PROGRESS_S = 0.25
 _CONCURRENT_READS = 50
+_OTHER_FILES = 256
+"""Open files besides the vehicles' connections: history, logs, pipes of the processes."""
 _CONVERGENCE_S = 60.0
 """Wall-clock seconds that views and trips have to converge after all faults have ended and all vehicles have left."""
 
@@ -60,8 +65,14 @@ class LocalRun:
         on_progress: OnProgress,
         broker: BrokerKind = BrokerKind.EMBEDDED,
         remote: RemoteWorld | None = None,
+        ignored: Sequence[str] = (),
+        point_ids: Collection[str] = (),
     ) -> None:
-        """Plan the fleet. Raises ``DocumentError`` for invalid files that the scenario names."""
+        """Plan the fleet. Raises ``DocumentError`` for invalid files that the scenario names.
+
+        For the history of a remote run: the ``ignored`` keys, which ``loaded`` no longer shows, and all ``point_ids`` of
+        the nodes.
+        """
         self._loaded = loaded
         self._scenario = loaded.scenario
         self._folder = folder
@@ -70,7 +81,17 @@ class LocalRun:
         self._fleet = Fleet(loaded.scenario)
         self._namespaces = _namespaces(loaded)
         self._credentials = None if remote is None else remote.credentials
-        self._mode_members = {"mode": "local", "broker": broker.value} if remote is None else {"mode": "remote"}
+        self._run_id = f"{SystemRandom().getrandbits(32):08x}"
+        self.driver_suffix = "" if remote is None else f"-{self._run_id}"
+        """Ends the ids of this run's drivers, and so tells their data on remote nodes from everybody else's."""
+        self._mode_members: dict[str, Any] = {"mode": "local", "broker": broker.value}
+        if remote is not None:
+            self._mode_members = {
+                "mode": "remote",
+                "driver_suffix": self.driver_suffix,
+                "unused_points": sorted(set(point_ids).difference(self._fleet.city.by_id)),
+                "ignored": list(ignored),
+            }
         self._world = remote or LocalWorld(
             self._fleet.city,
             folder.nodes,
@@ -107,6 +128,7 @@ class LocalRun:
         self._on_progress(Progress("starting the network", vehicles=vehicles))
         start_ms = int(self._scenario.time.start.timestamp() * 1000)
         await self._world.start(civil_ms=start_ms)
+        _allow_open_files(len(self._world.urls) * self._scenario.client.connections_max + _OTHER_FILES)
         target = HttpTarget(self._world.urls, self._scenario.client.connections_max, self._credentials)
         try:
             await self._world.settled()
@@ -129,7 +151,7 @@ class LocalRun:
         self._world.start_clock(wall_ms=wall_ms, civil_ms=start_ms, factor=scale)
         pacer = Pacer(environment, scale, start_ns)
         closing = environment.event()
-        client = FleetClient(
+        client = PooledClient(
             scenario=scenario,
             environment=environment,
             bridge=pacer,
@@ -137,10 +159,11 @@ class LocalRun:
             history=HistoryWriter(file, on_record=limits.record),
             randomness=Randomness(scenario.seed),
             city=self._fleet.city,
-            run_id=f"{SystemRandom().getrandbits(32):08x}",
+            run_id=self._run_id,
             closing=closing,
             scale=scale,
             fleet_size=self._fleet.numbers,
+            driver_suffix=self.driver_suffix,
         )
         record = RunRecord(self._loaded, self._fleet, client)
         record.begin(command=self._command, scale=scale, **self._mode_members)
@@ -155,19 +178,27 @@ class LocalRun:
         finally:
             pacer.close()  # also after an error: a fault that went on could restart a process that was stopped
         record.resources(self._world.resource_usage() | {"vehicles": resource_usage(os.getpid())})
-        record.end(aborted_by=limits.aborted_by)
+        record.end(
+            aborted_by=limits.aborted_by,
+            connection_waits=client.connection_waits,
+            connections_max=scenario.client.connections_max,
+        )
 
     def _phases(
         self, environment: Environment, closing: Event, client: FleetClient, faults: Sequence[Event], limits: LimitWatch
     ) -> Generator[Event, Any, None]:
-        """Run the vehicles until the scenario's end, then close the run and give them time to unplug."""
+        """Run vehicles and crowds until the scenario's end, then close the run and give them time to unplug."""
         time_spec = self._scenario.time
         fleet = self._fleet.start(client)
         end = limits.or_aborted(environment.timeout(time_spec.duration_s + time_spec.drain_s))
         limits.start()
-        yield fleet | end
+        crowds = Crowds.of_scenario(client)
+        environment.process(crowds.run())
+        last_crowd = environment.timeout(time_spec.duration_s if self._scenario.virtual.crowds_per_hour else 0)
+        yield (fleet & last_crowd) | end
         closing.succeed()
-        yield fleet | environment.timeout(_UNPLUG_S * time_spec.scale)
+        everybody = fleet if crowds.latest is None else fleet & crowds.latest
+        yield everybody | environment.timeout(_UNPLUG_S * time_spec.scale)
         yield environment.all_of(faults)
 
     def _nemesis(
@@ -213,6 +244,17 @@ class LocalRun:
                 read = Request(point.id, ReadPoint())
                 reads.append(client.send(reader, "read", owner, read, {"what": "point"}, is_scheduled=False))
             await asyncio.gather(*reads)
+
+
+def _allow_open_files(wanted: int) -> None:
+    """Raise the process's limit as far as the system allows: a connection that can't be opened looks like a node that is
+    down.
+    """
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft != resource.RLIM_INFINITY and soft < wanted:
+        resource.setrlimit(
+            resource.RLIMIT_NOFILE, (wanted if hard == resource.RLIM_INFINITY else min(wanted, hard), hard)
+        )
 
 
 def _namespaces(loaded: LoadedScenario) -> Namespaces | None:

@@ -1,7 +1,7 @@
 """A run against nodes that are deployed elsewhere. Their ids, points and civil time are read from their APIs."""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -9,11 +9,12 @@ import orjson
 
 from nodes.documents import DocumentError
 from nodes.points import read_points_file
+from sim.runs.leftovers import give_back
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
-from sim.scenario.modes import check_nodes, check_rate, check_remote
+from sim.scenario.modes import check_nodes, check_rate, check_remote, ignored_keys, warnings_in_mode
 from sim.worlds.credentials import Credentials
 from sim.worlds.remote import RemoteError, RemoteWorld
 
@@ -24,7 +25,7 @@ _HEAD_START_S = 5.0
 class RemoteRun:
     """Plays a scenario on the nodes at ``targets``. Leaves the same files as a local run.
 
-    ``changes`` are overrides of the scenario, as ``load_scenario`` takes them.
+    ``changes`` are overrides of the scenario, as ``load_scenario`` takes them. ``warn`` is called with warnings.
     """
 
     def __init__(
@@ -36,6 +37,7 @@ class RemoteRun:
         command: str,
         on_progress: OnProgress,
         credentials: Credentials | None = None,
+        warn: Callable[[Iterable[str]], None] = lambda _: None,
     ) -> None:
         """Load the scenario. Raises ``DocumentError`` if it cannot be played on remote nodes."""
         self._path = path
@@ -45,6 +47,7 @@ class RemoteRun:
         self._folder = folder
         self._command = command
         self._on_progress = on_progress
+        self._warn = warn
         self._world = RemoteWorld(targets, folder.nodes, credentials or Credentials())
 
     async def play(self) -> None:
@@ -59,7 +62,23 @@ class RemoteRun:
         start = datetime.fromtimestamp(world.time.now_ms() / 1000 + _HEAD_START_S * scale, UTC)
         changes.append(f"time.start={start.isoformat(timespec='milliseconds')}")
         loaded = await asyncio.to_thread(load_scenario, self._path, changes)
-        await LocalRun(loaded, self._folder, self._command, self._on_progress, remote=world).play()
+        ignored = ignored_keys(self._loaded.scenario, "remote")
+        run = LocalRun(
+            loaded,
+            self._folder,
+            self._command,
+            self._on_progress,
+            remote=world,
+            ignored=ignored,
+            point_ids=world.point_ids,
+        )
+        self._warn([*run.warnings, *warnings_in_mode(self._loaded.scenario, "remote")])
+        try:
+            await run.play()
+        finally:  # also when interrupted; after the export, so that the audit sees what the history has
+            if held := await give_back(world, self._folder.nodes, run.driver_suffix):
+                what = f"{held:,} of this run's reservations and sessions"
+                self._warn([f"the nodes did not release {what}; they end by the points' terms"])
 
     async def _points(self) -> list[str]:
         """Return overrides that name the nodes' own points files, for nodes without one in the scenario.

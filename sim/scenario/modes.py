@@ -2,7 +2,10 @@
 effect in a mode.
 """
 
-from collections.abc import Iterable
+import re
+from collections.abc import Iterable, Iterator, Sequence
+
+from pydantic import BaseModel
 
 from nodes.documents import DocumentError
 from nodes.documents.problems import Problem
@@ -10,21 +13,110 @@ from sim.scenario.faults import LOCAL_KINDS
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Client, Scenario
 from sim.scenario.virtual import Virtual
+from sim.wording import listed, number
 
 _ONLY_VIRTUAL = "happens in virtual runs only"
 _NO_REMOTE_FAULTS = "a remote run injects no faults: it has no control over the nodes"
+_NO_REMOTE_CHARGERS = "a remote run creates no chargers; list the nodes' own under points, instead of chargers"
 
 
-_REAL_TIME = ("time.scale", "generator", "client.connections_max")
-"""Settings that concern local and remote runs only."""
-_NODES = ("faults", "random_faults", "virtual", "client", "network.strategy", "network.stations")
-"""Settings that concern the nodes, and messages to and between them."""
+_ALL = frozenset({"virtual", "model", "local", "remote"})
+_WITH_NODES = _ALL - {"model"}
+_OWN_POINTS = _ALL - {"remote"}
+_REAL = frozenset({"local", "remote"})
+_SIMULATED = _ALL - _REAL
+_VIRTUAL = frozenset({"virtual"})
+
+
+def _each(part: str, keys: str, modes: frozenset[str]) -> dict[str, frozenset[str]]:
+    return {f"{part}.{key}".removeprefix("."): modes for key in keys.split()}
+
+
+_PLAYED_IN: dict[str, frozenset[str]] = {
+    **_each("", "name description seed extends slo sweep", _ALL),
+    **_each("time", "time_zone duration_s drain_s", _ALL),
+    **_each("time", "start", _OWN_POINTS),
+    **_each("time", "scale", _REAL),
+    **_each("network", "nodes area points_files", _ALL),
+    **_each("network", "points_per_node terms currency", _OWN_POINTS),
+    **_each("network", "strategy", _WITH_NODES - {"remote"}),
+    **_each("network", "stations", _VIRTUAL),
+    **_each("network.kinds[]", "max_power_w connector price_per_kwh_minor share", _OWN_POINTS),
+    **_each("network.kinds[]", "mtbf_h repair_h", _SIMULATED),
+    **_each("network.sites[]", "name node location points vehicles_per_day vehicles_per_h arrivals classes", _ALL),
+    **_each("network.sites[].chargers", "max_power_w connector price_per_kwh_minor count", _OWN_POINTS),
+    **_each("network.sites[].chargers", "mtbf_h repair_h out_of_service", _SIMULATED),
+    **_each("fleet", "vehicles rate_per_h arrivals popularity_zipf_s candidates look_radius_m meter_every_s", _ALL),
+    **_each("fleet", "classes replay only", _ALL),
+    **_each("", "faults", _WITH_NODES - {"remote"}),
+    **_each("", "random_faults", _VIRTUAL),
+    **_each("virtual", "crowds_per_hour crowd_size through_api", _WITH_NODES),
+    **_each("virtual", "latency_ms links fsync_ms read_ms boot_s clock_skew_ms shuffle buggify limits", _VIRTUAL),
+    **_each("virtual", "crash_at_commit_share repeat_share operator_acts_per_hour nuisance_per_hour", _VIRTUAL),
+    **_each("virtual", "view_reads_per_hour point_reads_per_hour settle_s", _VIRTUAL),
+    **_each("client", "timeout_ms retries_max", _WITH_NODES),
+    **_each("client", "connections_max", _REAL),
+    **_each("generator", "late_ms_p99_max begun_share_max", _REAL),
+}
+"""The modes that play each key, with all keys within it. The others refuse it (``check_local``, ``check_remote``), or name
+it as ignored. Every key of the schema has to be here (``tests/sim/scenario/test_modes.py``)."""
+
+_OF_CLOCKS = ("time.", "generator.")
+"""Keys that say how a run relates to the wall clock. A mode that ignores them still answers the same question."""
+_WHY_IGNORED = {
+    "virtual": "in virtual time, which has no wall clock and no limit of connections",
+    "model": "without nodes",
+    "local": "in a local run, whose network, disks and clocks are real, and which plays only vehicles and crowds",
+    "remote": "in a remote run, which begins now, takes nodes and points as they are, and plays only vehicles and crowds",
+}
 
 
 def without_effect(paths: Iterable[str], *, has_nodes: bool) -> list[str]:
     """Return the settings, given by path, that change nothing in a virtual run, or in one without nodes."""
-    settings = _REAL_TIME if has_nodes else (*_REAL_TIME, *_NODES)
-    return [path for path in paths if any(f"{path}.".startswith(f"{each}.") for each in settings)]
+    mode = "virtual" if has_nodes else "model"
+    return [path for path in paths if _is_ignored(re.sub(r"\.\d+\b", "[]", path), mode)]
+
+
+def _is_ignored(path: str, mode: str) -> bool:
+    """Whether a mode plays nothing of a key or a part of the scenario."""
+    own = f"{path}.".replace("[]", "")
+    keys = ((f"{key}.".replace("[]", ""), modes) for key, modes in _PLAYED_IN.items())
+    found = [modes for key, modes in keys if own.startswith(key) or key.startswith(own)]
+    return bool(found) and not any(mode in modes for modes in found)
+
+
+def ignored_keys(scenario: Scenario, mode: str) -> list[str]:
+    """Return the keys that the scenario changes from their defaults, and that have no effect in a mode."""
+    return list(dict.fromkeys(_ignored_in(scenario, "", mode)))
+
+
+def _ignored_in(part: BaseModel, path: str, mode: str) -> Iterator[str]:
+    for name, field in type(part).model_fields.items():
+        value, key = getattr(part, name), f"{path}.{name}".removeprefix(".")
+        if name not in part.model_fields_set or value is None or value == field.default:
+            continue
+        if _is_ignored(key, mode):
+            yield key
+        elif key not in _PLAYED_IN:
+            for each in value if isinstance(value, list) else [value]:
+                if isinstance(each, BaseModel):
+                    yield from _ignored_in(each, key, mode)
+
+
+def is_of_clocks(key: str) -> bool:
+    """Whether a key only says how a run relates to the wall clock."""
+    return f"{key}.".startswith(_OF_CLOCKS)
+
+
+def ignored_words(keys: Sequence[str], mode: str) -> str:
+    """Return that these keys have no effect in a mode, and why."""
+    return f"{listed(keys)} {'has' if len(keys) == 1 else 'have'} no effect {_WHY_IGNORED[mode]}"
+
+
+def warnings_in_mode(scenario: Scenario, mode: str) -> list[str]:
+    """Return the warning about ignored keys that would change the answer, in a mode with nodes."""
+    keys = [key for key in ignored_keys(scenario, mode) if not is_of_clocks(key)]
+    return [ignored_words(keys, mode)] if keys else []
 
 
 def ignored_without_nodes(scenario: Scenario) -> list[str]:
@@ -52,13 +144,13 @@ def warnings_without_nodes(scenario: Scenario) -> list[str]:
 def check_local(loaded: LoadedScenario) -> None:
     """Check that a scenario can run on real processes. Raises ``DocumentError`` with every problem and its position.
 
-    The section ``virtual`` is ignored: real networks, disks and clocks can't be configured.
+    What it ignores is in ``ignored_keys``.
     """
     problems = []
-    for number, fault in enumerate(loaded.scenario.faults):
+    for at, fault in enumerate(loaded.scenario.faults):
         if fault.kind not in LOCAL_KINDS:
             message = f"{fault.kind} {_ONLY_VIRTUAL}; local runs have {', '.join(LOCAL_KINDS)}"
-            problems.append(loaded.problem(("faults", number, "kind"), message))
+            problems.append(loaded.problem(("faults", at, "kind"), message))
     for kind, rate in loaded.scenario.random_faults.rates():
         if rate.per_hour:
             message = f"{kind} at random {_ONLY_VIRTUAL}; list the faults of a local run under 'faults'"
@@ -72,16 +164,21 @@ def check_local(loaded: LoadedScenario) -> None:
 
 
 def check_remote(loaded: LoadedScenario) -> None:
-    """Check that a scenario has no faults. Raises ``DocumentError`` with every problem and its position."""
+    """Check that a scenario can run on nodes as they are. Raises ``DocumentError`` with every problem and its position."""
     scenario = loaded.scenario
     problems = [
-        loaded.problem(("faults", number, "kind"), f"{fault.kind}: {_NO_REMOTE_FAULTS}")
-        for number, fault in enumerate(scenario.faults)
+        loaded.problem(("faults", at, "kind"), f"{fault.kind}: {_NO_REMOTE_FAULTS}")
+        for at, fault in enumerate(scenario.faults)
     ]
     problems += [
         loaded.problem(("random_faults", kind), _NO_REMOTE_FAULTS)
         for kind, rate in scenario.random_faults.rates()
         if rate.per_hour
+    ]
+    problems += [
+        loaded.problem(("network", "sites", at), _NO_REMOTE_CHARGERS)
+        for at, site in enumerate(scenario.network.sites)
+        if site.points is None
     ]
     problems += _stations_problems(loaded)
     problems += _outage_problems(loaded)
@@ -125,5 +222,11 @@ def check_rate(loaded: LoadedScenario, rate: float) -> None:
     """Check that the nodes' clocks run at the scenario's ``time.scale``, up to 1 %. Raises ``DocumentError``."""
     scale = loaded.scenario.time.scale
     if abs(rate - scale) > 0.01 * scale:
-        message = f"the nodes' time runs {rate:g} times as fast as the clock, the scenario's {scale:g} times"
-        raise DocumentError([loaded.problem(("time", "scale"), f"{message}; --set time.scale={rate:g}")])
+        message = f"the nodes' time runs {_speed(rate)} as the clock, the scenario's {_speed(scale)}"
+        raise DocumentError(
+            [loaded.problem(("time", "scale"), f"{message}; --set time.scale={number(rate, 4, grouped=False)}")]
+        )
+
+
+def _speed(rate: float) -> str:
+    return "as fast" if rate == 1 else f"{number(rate, 4)} times as fast"

@@ -33,7 +33,7 @@ class Link(ScenarioModel):
 
 
 class Virtual(ScenarioModel):
-    """The simulated world of a virtual run. Local and remote runs ignore it."""
+    """The simulated world of a virtual run. Local and remote runs play only its crowds, and name the keys that they ignore."""
 
     latency_ms: DurationMs = Distribution(lognormal=(2, 0.5))
     """One-way latency of a message. The default has the median of a cloud region, and a long tail."""
@@ -65,7 +65,7 @@ class Virtual(ScenarioModel):
     """Share of the vehicles' requests that are sent twice at once, as if the network duplicated them."""
     crowds_per_hour: PerHour = 0
     """How often many drivers request the same point at the same moment, for the same window or consecutive ones.
-    Those who get one cancel it."""
+    Those who get one cancel it. The time to the next crowd counts from when the last one has left."""
     crowd_size: Annotated[int, Field(ge=2, le=1_000)] = 8
     """Number of drivers in a crowd."""
     operator_acts_per_hour: PerHour = 0

@@ -20,6 +20,10 @@ from sim.worlds.credentials import Credentials
 from sim.worlds.local_convergence import stops_in_doubt
 
 _ROWS_AT_ONCE = 500
+_BUSY = (429, 503)
+_EXPORT_WAIT_S = 60.0
+"""Twice the time after which a node closes a connection that is not read."""
+_EXPORT_PAUSE_S = 0.5
 _STATUSES = {
     401: "an operator's token is required (--token-file or RECARGA_TOKEN)",
     403: "the token is not an operator's, or is for other nodes (--token-file or RECARGA_TOKEN)",
@@ -71,11 +75,22 @@ async def _write(connection: Connection, url: str, lines: AsyncIterator[Json]) -
     raise RemoteError(f"{url}: the export ended early, after {count + len(rows)} rows")
 
 
+async def _export(session: aiohttp.ClientSession, url: str, table: str) -> aiohttp.ClientResponse:
+    """Request an export. A node allows one at a time, so wait for that of another run, or of an interrupted one."""
+    deadline_s = time.monotonic() + _EXPORT_WAIT_S
+    while True:
+        answer = await session.get(f"{url}/v1/export/{table}")
+        if answer.status not in _BUSY or "Retry-After" not in answer.headers or time.monotonic() > deadline_s:
+            return answer
+        answer.release()
+        await asyncio.sleep(_EXPORT_PAUSE_S)
+
+
 async def _lines(session: aiohttp.ClientSession, url: str, table: str) -> AsyncIterator[Json]:
     """Yield the records of an export, at least one. Raises ``RemoteError``."""
     is_empty = True
     try:
-        async with session.get(f"{url}/v1/export/{table}") as answer:
+        async with await _export(session, url, table) as answer:
             if answer.status != 200:
                 raise RemoteError(f"{url}: {_STATUSES.get(answer.status, await answer.text())} ({answer.status})")
             async for line in answer.content:
@@ -122,6 +137,8 @@ class RemoteWorld:
     def __init__(self, targets: Sequence[str], folder: Path, credentials: Credentials) -> None:
         self.urls: dict[str, str] = {}
         self.time = CivilTime(0.0, 0.0, 1.0)
+        self.point_ids: set[str] = set()
+        """All points of the nodes, also those that vehicles can't use; known after ``fetch_points``."""
         self._targets = [url.rstrip("/") for url in targets]
         self._folder = folder
         self.credentials = credentials
@@ -149,9 +166,9 @@ class RemoteWorld:
         self._folder.mkdir(parents=True, exist_ok=True)
         async with self._session() as session:
             for node_id, url in self.urls.items():
-                entries = [
-                    entry for item in await _points_of(session, node_id, url) if (entry := _points_file_entry(item))
-                ]
+                items = await _points_of(session, node_id, url)
+                self.point_ids.update(item["id"] for item in items)
+                entries = [entry for item in items if (entry := _points_file_entry(item))]
                 if not entries:
                     raise RemoteError(f"{url}: {node_id} has no points with coordinates and a connector")
                 files[node_id] = self._folder / f"{node_id}.points.json"

@@ -104,7 +104,8 @@ def test_a_kind_of_request_is_told_in_words() -> None:
         (17.42, "17.4"),
         (0.982, "0.982"),
         (1_184.3, "1,184"),
-        (3e-8, "3.0e-08"),
+        (3e-8, "0.00000003"),
+        (0.1 + 0.2 - 0.3, "0"),
     ],
 )
 def test_a_figure_has_three_digits_that_count(value: float | None, words: str) -> None:

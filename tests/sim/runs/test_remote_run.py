@@ -151,7 +151,11 @@ async def test_targets_that_do_not_match_the_scenario_are_rejected(network: Loca
     for urls, changes, words in (
         ([one], (), f"there is no server2 among the targets, which are server1 at {one}"),
         ([one, other], ("network.nodes=[server1]",), "the scenario names server1 only"),
-        ([one, other], ("time.scale=60",), "the nodes' time runs 1 times as fast as the clock"),
+        (
+            [one, other],
+            ("time.scale=60",),
+            "the nodes' time runs as fast as the clock, the scenario's 60 times as fast",
+        ),
         ([one, other], (f"network.points_files.server1={points}",), "server1 has no elsewhere"),
     ):
         with pytest.raises(DocumentError, match=words):

@@ -1,0 +1,48 @@
+"""The fleet's client for real nodes, to each of which it has a limited number of connections."""
+
+import asyncio
+from collections.abc import Coroutine
+from dataclasses import dataclass, field
+from typing import Any
+
+from nodes.records import Answer
+from nodes.request import Request
+from sim.fleet.client import FleetClient, Identity
+from sim.fleet.request_outcome import RequestOutcome
+from sim.history import Json
+
+
+@dataclass(slots=True)
+class PooledClient(FleetClient):
+    """A request waits for one of ``client.connections_max`` connections before it is recorded as sent.
+
+    So the wait is lateness of the load generator. In the HTTP library's own queue it would be taken for the network's
+    latency, and use up the request's timeout.
+    """
+
+    connection_waits: int = field(init=False, default=0)
+    """Number of scheduled requests that found no free connection."""
+    _connections: dict[str, asyncio.Semaphore] = field(init=False, default_factory=dict)
+
+    async def _send_and_record(
+        self,
+        caller: Identity,
+        f: str,
+        node_id: str,
+        answering: Coroutine[Any, Any, Answer],
+        intended_ns: int | None,
+        invoke: Json,
+        request: Request | None = None,
+    ) -> RequestOutcome:
+        if node_id not in self._connections:
+            self._connections[node_id] = asyncio.Semaphore(self.scenario.client.connections_max)
+        connections = self._connections[node_id]
+        if connections.locked() and intended_ns is not None:
+            self.connection_waits += 1
+        try:
+            async with connections:
+                return await FleetClient._send_and_record(  # noqa: SLF001 - ``super()`` fails in a dataclass with slots
+                    self, caller, f, node_id, answering, intended_ns, invoke, request
+                )
+        finally:
+            answering.close()  # never started if the run ended during the wait

@@ -1,0 +1,117 @@
+"""Figures as people write them, for every message, table and page of the laboratory: no exponents, no noise of floating point."""
+
+from collections.abc import Iterable, Sequence
+from decimal import Decimal
+
+NOTHING = "\N{EN DASH}"
+"""Shown in place of a missing figure."""
+
+
+def number(value: float, digits: int = 12, *, grouped: bool = True) -> str:
+    """``1,000``, ``0.3``, ``0.00002``: rounded to significant ``digits``, but never before the point.
+
+    The default shows a value as the user gave it. Not ``grouped``, it can be written in a scenario.
+    """
+    rounded = f"{value:.0f}" if abs(value) >= 10 ** (digits - 1) else f"{value:.{digits}g}"
+    return format(Decimal(rounded) + 0, ",f" if grouped else "f")  # + 0: no sign of -0
+
+
+def percent(part: float, digits: int = 3) -> str:
+    """``5 %``, ``0.02 %``, ``1,200 %``: a share with significant ``digits``."""
+    return f"{number(100 * part, digits)} %"
+
+
+def whole(number: float | None) -> str:
+    """``5,553``."""
+    return NOTHING if number is None else f"{number:,.0f}"
+
+
+def count(number: int, noun: str) -> str:
+    """``1 point``, ``60 points``."""
+    return f"{number:,} {noun}{'' if number == 1 else 's'}"
+
+
+def times(number: int) -> str:
+    """``once``, ``twice``, ``3 times``."""
+    return {1: "once", 2: "twice"}.get(number, f"{number:,} times")
+
+
+def decimal(number: float | None, digits: int = 1) -> str:
+    """``4.7``."""
+    return NOTHING if number is None else f"{number:,.{digits}f}"
+
+
+def share(part: float, all_of: float) -> str:
+    """``8.5 %``; never 0 % for a value above 0, and never 100 % for one below 1."""
+    if not all_of:
+        return NOTHING
+    value = 100 * part / all_of
+    if 0 < value < 0.05:
+        return "< 0.1 %"
+    if 99.95 <= value < 100:
+        return "> 99.9 %"
+    return f"{value:.0f} %" if value in (0, 100) else f"{value:,.1f} %"
+
+
+def figure(value: float | None) -> str:
+    """``0.982``, ``17.4``, ``6,454``: three significant digits, or all of a whole number."""
+    return NOTHING if value is None else number(round(value, 9), 3)
+
+
+def margin(value: float | None) -> str:
+    """``+28.4``, with a sign: above 0, the limit holds."""
+    if value is None:
+        return NOTHING
+    sign = "+" if value > 0 else "\N{MINUS SIGN}" if value < 0 else "\N{PLUS-MINUS SIGN}"
+    return f"{sign}{figure(abs(value))}"
+
+
+def size(number: float | None) -> str:
+    """``0.4 MB``, ``12.3 MB``."""
+    return NOTHING if number is None else f"{number / 1e6:,.1f} MB"
+
+
+def milliseconds(value: float | None) -> str:
+    """``0.42``, ``7.99``, ``98.5``, ``1,234``: three significant digits."""
+    if value is None:
+        return NOTHING
+    return f"{value:.2f}" if value < 9.995 else f"{value:.1f}" if value < 99.95 else f"{value:,.0f}"
+
+
+def duration(seconds: float | None) -> str:
+    """``0.8 s``, ``72 s``, ``9 min 1 s``, ``3 h``, ``2 d 4 h``."""
+    if seconds is None:
+        return NOTHING
+    if seconds < 0:
+        return f"\N{MINUS SIGN}{duration(-seconds)}"
+    if seconds < 9.95:
+        return f"{seconds:.1f} s".replace(".0 s", " s")
+    whole_s = round(seconds)
+    if whole_s < 100:
+        return f"{whole_s} s"
+    units = ((86_400, "d"), (3_600, "h"), (60, "min"), (1, "s"))
+    at = next(at for at, (size, _) in enumerate(units) if whole_s >= size)
+    big, rest = divmod(whole_s, units[at][0])
+    small = rest // units[at + 1][0]
+    return f"{big} {units[at][1]}" + (f" {small} {units[at + 1][1]}" if small else "")
+
+
+def energy(energy_wh: float | None) -> str:
+    """``3,664.7 kWh``."""
+    return NOTHING if energy_wh is None else f"{energy_wh / 1000:,.1f} kWh"
+
+
+def power(power_w: float | None) -> str:
+    """``22 kW``, ``7.4 kW``."""
+    return NOTHING if power_w is None else f"{power_w / 1000:,.1f}".removesuffix(".0") + " kW"
+
+
+def listed(parts: Iterable[str]) -> str:
+    """``a, b and c``."""
+    found: Sequence[str] = [part for part in parts if part]
+    return found[0] if len(found) == 1 else f"{', '.join(found[:-1])} and {found[-1]}" if found else ""
+
+
+def sentence(text: str) -> str:
+    """Return the text with a capital letter and a full stop."""
+    return f"{text[:1].upper()}{text[1:].rstrip('.')}." if text else ""
