@@ -34,7 +34,7 @@ from nodes.domain.session import Session
 from nodes.domain.transaction_rules import transaction_of
 from nodes.errors import DeadlineExceeded, StoreError, StoreFailed
 from nodes.ports import Buggify, Clock
-from nodes.problems import PRECONDITION_FAILED, STATION_OFFLINE, problem, refusal_answer
+from nodes.problems import PRECONDITION_FAILED, STATION_NOT_READY, STATION_OFFLINE, problem, refusal_answer
 from nodes.records import Answer, CachedResponse, Witness
 from nodes.request import is_query, is_trip_action
 from nodes.store.journal import Journal
@@ -61,6 +61,8 @@ class ActorContext:
     """Called with the id of a point that was created or changed by its operator."""
     is_offline: Callable[[str], bool] = lambda _point_id: False
     """Whether a point has a charging station at which nothing can be started now."""
+    why_not_ready: Callable[[Point], str | None] = lambda _point: None
+    """Returns why nothing can be started at a point's charging station although it is connected, if so."""
 
 
 class PointActor:
@@ -200,10 +202,8 @@ class PointActor:
                 return refusal_answer(UnknownPoint(self.point.id), None)
             return query_answer(action, self.point, self._subject(envelope), self.witness, now_ms)
         assert not is_trip_action(action), "the trip coordinator executes these"
-        if isinstance(action, (PlugIn, StartReservation)) and self._context.is_offline(self.point.id):
-            return problem(
-                STATION_OFFLINE, f"the charging station of {self.point.id} is not connected", witness=self.witness
-            )
+        if isinstance(action, (PlugIn, StartReservation)) and (refusal := self._station_refusal()) is not None:
+            return refusal
         decision = decide(envelope.assumed or self.point, action, now_ms)
         if isinstance(decision, Refusal):
             ended = None
@@ -217,6 +217,14 @@ class PointActor:
             subject = self._unchanged(action)
         assert subject is not None, f"{type(action).__name__} is about nothing"
         return success_answer(action, subject, self.witness, now_ms, changed=bool(decision), point=self.point)
+
+    def _station_refusal(self) -> Answer | None:
+        """Return the response to a start that the point's charging station would not carry out."""
+        if self._context.is_offline(self.point.id):
+            detail = f"the charging station of {self.point.id} is not connected"
+            return problem(STATION_OFFLINE, detail, witness=self.witness)
+        reason = self._context.why_not_ready(self.point)
+        return None if reason is None else problem(STATION_NOT_READY, reason, witness=self.witness)
 
     def _unchanged(self, command: Command) -> Subject | None:
         """Return what a command is about that changed nothing."""

@@ -19,6 +19,10 @@ _TRIES = 5
 _PAUSE_S = 0.2
 IN_USE = ("Charging", "SuspendedEV", "SuspendedEVSE", "Occupied")
 """States of a connector that may have a transaction."""
+CHARGING = ("Charging", "SuspendedEV", "SuspendedEVSE")
+"""States of a connector that has a transaction. OCPP 2.0.1 has none of them."""
+IDLE = ("Available", "Reserved", "Preparing", "Finishing", "Unavailable")
+"""States of a connector that has no transaction."""
 _OF_EVSE = ("Occupied", "Reserved", "Available", "Faulted", "Unavailable")
 """An EVSE has the first of these states that one of its plugs has."""
 _PLUGS_MAX = 16

@@ -1,70 +1,45 @@
-"""All stations of a node: who is connected, and what they have to do when something happens to their points."""
+"""All stations of a node: their connections, calls to them, and who has to know what happens."""
 
 import asyncio
 from collections.abc import Callable, Coroutine, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import DropSession
-from nodes.domain.events import SessionMetered, SessionSettled
+from nodes.domain.events import SessionMetered, SessionSettled, SessionStarted
 from nodes.domain.point import Point
-from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.station import Registration, Station, canonical_tag
 from nodes.errors import NodeBusy, RequestError, StoreError
 from nodes.ocpp.connection import Connection, Disconnected, Link, TryLater
-from nodes.ocpp.messages import ACCEPTING, Call, Dialect, number_for, status_in
+from nodes.ocpp.forgotten_charges import ForgottenCharges
+from nodes.ocpp.instructions import RESERVE_AHEAD_MS as RESERVE_AHEAD_MS  # noqa: PLC0414 - released here
+from nodes.ocpp.instructions import Instructions
+from nodes.ocpp.messages import ACCEPTING, Call, Dialect, status_in
 from nodes.ocpp.registry import StationRegistry
-from nodes.ocpp.schemas import CallFailed, Version
+from nodes.ocpp.schemas import CallFailed, Json, Version
 from nodes.ocpp.station import StationActor
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
-from nodes.ports import Clock, Store, Timer
+from nodes.ports import Clock, Store
 from nodes.records import JournalEvent
 from nodes.request import Ask, Request
 
 CALL_TIMEOUT_S = 30.0
 """Stations answer within seconds, even over a bad mobile network."""
-RESERVE_AHEAD_MS = 900_000
-"""A station learns of a reservation this long before its start. Until then everybody may charge there."""
 PLUG_IN_S = 180.0
 """How long a driver who starts by app has to plug in. Stations wait one or two minutes (``ConnectionTimeOut``)."""
 QUIET_MS = 10_000
 """A station that connects again needn't boot. One that says nothing for that time is ready to take calls."""
-_UNINTERESTING = (SessionMetered, SessionSettled)
-_ENDED_HERE = ("driver", "window-over", "fault")
-"""Reasons of sessions that ended without their station, which has to be told."""
-
-
-@dataclass(slots=True)
-class _Told:
-    """What a station has been told about a point."""
-
-    is_inoperative: bool | None = False
-    """None: unknown, because it refused, or its answer was lost."""
-    session_id: str | None = None
-    """The session that it was to begin."""
-    stopped: str | None = None
-    """The session that it was to end."""
-    reservation: tuple[str, int, int] | None = None
-    """The reservation that it keeps, its number there, and until when it keeps it."""
-    has_old_card: bool = False
-    """Whether the card of that reservation may have been deleted."""
-    may_have_forgotten: bool = False
-    """Whether it has connected again since it was told of that reservation."""
-    refused: str | None = None
-    """The reservation that it can't keep, until its connector has another state."""
-    timer: Timer | None = None
-    """Fires when it has to know the next reservation."""
 
 
 class StationGateway:
     """Connects stations with the points of a node.
 
-    What stations report becomes commands to points (``StationActor``). What happens to points becomes calls to stations: a
-    driver starts or stops by app, a window ends, a reservation begins soon or is cancelled, maintenance.
+    What stations report becomes commands to points (``StationActor``), and so does what they leave unsaid
+    (``ForgottenCharges``). What happens to points becomes calls to stations (``Instructions``).
     """
 
     def __init__(
@@ -78,20 +53,31 @@ class StationGateway:
         self._clock = clock
         self._ask = ask
         self._check_history = check_history
-        self._told: dict[str, _Told] = {}
+        self.instructions = Instructions(self, server, clock)
+        self._forgotten = ForgottenCharges(self, clock)
         self._tasks: dict[str, asyncio.Task[None]] = {}
-        self._again: set[str] = set()
         self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
         """Stations that have reported the states of their connectors to an earlier process of this node."""
         self._calls = 0
         self._is_closed = False
+        server.why_not_ready = self._why_not_ready
 
     def start(self) -> None:
         """Give drivers who had started by app, when the node was stopped, the time to plug in."""
         for point_id in self.registry.connectors:
             point = self._server.point(point_id)
             if point is not None and point.session is not None and point.session.station_id is None:
-                self.later(PLUG_IN_S, partial(self._drop, point, point.session))
+                self.instructions.on_recovered(point_id, point.session.id)
+                self.await_plug_in(point, point.session)
+
+    def await_plug_in(self, point: Point, session: Session) -> None:
+        """End a session that was started by app unless its station begins it in time."""
+        self.later(PLUG_IN_S, partial(self.drop, point, session))
+
+    async def drop(self, point: Point, session: Session) -> None:
+        """End a session that the station hasn't begun."""
+        if point.session is session and session.station_id is None:
+            await self._ask(Request(point.id, DropSession(session.id)))
 
     def connect(self, station_id: str, version: Version, link: Link, certificate_name: str | None = None) -> Connection:
         """Begin a connection. An older one of the same station is closed. Raises ``NodeBusy``.
@@ -159,25 +145,29 @@ class StationGateway:
         _hang_up(actor)  # it may have connected again
         for each in actor.record.connectors:
             if self.registry.connectors.get(each.point_id, (actor.id, 0))[0] == actor.id:
-                told = self._told.pop(each.point_id, None)
-                if told is not None and told.timer is not None:
-                    told.timer.cancel()
+                self.instructions.forget(each.point_id)
         self._forget(actor.id)
         self._seen_before.discard(actor.id)
         await self.registry.delete(actor.id)
 
     def on_card_deleted(self, driver_id: str) -> None:
         """Tell stations again of a driver's reservations: they keep a connector for one card."""
-        for point_id in self._told:
-            point = self._server.point(point_id)
-            if point is not None and (first := point.first()) is not None and first.driver_id == driver_id:
-                self._told[point_id].has_old_card = True
-                self._sync(point_id)
+        self.instructions.on_card_deleted(driver_id)
 
     def is_offline(self, point_id: str) -> bool:
         """Whether a point has a station that is not connected, or may not charge."""
         place = self.registry.connectors.get(point_id)
         return point_id in self.registry.closed if place is None else self.actor(place[0]).connection is None
+
+    def _why_not_ready(self, point: Point) -> str | None:
+        """Return why a start by app would not reach a car at a station that is connected, if it wouldn't."""
+        if self._forgotten.is_doubted(point):
+            return "the station hasn't reported the end of the last charge; try again in half a minute"
+        return None
+
+    def _connector_of(self, point_id: str) -> tuple[StationActor, int, Point] | None:
+        place, point = self.registry.connectors.get(point_id), self._server.point(point_id)
+        return None if place is None or point is None else (self.actor(place[0]), place[1], point)
 
     def connected(self) -> Iterable[str]:
         """Return the ids of the stations that are connected."""
@@ -200,13 +190,13 @@ class StationGateway:
     def on_ready(self, station: Station) -> None:
         """A station has connected and been accepted, or its operator has changed it: tell it what it has to know."""
         for each in station.connectors:
-            told = self._told.get(each.point_id) or _Told()
-            if told.timer is not None:
-                told.timer.cancel()
-            # Maintenance may have ended, and a reservation been cancelled, while it was away.
-            is_inoperative = None if each.connector in station.inoperative else False
-            self._told[each.point_id] = _Told(is_inoperative, reservation=told.reservation, may_have_forgotten=True)
-            self._sync(each.point_id)
+            self.instructions.on_ready(each.point_id, may_be_inoperative=each.connector in station.inoperative)
+
+    def on_boot(self, station: Station) -> None:
+        """See ``StationHost.on_boot``."""
+        for each in station.connectors:
+            if (place := self._connector_of(each.point_id)) is not None and place[0].id == station.id:
+                self._forgotten.on_boot(*place)
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Tell stations what has happened to their points."""
@@ -214,8 +204,13 @@ class StationGateway:
         if not connectors:
             return
         for stamped in events:
-            if stamped.point_id in connectors and not isinstance(stamped.event, _UNINTERESTING):
-                self._sync(stamped.point_id)
+            point_id, event = stamped.point_id, stamped.event
+            if point_id not in connectors or isinstance(event, SessionMetered):
+                continue
+            if isinstance(event, SessionStarted) and (place := self._connector_of(point_id)) is not None:
+                self._forgotten.on_started(*place)
+            if not isinstance(event, SessionSettled) or self.instructions.stops.is_pending(point_id):
+                self.instructions.update(point_id)
 
     def close(self) -> None:
         """Close all connections. Stations keep what they measure until they can connect again."""
@@ -245,110 +240,33 @@ class StationGateway:
         return point.session.id_tag == canonical_tag(id_tag) and not is_over
 
     def on_status(self, point_id: str) -> None:
-        """A connector has a new state, so it may be able to keep a reservation now."""
-        if (told := self._told.get(point_id)) is not None and told.refused is not None:
-            told.refused = None
-            self._sync(point_id)
+        """See ``StationHost.on_status``."""
+        if (place := self._connector_of(point_id)) is not None:
+            self._forgotten.on_status(*place)
+        self.instructions.on_status(point_id)
 
-    def _sync(self, point_id: str) -> None:
-        """Compare what a station was told about a point with the point, and tell it the rest."""
-        if point_id in self._tasks:
-            self._again.add(point_id)
-        elif not self._is_closed:
-            self._tasks[point_id] = asyncio.get_running_loop().create_task(self._sync_all(point_id))
+    async def is_running(self, actor: StationActor, connector: int, session: Session) -> bool | None:
+        """Ask a station whether a session's transaction goes on. None: it doesn't say.
 
-    async def _sync_all(self, point_id: str) -> None:
-        try:
-            while True:
-                self._again.discard(point_id)
-                await self._tell(point_id)
-                if point_id not in self._again:
-                    break
-        except StoreError:
-            pass  # the node says why, and stops
-        finally:
-            del self._tasks[point_id]
-
-    async def _tell(self, point_id: str) -> None:
-        place, point = self.registry.connectors.get(point_id), self._server.point(point_id)
-        if place is None or point is None:
-            return
-        station_id, connector = place
-        actor, told = self.actor(station_id), self._told.setdefault(point_id, _Told())
-        await self._tell_session(actor, connector, point, told)
-        if actor.connection is None or not actor.is_ready:
-            return
-        session = _still_charging(point, station_id)
-        if session is not None and session.id != told.stopped and session.transaction_id is not None:
-            told.stopped = session.id
-            await self.call(actor.id, actor.dialect.stop(session.transaction_id))
-        if (is_inoperative := point.maintenance) is not told.is_inoperative:  # it may change during the call
-            call = actor.dialect.set_available(connector, is_available=not is_inoperative)
-            self._note_inoperative(station_id, connector, may_be=True)
-            told.is_inoperative = is_inoperative if await self.call(actor.id, call) else None
-            self._note_inoperative(station_id, connector, may_be=told.is_inoperative is not False)
-        await self._tell_reservation(actor, connector, point, told)
-
-    def _note_inoperative(self, station_id: str, connector: int, *, may_be: bool) -> None:
-        if (station := self.registry.find(station_id)) is not None and not self._is_closed:
-            connectors = {*station.inoperative, connector} if may_be else {*station.inoperative} - {connector}
-            self.registry.note(replace(station, inoperative=tuple(sorted(connectors))))
-
-    async def _tell_session(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
-        """Let the station begin a session that was started through the API."""
-        session = point.session
-        if session is None or session.station_id is not None or told.session_id == session.id:
-            return
-        told.session_id = session.id
-        card = await self.registry.card_of(session.driver_id)
-        if actor.connection is None or not await self.call(
-            actor.id, actor.dialect.start(connector, card, number_for(session.id))
-        ):
-            await self._drop(point, session)
-        else:
-            self.later(PLUG_IN_S, lambda: self._drop(point, session))
-
-    async def _drop(self, point: Point, session: Session) -> None:
-        """End a session that the station hasn't begun."""
-        if point.session is session and session.station_id is None:
-            await self._ask(Request(point.id, DropSession(session.id)))
-
-    async def _tell_reservation(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
-        """Let the station keep the connector for a reservation that begins soon, and take it back if it is cancelled."""
-        wanted = self._soon(point, told)
-        kept, has_old_card, told.has_old_card = told.reservation, told.has_old_card, False
-        if kept is not None and (wanted is None or kept[0] != wanted.id or has_old_card):
-            told.reservation = None
-            is_used = point.session is not None and point.session.reservation_id == kept[0]
-            if not is_used and self._clock.now_ms() < kept[2]:  # a station forgets what is used or over by itself
-                await self.call(actor.id, actor.dialect.cancel_reservation(kept[1]))
-        if told.may_have_forgotten:
-            told.reservation, told.may_have_forgotten = None, False
-        if wanted is None or told.reservation is not None or told.refused == wanted.id:
-            return
-        card = await self.registry.card_of(wanted.driver_id)
-        number, until_ms = number_for(wanted.id), point.no_show_ms(wanted)
-        if await self.call(actor.id, actor.dialect.reserve(connector, card, number, until_ms)):
-            told.reservation = wanted.id, number, until_ms
-        else:
-            told.refused = wanted.id
-
-    def _soon(self, point: Point, told: _Told) -> Reservation | None:
-        """Return the reservation that the station has to know now. If one comes later, it is looked for again then."""
-        if told.timer is not None:
-            told.timer.cancel()
-        first = point.first()
-        if first is None or first.status is not ReservationStatus.RESERVED or point.session is not None:
+        OCPP 1.6 has no such question. There the station is asked to report the connector's state.
+        """
+        if actor.dialect.version is Version.V1_6:
+            await self.status_of(actor.id, actor.dialect.ask_status(connector))
             return None
-        wait_ms = first.start_ms - RESERVE_AHEAD_MS - self._clock.now_ms()
-        if wait_ms <= 0:
-            return first
-        told.timer = self._clock.call_at_ms(first.start_ms - RESERVE_AHEAD_MS, lambda: self._sync(point.id))
-        return None
+        response = await self._response_to(
+            actor.id, ("GetTransactionStatus", {"transactionId": session.transaction_id})
+        )
+        is_ongoing = response.get("ongoingIndicator") if isinstance(response, dict) else None
+        return is_ongoing if isinstance(is_ongoing, bool) else None
 
     async def call(self, station_id: str, call: Call) -> bool:
-        """Send a call to a station. Returns whether it has accepted."""
-        return await self.outcome(station_id, call) is True
+        """Send a call to a station. Returns whether it has accepted; if it hasn't, there is a warning."""
+        response = await self._response_to(station_id, call)
+        if not isinstance(response, dict):
+            return False
+        if (status := status_in(response)) not in ACCEPTING and (actor := self.actors.get(station_id)) is not None:
+            actor.warnings.warn(f"{call[0]} has failed: the station answered {status[:60] or 'without a status'}")
+        return status in ACCEPTING
 
     async def outcome(self, station_id: str, call: Call) -> bool | None:
         """Send a call to a station. Returns whether it has accepted; None: it may have, but didn't answer."""
@@ -357,11 +275,16 @@ class StationGateway:
 
     async def status_of(self, station_id: str, call: Call) -> str | None:
         """Send a call to a station. Returns the status in its response, or the code of its error; None: it didn't answer."""
+        response = await self._response_to(station_id, call)
+        return status_in(response) if isinstance(response, dict) else response
+
+    async def _response_to(self, station_id: str, call: Call) -> Json | str | None:
+        """Return a station's response to a call, or why there is none; None: it didn't answer."""
         actor, (action, payload) = self.actors.get(station_id), call
         if actor is None or (connection := actor.connection) is None:
             return "Disconnected"
         try:
-            return status_in(await connection.call(action, payload, CALL_TIMEOUT_S, is_lenient=actor.record.lenient))
+            return await connection.call(action, payload, CALL_TIMEOUT_S, is_lenient=actor.record.lenient)
         except (CallFailed, TimeoutError, Disconnected) as error:
             actor.warnings.warn(f"{action} has failed: {str(error)[:300] or type(error).__name__}")
             return f"error {error.code}" if isinstance(error, CallFailed) else None
@@ -383,12 +306,15 @@ class StationGateway:
 
     def later(self, delay_s: float, do: Callable[[], Coroutine[Any, Any, None]]) -> None:
         """Do something after that time, unless the node stops."""
+        if self._is_closed:
+            return
         self._calls += 1
         name = f"later {self._calls}"
 
         async def run() -> None:
             try:
-                await self._clock.sleep_s(delay_s)
+                if delay_s:
+                    await self._clock.sleep_s(delay_s)
                 await do()
             except StoreError:
                 pass  # the node says why, and stops
@@ -402,14 +328,3 @@ def _hang_up(actor: StationActor) -> None:
     if actor.connection is not None:
         actor.connection.close(1000, "the station was deleted")
         actor.connection = None
-
-
-def _still_charging(point: Point, station_id: str) -> Session | None:
-    """Return the session that ended at a point while its station goes on, if there is one. When the station has begun the next
-    transaction, the one before is over, even if its end was never reported.
-    """
-    session = point.ended_session
-    if session is None or session.station_id != station_id:
-        return None
-    is_last = point.session is None or point.session.station_id is None
-    return session if session.is_open and is_last and session.reason in _ENDED_HERE else None

@@ -172,6 +172,7 @@ def points_router(exchange: RequestHandler) -> APIRouter:
             "point-unavailable",
             "point-occupied",
             "station-offline",
+            "station-not-ready",
             "window-taken",
             "window-invalid",
             "window-in-past",

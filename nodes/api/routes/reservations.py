@@ -102,6 +102,7 @@ def reservations_router(exchange: RequestHandler) -> APIRouter:
             "point-unavailable",
             "point-occupied",
             "station-offline",
+            "station-not-ready",
             command=True,
         ),
     )

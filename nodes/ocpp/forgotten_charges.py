@@ -1,0 +1,135 @@
+"""Ends sessions whose station has forgotten the transaction, or never reports its end.
+
+Such a session ends at its last reading, which frees the point, and stays open: a late report still completes its bill. So a
+wrong conclusion costs no energy. It is drawn slowly all the same, because states overtake a backlog, and some stations
+report ``Available`` for a moment while they charge.
+"""
+
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING
+
+from nodes.domain.commands import ReportTransaction
+from nodes.domain.point import Point
+from nodes.domain.session import Session
+from nodes.ocpp.connection import TryLater
+from nodes.ocpp.connectors import CHARGING, IDLE
+from nodes.ocpp.station import StationActor
+from nodes.ports import Clock
+
+if TYPE_CHECKING:
+    from nodes.ocpp.gateway import StationGateway
+
+_LOOK_S = 10
+"""How often a doubted session is looked at. The end of a transaction mostly follows its connector's state at once."""
+_SILENT_S = 30
+"""How long a doubted session lasts without a reading."""
+_CONTRADICTED_S = 900
+"""The same after a reading that contradicts the state: longer than stations' intervals between readings."""
+
+
+@dataclass(slots=True)
+class _Doubt:
+    """A sign that the transaction of a session is over."""
+
+    session: Session
+    since_ms: int
+    status: str | None
+    """The connector's state that is the sign. None: the station has booted."""
+    is_asked: bool = False
+    silent_s: int = 0
+    """For how long the station has been connected without reporting a reading."""
+
+
+class ForgottenCharges:
+    """The active sessions of a node that their stations seem not to know."""
+
+    def __init__(self, gateway: "StationGateway", clock: Clock) -> None:
+        self._gateway = gateway
+        self._clock = clock
+        self._doubts: dict[str, _Doubt] = {}
+        """By point."""
+
+    def is_doubted(self, point: Point) -> bool:
+        """Whether the transaction of a point's session seems to be over."""
+        doubt = self._doubts.get(point.id)
+        return doubt is not None and doubt.session is point.session
+
+    def on_status(self, actor: StationActor, connector: int, point: Point) -> None:
+        """A connector has reported its state."""
+        status = actor.status.get(connector)
+        if status in CHARGING:
+            self._doubts.pop(point.id, None)
+        elif status in IDLE:
+            self._doubt(actor, connector, point, status)
+
+    def on_boot(self, actor: StationActor, connector: int, point: Point) -> None:
+        """The station has booted. Some resume their transactions, and some boot with every connection."""
+        if not self.is_doubted(point):
+            self._doubt(actor, connector, point, None)
+
+    def on_started(self, actor: StationActor, connector: int, point: Point) -> None:
+        """A transaction has begun. If it is from the backlog, the connector's state is newer."""
+        is_backlog = point.session is not None and actor.cards.may_be_backlog(point.session.started_ms)
+        if is_backlog and actor.status.get(connector) == "Available":
+            self._doubt(actor, connector, point, "Available")
+
+    def _doubt(self, actor: StationActor, connector: int, point: Point, status: str | None) -> None:
+        session = point.session
+        if session is None or session.station_id != actor.id:
+            return
+        if self.is_doubted(point) and self._doubts[point.id].status == status:
+            return  # some stations repeat their states regularly
+        doubt = self._doubts[point.id] = _Doubt(session, self._clock.now_ms(), status)
+        self._gateway.later(0, partial(self._watch, actor, connector, point, doubt))
+
+    async def _watch(self, actor: StationActor, connector: int, point: Point, doubt: _Doubt) -> None:
+        """Wait until the doubt is gone, or the session has ended."""
+        while True:
+            seq = doubt.session.seq
+            await self._clock.sleep_s(_LOOK_S)
+            if self._doubts.get(point.id) is not doubt:
+                return
+            if point.session is not doubt.session or actor.is_deleted:
+                del self._doubts[point.id]
+            elif actor.connection is not None:
+                doubt.silent_s = doubt.silent_s + _LOOK_S if doubt.session.seq == seq else 0
+                if _is_forgotten(doubt):
+                    await _end(actor, point, doubt.session, doubt.since_ms)
+                elif not doubt.is_asked:
+                    await self._ask(actor, connector, point, doubt)
+
+    async def _ask(self, actor: StationActor, connector: int, point: Point, doubt: _Doubt) -> None:
+        """Ask the station. If one of OCPP 2.0.1 doesn't tell, a plugged-in car is taken to charge."""
+        doubt.is_asked = True
+        is_running = await self._gateway.is_running(actor, connector, doubt.session)
+        if is_running is None:
+            is_running = actor.status.get(connector) == "Occupied"
+        if is_running and self._doubts.get(point.id) is doubt:
+            del self._doubts[point.id]
+
+
+def _is_forgotten(doubt: _Doubt) -> bool:
+    """Whether a doubted session has been without a reading for long enough."""
+    is_contradicted = (doubt.session.metered_ms or 0) > doubt.since_ms + _LOOK_S * 1000
+    return doubt.silent_s >= (_CONTRADICTED_S if is_contradicted else _SILENT_S)
+
+
+async def _end(actor: StationActor, point: Point, session: Session, since_ms: int) -> None:
+    """End a session without a ``stop_reason``, so that it stays open."""
+    assert session.transaction_id is not None
+    ended_ms = max(since_ms, session.metered_ms or 0)
+    async with actor.turn:
+        if point.session is not session:
+            return
+        try:
+            await actor.connectors.command(
+                point.id, ReportTransaction(actor.id, session.transaction_id, ended_ms=ended_ms)
+            )
+            await actor.connectors.apply_waiting_fault(point)
+        except TryLater:
+            return  # the node is busy: at the next look
+    actor.warnings.warn(
+        f"session {session.id} was ended at its last reading ({session.energy_wh} Wh): the station shows no "
+        "transaction, and hasn't reported its end. A late report still completes the bill"
+    )

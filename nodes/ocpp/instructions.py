@@ -1,0 +1,190 @@
+"""What stations have to do when something happens to their points: start, stop, keep a connector, switch it off."""
+
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+from nodes.actors.node_actor import NodeActor
+from nodes.domain.point import Point
+from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.ocpp.messages import ACCEPTING, number_for
+from nodes.ocpp.remote_stops import RemoteStops
+from nodes.ocpp.station import StationActor
+from nodes.ports import Clock, Timer
+
+if TYPE_CHECKING:
+    from nodes.ocpp.gateway import StationGateway
+
+RESERVE_AHEAD_MS = 900_000
+"""A station learns of a reservation this long before its start. Until then everybody may charge there."""
+
+
+@dataclass(slots=True)
+class _Told:
+    """What a station has been told about a point."""
+
+    is_inoperative: bool | None = False
+    """None: unknown, because it refused, or its answer was lost."""
+    session_id: str | None = None
+    """The session that it was to begin."""
+    reservation: tuple[str, int, int] | None = None
+    """The reservation that it keeps, its number there, and until when it keeps it."""
+    has_old_card: bool = False
+    """Whether the card of that reservation may have been deleted."""
+    may_have_forgotten: bool = False
+    """Whether it has connected again since it was told of that reservation."""
+    refused: str | None = None
+    """The reservation that it can't keep, until its connector has another state."""
+    timer: Timer | None = None
+    """Fires when it has to know the next reservation."""
+
+
+class Instructions:
+    """Compares what each station was told about a point with the point, and tells it the rest, one call after the other."""
+
+    def __init__(self, gateway: "StationGateway", server: NodeActor, clock: Clock) -> None:
+        self.stops = RemoteStops(gateway, clock)
+        self._gateway = gateway
+        self._registry = gateway.registry
+        self._server = server
+        self._clock = clock
+        self._told: dict[str, _Told] = {}
+        self._is_outdated: dict[str, bool] = {}
+        """By point that is being updated: whether it has changed again meanwhile."""
+        self._maybe_started: dict[str, str] = {}
+        """By point, the last session whose start the station may have received."""
+
+    def on_recovered(self, point_id: str, session_id: str) -> None:
+        """An earlier process of the node may have sent the start of a session."""
+        self._maybe_started[point_id] = session_id
+
+    def on_ready(self, point_id: str, *, may_be_inoperative: bool) -> None:
+        """Tell a station again what it has to know: it may have lost it, or missed changes while it was away."""
+        told = self._told.get(point_id) or _Told()
+        self.forget(point_id)
+        is_inoperative = None if may_be_inoperative else False
+        self._told[point_id] = _Told(is_inoperative, reservation=told.reservation, may_have_forgotten=True)
+        self.stops.end_pause(point_id)
+        self.update(point_id)
+
+    def on_status(self, point_id: str) -> None:
+        """A connector has a new state, so it may be able to keep a reservation now, or be charging after all."""
+        if (told := self._told.get(point_id)) is not None and told.refused is not None:
+            told.refused = None
+            self.update(point_id)
+        elif self.stops.is_pending(point_id):
+            self.update(point_id)
+
+    def on_card_deleted(self, driver_id: str) -> None:
+        """Tell stations again of a driver's reservations: they keep a connector for one card."""
+        for point_id, told in self._told.items():
+            point = self._server.point(point_id)
+            if point is not None and (first := point.first()) is not None and first.driver_id == driver_id:
+                told.has_old_card = True
+                self.update(point_id)
+
+    def forget(self, point_id: str) -> None:
+        """Forget what a point's station was told."""
+        told = self._told.pop(point_id, None)
+        if told is not None and told.timer is not None:
+            told.timer.cancel()
+
+    def update(self, point_id: str) -> None:
+        """Tell a point's station what has changed."""
+        is_running = point_id in self._is_outdated
+        self._is_outdated[point_id] = True
+        if not is_running:
+            self._gateway.later(0, lambda: self._update_all(point_id))
+
+    async def _update_all(self, point_id: str) -> None:
+        try:
+            while self._is_outdated[point_id]:
+                self._is_outdated[point_id] = False
+                await self._tell(point_id)
+        finally:
+            del self._is_outdated[point_id]
+
+    async def _tell(self, point_id: str) -> None:
+        place, point = self._registry.connectors.get(point_id), self._server.point(point_id)
+        if place is None or point is None:
+            return
+        station_id, connector = place
+        actor = self._gateway.actor(station_id)
+        await self.stops.tell(actor, connector, point)  # first: a station starts nothing at a connector that charges
+        told = self._told.setdefault(point_id, _Told())
+        await self._tell_session(actor, connector, point, told)
+        if actor.connection is None or not actor.is_ready:
+            return
+        if (is_inoperative := point.maintenance) is not told.is_inoperative:  # it may change during the call
+            call = actor.dialect.set_available(connector, is_available=not is_inoperative)
+            self._note_inoperative(station_id, connector, may_be=True)
+            told.is_inoperative = is_inoperative if await self._gateway.call(actor.id, call) else None
+            self._note_inoperative(station_id, connector, may_be=told.is_inoperative is not False)
+        await self._tell_reservation(actor, connector, point, told)
+
+    def _note_inoperative(self, station_id: str, connector: int, *, may_be: bool) -> None:
+        if (station := self._registry.find(station_id)) is not None:
+            connectors = {*station.inoperative, connector} if may_be else {*station.inoperative} - {connector}
+            self._registry.note(replace(station, inoperative=tuple(sorted(connectors))))
+
+    async def _tell_session(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
+        """Let the station begin a session that was started through the API.
+
+        If the connection breaks, the start is sent again on the next one. The station may reject that because it has the first.
+        """
+        session = point.session
+        if session is None or session.station_id is not None or told.session_id == session.id:
+            return
+        told.session_id = session.id
+        card = await self._registry.card_of(session.driver_id)
+        is_repeated, connection = self._maybe_started.get(point.id) == session.id, actor.connection
+        status = None
+        if connection is not None:
+            self._maybe_started[point.id] = session.id
+            status = await self._gateway.status_of(
+                actor.id, actor.dialect.start(connector, card, number_for(session.id))
+            )
+        is_lost = connection is None or connection.ended.done()
+        if status in ACCEPTING or is_lost or is_repeated:
+            self._gateway.await_plug_in(point, session)
+        else:
+            why = "hasn't answered" if status is None else f"has refused it ({status[:60]})"
+            actor.warnings.warn(f"session {session.id}, started by app, has not begun: the station {why}")
+            await self._gateway.drop(point, session)
+
+    async def _tell_reservation(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
+        """Let the station keep the connector for a reservation that begins soon, and take it back if it is cancelled."""
+        wanted = self._soon(point, told)
+        kept, has_old_card, told.has_old_card = told.reservation, told.has_old_card, False
+        if kept is not None and (wanted is None or kept[0] != wanted.id or has_old_card):
+            told.reservation = None
+            is_used = point.session is not None and point.session.reservation_id == kept[0]
+            if not is_used and self._clock.now_ms() < kept[2]:  # a station forgets what is used or over by itself
+                await self._gateway.call(actor.id, actor.dialect.cancel_reservation(kept[1]))
+        if told.may_have_forgotten:
+            told.reservation, told.may_have_forgotten = None, False
+        if wanted is None or told.reservation is not None or told.refused == wanted.id:
+            return
+        card = await self._registry.card_of(wanted.driver_id)
+        number, until_ms = number_for(wanted.id), point.no_show_ms(wanted)
+        status = await self._gateway.status_of(actor.id, actor.dialect.reserve(connector, card, number, until_ms))
+        not_kept = f"connector {connector} isn't kept for reservation {wanted.id}"
+        if status in ACCEPTING:
+            told.reservation = wanted.id, number, until_ms
+            actor.warnings.withdraw(not_kept)
+        else:
+            told.refused = wanted.id
+            why = "wasn't answered" if status is None else f"was refused ({status[:60]})"
+            actor.warnings.warn(f"{not_kept}: ReserveNow {why}. Other drivers' cards are refused, but they can plug in")
+
+    def _soon(self, point: Point, told: _Told) -> Reservation | None:
+        """Return the reservation that the station has to know now. If one comes later, it is looked for again then."""
+        if told.timer is not None:
+            told.timer.cancel()
+        first = point.first()
+        if first is None or first.status is not ReservationStatus.RESERVED or point.session is not None:
+            return None
+        wait_ms = first.start_ms - RESERVE_AHEAD_MS - self._clock.now_ms()
+        if wait_ms <= 0:
+            return first
+        told.timer = self._clock.call_at_ms(first.start_ms - RESERVE_AHEAD_MS, lambda: self.update(point.id))
+        return None

@@ -1,0 +1,121 @@
+"""A station that has forgotten its transaction, or never reports the end, doesn't block its point."""
+
+from asyncio import sleep
+from pathlib import Path
+
+import pytest
+
+from nodes.domain.commands import PlugIn
+from nodes.ocpp.schemas import Version
+from tests.nodes.ocpp.virtual_site import VERSIONS, VirtualSite, charging, play
+
+both_versions = pytest.mark.parametrize("version", VERSIONS)
+
+
+@both_versions
+def test_a_free_connector_ends_the_session_and_a_late_stop_completes_its_bill(tmp_path: Path, version: Version) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, version)
+        await box.shows("Available")
+        await sleep(35)
+        session = await place.session(session_id)
+        assert (session["status"], session["energy_wh"], session["stop_reason"]) == ("COMPLETED", 4_000, None)
+        assert session_id in place.warning()
+        assert (await place.point())["status"] == "AVAILABLE"
+        await place.ask(PlugIn("rui"), status=201)
+        assert len(box.heard(box.start_action)) == 1
+        assert not box.heard(box.stop_action)
+        await sleep(7_200)
+        await box.end(5_300, ago_s=7_237)
+        session = await place.session(session_id)
+        assert (session["energy_wh"], session["cost_minor"], session["stop_reason"]) == (4_300, 4_300, "Local")
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("status", ["Finishing", "Preparing", "Unavailable"])
+def test_other_states_without_a_transaction_end_it_too_however_often_they_come(tmp_path: Path, status: str) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, Version.V1_6)
+        for _ in range(7):
+            await box.shows(status)
+            await sleep(5)
+        assert (await place.session(session_id))["status"] == "COMPLETED"
+
+    play(tmp_path, story)
+
+
+@both_versions
+def test_a_connector_that_is_available_for_a_moment_ends_nothing(tmp_path: Path, version: Version) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, version)
+        await box.shows("Available")
+        await sleep(3)
+        await box.shows("Charging")
+        await sleep(3_600)
+        assert (await place.session(session_id))["status"] == "ACTIVE"
+
+    play(tmp_path, story)
+
+
+@both_versions
+def test_readings_outweigh_a_wrong_state_as_long_as_they_come(tmp_path: Path, version: Version) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, version)
+        await box.shows("Available")
+        for number, pause_s in enumerate((20, 300, 300), 1):
+            await sleep(pause_s)
+            await box.meter(5_000 + 100 * number)
+        assert (await place.session(session_id))["status"] == "ACTIVE"
+        await sleep(920)
+        session = await place.session(session_id)
+        assert (session["status"], session["energy_wh"]) == ("COMPLETED", 4_300)
+
+    play(tmp_path, story)
+
+
+@both_versions
+def test_a_backlog_without_a_stop_ends_after_its_last_reading(tmp_path: Path, version: Version) -> None:
+    """The connector's state comes before it."""
+
+    async def story(place: VirtualSite) -> None:
+        box = await place.box(version)
+        await box.shows("Available")
+        await box.begin(ago_s=7_200)
+        session_id = (await place.point())["session_id"]
+        for number in range(1, 6):
+            await sleep(15)
+            await box.meter(1_000 + 500 * number, ago_s=7_200 - 600 * number)
+        assert (await place.session(session_id))["status"] == "ACTIVE"
+        await sleep(45)
+        session = await place.session(session_id)
+        assert (session["status"], session["energy_wh"]) == ("COMPLETED", 2_500)
+
+    play(tmp_path, story)
+
+
+def test_a_session_that_was_forgotten_while_the_node_was_down_ends(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, Version.V1_6)
+        await place.restart()
+        box.connect()
+        await sleep(11)
+        assert box.heard("TriggerMessage")
+        await box.shows("Available")
+        await sleep(35)
+        assert (await place.session(session_id))["status"] == "COMPLETED"
+
+    play(tmp_path, story)
+
+
+@both_versions
+def test_the_same_driver_is_not_told_that_a_forgotten_session_has_started(tmp_path: Path, version: Version) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, version)
+        await box.shows("Available")
+        assert (await place.ask(PlugIn("ana"), status=409))["type"].endswith("station-not-ready")
+        await sleep(35)
+        assert (await place.ask(PlugIn("ana"), status=201))["id"] != session_id
+        assert box.last_tag() == "ANA1"
+
+    play(tmp_path, story)
