@@ -157,6 +157,7 @@ def _started(point: Point, event: SessionStarted) -> Session:
         id_tag=event.id_tag,
         meter_start_wh=event.meter_start_wh,
         meter_stop_wh=event.meter_start_wh,
+        start_key=event.start_key,
     )
     return point.session
 
@@ -167,7 +168,7 @@ def _attached(point: Point, event: SessionAttached) -> Session:
         session.meter_stop_wh = event.meter_start_wh
     session.station_id, session.transaction_id = event.station_id, event.transaction_id
     session.id_tag, session.meter_start_wh, session.started_ms = event.id_tag, event.meter_start_wh, event.started_ms
-    session.driver_id = event.driver_id
+    session.driver_id, session.start_key = event.driver_id, event.start_key
     session.epoch, session.seq = point.epoch, point.seq
     return session
 
@@ -192,6 +193,7 @@ def _recorded(point: Point, event: SessionRecorded) -> Session:
         id_tag=event.id_tag,
         meter_start_wh=event.meter_start_wh,
         meter_stop_wh=event.meter_start_wh,
+        start_key=event.start_key,
     )
     point.open_sessions[session.id] = session
     return session

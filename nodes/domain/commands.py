@@ -172,6 +172,10 @@ class BeginTransaction:
     """What the point cost per kWh when it began, in the minor unit of the currency; None: its present price."""
     replaces_card: bool = False
     """Whether this card takes the transaction over from one that hasn't charged, or from none."""
+    start_key: str | None = None
+    """See ``Session.start_key``."""
+    reuses_id: bool = False
+    """Whether it is another transaction than the closed one that had this id."""
 
 
 @statically_frozen
@@ -186,6 +190,8 @@ class ReportTransaction:
     """When it ended; None: it goes on."""
     reason: str | None = None
     """OCPP's reason, with ``ended_ms``."""
+    stop_wh: int | None = None
+    """The register that the station gives for the end. It may be among the readings; the others are samples."""
 
 
 @statically_frozen

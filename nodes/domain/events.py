@@ -112,6 +112,7 @@ class SessionStarted:
     meter_start_wh: int | None = None
     began_ms: int | None = None
     """When the session began, if that was before ``start_ms``: the station was offline."""
+    start_key: str | None = None
 
 
 @statically_frozen
@@ -128,6 +129,7 @@ class SessionAttached:
     meter_start_wh: int | None
     started_ms: int
     driver_id: str
+    start_key: str | None = None
 
 
 @statically_frozen
@@ -151,6 +153,7 @@ class SessionRecorded:
     id_tag: str | None
     meter_start_wh: int | None
     reason: str
+    start_key: str | None = None
 
 
 @statically_frozen

@@ -76,6 +76,8 @@ class Session:
     meter_stop_wh: Annotated[int | None, Value("its last reading", 1_211_500, is_64_bit=True), Layout(since=4)] = None
     meter_peak_wh: Annotated[int | None, Value(is_64_bit=True), Layout(is_public=False, since=4)] = None
     """The reading before the register went back, in case that was an error (``nodes.domain.station_meter``)."""
+    start_key: Annotated[str | None, Layout(is_public=False, since=7)] = None
+    """Digest of the ``StartTransaction`` of OCPP 1.6, which tells a repetition from another start with the same id."""
 
     @property
     def reading_wh(self) -> int:

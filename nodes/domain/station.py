@@ -64,6 +64,45 @@ class PendingTransaction:
     reason: str | None = None
 
 
+class UnassignedCause(StrEnum):
+    """Why what a station has reported is not billed."""
+
+    NO_CHARGE = "no-charge"
+    """No charge was running at its connector, or none fits it beyond doubt."""
+    AFTER_END = "after-end"
+    """It names a charge that was over."""
+    NO_POINT = "no-point"
+    """Its connector has no charging point."""
+    NOT_ACCEPTED = "not-accepted"
+    """The station may not begin charges."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class UnassignedReport:
+    """Readings or a stop that fit no charge. They are kept for the operator, and not billed."""
+
+    number: Annotated[int, Value("counts the station's entries", 1)]
+    cause: UnassignedCause
+    connector: int | None = None
+    transaction_id: Annotated[str | None, Value("as the station wrote it", "-1")] = None
+    id_tag: Annotated[str | None, Value("the card that it names", "04A1B2C3")] = None
+    first_ms: Millis
+    last_ms: Millis
+    first_wh: Annotated[
+        int | None,
+        Value("the register up to which a bill counts, or else at its first reading", 1_211_500, is_64_bit=True),
+    ] = None
+    last_wh: Annotated[int | None, Value("the register at its last reading", 1_213_000, is_64_bit=True)] = None
+    stop_reason: Annotated[str | None, Value("if it is a stop: why, in OCPP's word", "Local")] = None
+
+    @property
+    def energy_wh(self) -> int | None:
+        """How far the register has risen; None: it shows no rise."""
+        if self.first_wh is None or self.last_wh is None or self.last_wh <= self.first_wh:
+            return None
+        return self.last_wh - self.first_wh
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Station:
     """A charging station that the node knows."""
@@ -91,6 +130,8 @@ class Station:
     """Connectors that the node may have switched off for maintenance. Stations keep that until they are told otherwise."""
     lenient: Annotated[bool, Layout(is_nullable=True, since=6)] = False
     """Whether its messages are accepted although they violate the standard, as far as their meaning is clear."""
+    unassigned: Annotated[tuple[UnassignedReport, ...], Layout(is_public=False, is_nullable=True, since=7)] = ()
+    """Oldest first."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

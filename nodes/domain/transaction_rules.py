@@ -20,7 +20,7 @@ from nodes.domain.events import (
 from nodes.domain.point import Point
 from nodes.domain.refusals import Refusal, UnknownSession
 from nodes.domain.session import Session
-from nodes.domain.station_meter import with_energy, with_register
+from nodes.domain.station_meter import with_energy, with_register, with_stop
 
 NOT_RESERVED = "not-reserved"
 """Reason of a session that a station ran although the point wasn't free for its driver."""
@@ -29,8 +29,8 @@ BY_DRIVER = frozenset({"Local", "Remote", "EVDisconnected", "StoppedByEV", "SOCL
 
 
 def transaction_of(point: Point, station_id: str, transaction_id: str) -> Session | None:
-    """Return the session of a station's transaction, if the point has it in memory."""
-    for session in (point.session, point.ended_session, *point.open_sessions.values()):
+    """Return the session of a station's transaction, if the point has it in memory; the open one if the id was used again."""
+    for session in (point.session, *point.open_sessions.values(), point.ended_session):
         if session is not None and (session.station_id, session.transaction_id) == (station_id, transaction_id):
             return session
     return None
@@ -64,7 +64,7 @@ def _begin(point: Point, command: BeginTransaction, now_ms: int) -> Sequence[Eve
     """
     began_ms = min(command.began_ms, now_ms)
     session = transaction_of(point, command.station_id, command.transaction_id)
-    if session is not None:
+    if session is not None and (session.is_open or not command.reuses_id):
         return _with_beginning(point, session, command, began_ms)
     active, drivers = point.session, (command.driver_id, *command.group)
     if active is not None and active.station_id is None and active.driver_id in drivers:
@@ -91,6 +91,7 @@ def _begin(point: Point, command: BeginTransaction, now_ms: int) -> Sequence[Eve
             id_tag=command.id_tag,
             meter_start_wh=command.meter_start_wh,
             reason=NOT_RESERVED,
+            start_key=command.start_key,
         )
     ]
 
@@ -102,9 +103,9 @@ def _report(point: Point, command: ReportTransaction, now_ms: int) -> Sequence[E
     session = transaction_of(point, command.station_id, command.transaction_id)
     if session is None:
         return UnknownSession(command.transaction_id)
-    read = session
-    for at_ms, register_wh in _new_readings(session, command.readings):
-        read = with_register(read, min(at_ms, now_ms), register_wh)
+    if not session.is_open:
+        command = _before_end(session, command)
+    read = _with_readings(session, command, now_ms)
     ended_ms = None if command.ended_ms is None else max(session.started_ms, min(command.ended_ms, now_ms))
     if session is point.session:
         if ended_ms is not None:
@@ -114,11 +115,29 @@ def _report(point: Point, command: ReportTransaction, now_ms: int) -> Sequence[E
         if read is session:
             return []
         return [*_new_start(session, read), _metered(read, now_ms)]
-    closes = ended_ms is not None and command.reason is not None and session.is_open
+    closes = ended_ms is not None and command.reason is not None
     if read is session and not closes:
         return []
     settled = _settled(read, now_ms, command.reason if closes else session.stop_reason, ended_ms)
     return [*_new_start(session, read), settled]
+
+
+def _before_end(closed: Session, command: ReportTransaction) -> ReportTransaction:
+    """Return what may still change a closed bill: samples from before an end that came without a reading."""
+    since_ms, ended_ms = closed.metered_ms or closed.started_ms, closed.ended_ms or 0
+    samples = command.readings if command.ended_ms is None else ()
+    in_time = tuple(each for each in samples if since_ms < each[0] <= ended_ms)
+    return ReportTransaction(command.station_id, command.transaction_id, in_time)
+
+
+def _with_readings(session: Session, command: ReportTransaction, now_ms: int) -> Session:
+    """Return the session after a report's samples, and after the register of its stop."""
+    for at_ms, register_wh in _new_readings(session, command.readings):
+        if register_wh != command.stop_wh:
+            session = with_register(session, min(at_ms, now_ms), register_wh)
+    if command.stop_wh is None or command.ended_ms is None:
+        return session
+    return with_stop(session, min(command.ended_ms, now_ms), command.stop_wh)
 
 
 def _new_readings(session: Session, readings: Sequence[tuple[int, int]]) -> list[tuple[int, int]]:
@@ -159,7 +178,7 @@ def _with_beginning(point: Point, session: Session, command: BeginTransaction, b
     if whole is session:
         return []
     began = command.station_id, command.transaction_id, whole.id_tag, start_wh, started_ms
-    attached = SessionAttached(session.id, *began, whole.driver_id)
+    attached = SessionAttached(session.id, *began, whole.driver_id, session.start_key)
     if whole.energy_wh == session.energy_wh:
         return [attached]
     if session is point.session:
@@ -168,12 +187,12 @@ def _with_beginning(point: Point, session: Session, command: BeginTransaction, b
 
 
 def _new_start(session: Session, read: Session) -> list[Event]:
-    """Return the event for a start that a reading has corrected (``with_register``)."""
+    """Return the event for a start that a reading has corrected (``with_stop``)."""
     if read.meter_start_wh == session.meter_start_wh:
         return []
     assert session.station_id is not None and session.transaction_id is not None
     began = session.station_id, session.transaction_id, session.id_tag, read.meter_start_wh, session.started_ms
-    return [SessionAttached(session.id, *began, session.driver_id)]
+    return [SessionAttached(session.id, *began, session.driver_id, session.start_key)]
 
 
 def _metered(read: Session, now_ms: int) -> SessionMetered:
@@ -197,6 +216,7 @@ def _attached(session: Session, command: BeginTransaction, started_ms: int) -> S
         meter_start_wh=command.meter_start_wh,
         started_ms=started_ms,
         driver_id=command.driver_id,
+        start_key=command.start_key,
     )
 
 
@@ -220,6 +240,7 @@ def _of_station(event: Event, command: BeginTransaction, began_ms: int) -> Event
         id_tag=command.id_tag,
         meter_start_wh=command.meter_start_wh,
         began_ms=began_ms,
+        start_key=command.start_key,
     )
 
 

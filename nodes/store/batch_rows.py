@@ -198,7 +198,7 @@ def _started(stamped: JournalEvent, event: SessionStarted) -> Rows:
 
 
 def _attached(stamped: JournalEvent, event: SessionAttached) -> Rows:
-    names = ("station_id", "transaction_id", "id_tag", "meter_start_wh", "started_ms", "driver_id")
+    names = ("station_id", "transaction_id", "id_tag", "meter_start_wh", "started_ms", "driver_id", "start_key")
     row = {name: getattr(event, name) for name in names}
     return [(event.type, row | _changed(stamped, event.session_id))]
 

@@ -25,7 +25,7 @@ POINT_CREATED, POINT_CHANGED = "point.created", "point.changed"
 
 
 _READING = ("energy_wh", "implausible_wh", "cost_minor", "metered_ms", "meter_stop_wh", "meter_peak_wh")
-_BEGINNING = ("station_id", "transaction_id", "id_tag", "meter_start_wh", "started_ms", "driver_id")
+_BEGINNING = ("station_id", "transaction_id", "id_tag", "meter_start_wh", "started_ms", "driver_id", "start_key")
 """Columns of a session that a meter reading changes, and those that the beginning of a transaction changes."""
 
 

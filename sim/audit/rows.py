@@ -4,7 +4,7 @@ from typing import Any, NamedTuple
 
 import orjson
 
-SCHEMA_VERSIONS = (1, 2, 3, 4, 5, 6)
+SCHEMA_VERSIONS = (1, 2, 3, 4, 5, 6, 7)
 """The schemas of the nodes' databases that these rows describe."""
 Witness = tuple[int, int]
 """A point's version, ``(epoch, seq)``."""
@@ -107,6 +107,7 @@ class SessionRow(NamedTuple):
     meter_start_wh: int | None = None
     meter_stop_wh: int | None = None
     meter_peak_wh: int | None = None
+    start_key: str | None = None
 
     @property
     def reading_wh(self) -> int:
@@ -284,4 +285,5 @@ def session_row(event: Event) -> SessionRow:
         id_tag=data.get("id_tag"),
         meter_start_wh=data.get("meter_start_wh"),
         meter_stop_wh=data.get("meter_start_wh"),
+        start_key=data.get("start_key"),
     )

@@ -127,6 +127,7 @@ CREATE TABLE session (
   meter_start_wh BIGINT,
   meter_stop_wh BIGINT,
   meter_peak_wh BIGINT,
+  start_key VARCHAR,
   PRIMARY KEY (id)
 );
 
@@ -153,6 +154,7 @@ CREATE TABLE station (
   pending TEXT,
   inoperative TEXT,
   lenient BOOLEAN,
+  unassigned TEXT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

@@ -37,6 +37,7 @@ _OF_STATIONS = (
     "meter_start_wh",
     "meter_stop_wh",
     "meter_peak_wh",
+    "start_key",
 )
 """Always null: a run without nodes has no OCPP stations."""
 for _column in _OF_STATIONS:

@@ -1,6 +1,7 @@
 """Transactions of charging stations: whatever order their reports come in, each watt-hour is billed once."""
 
 import random
+from dataclasses import replace
 
 import pytest
 
@@ -180,7 +181,9 @@ def test_a_start_at_0_that_was_not_read_is_corrected() -> None:
     accepted(point, read((1, 300)), at(1))
     accepted(point, read((2, 700)), at(2))
     session = session_of(point)
-    assert (session.energy_wh, session.meter_start_wh) == (400, REGISTER + 300)
+    assert session.energy_wh == 400
+    accepted(point, replace(ended(3, 900), stop_wh=REGISTER + 900), at(3))
+    assert (session.energy_wh, session.meter_start_wh) == (600, REGISTER + 300)
 
 
 @pytest.mark.parametrize("seed", range(60))

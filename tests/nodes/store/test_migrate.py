@@ -149,8 +149,35 @@ async def test_stations_and_cards_of_schema_5_stay_as_they_are(tmp_path: Path) -
     assert (station.id, len(station.connectors), station.lenient) == ("CP1", 2, False)
     assert [card.id_tag for card in recovered.cards if card.is_deleted] == ["TAG2"]
     assert [card.concurrent for card in recovered.cards] == [False] * 4
-    assert before["session"] and before.items() <= rows(tmp_path).items()
+    assert_kept(before, tmp_path)
     assert (head(tmp_path), shape(tmp_path)) == ((SCHEMA_VERSION, 2), shape(tmp_path / "new"))
+
+
+async def test_stations_and_charges_of_schema_6_stay_as_they_are(tmp_path: Path) -> None:
+    with closing(read(tmp_path)) as connection:
+        connection.executescript(Path(__file__).with_name("schema_6.sql").read_text(encoding="utf-8"))
+    before = rows(tmp_path)
+    (node,) = before.pop("node")
+    assert node["schema_version"] == 6
+    for folder in (tmp_path / "new", tmp_path):
+        store = store_in(folder)
+        recovered = store.open(node["started_ms"] + 60_000)
+        await store.close()
+    (station,) = recovered.stations
+    assert (station.id, station.lenient, station.unassigned) == ("CP1", True, ())
+    assert [card.id_tag for card in recovered.cards if card.concurrent] == ["FREEVEND"]
+    session = recovered.points["server1.centro-01"].session
+    assert session is not None and (session.energy_wh, session.is_open) == (2_000, True)
+    assert_kept(before, tmp_path)
+    assert (head(tmp_path), shape(tmp_path)) == ((SCHEMA_VERSION, 2), shape(tmp_path / "new"))
+
+
+def assert_kept(before: dict[str, list[dict[str, Any]]], folder: Path) -> None:
+    """Every row is as it was; columns that came later are empty."""
+    after = rows(folder)
+    assert before["session"]
+    for name, kept in before.items():
+        assert after[name] == [dict.fromkeys(row) | old for row, old in zip(after[name], kept, strict=True)], name
 
 
 async def test_an_older_database_has_then_the_shape_of_a_new_one(old: Path, tmp_path: Path) -> None:
