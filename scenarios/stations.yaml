@@ -15,6 +15,11 @@ network:
   nodes: 2
   points_per_node: 3
   terms: {no_show_s: 600, early_start_s: 300, late_stop_s: 300, cancel_until_s: 0, min_window_s: 300, max_window_s: 14400}
-  stations: {per_node: 1, connectors: 2, pause_s: {exponential: 300}, energy_wh: {triangular: [1000, 3000, 12000]}}
+  stations:
+    per_node: 1
+    connectors: 2
+    pause_s: {exponential: 300}
+    energy_wh: {triangular: [1000, 3000, 12000]}
+    quirks: [rejects-stop, fails-stop, ignores-stop, stop-times-out, rejects-reservation, broken-json]
 fleet:
   vehicles: 4

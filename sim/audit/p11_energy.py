@@ -1,4 +1,4 @@
-"""P11: every watt-hour that a station counted is billed exactly once, to the right driver."""
+"""P11: every watt-hour that a station counted is billed exactly once, to the right driver; and sessions end with their charges."""
 
 from collections import defaultdict
 
@@ -7,6 +7,8 @@ from sim.audit.rows import Event, SessionRow
 from sim.audit.stations import Stations, Transaction
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
+
+_BILL = ("energy_wh", "cost_minor", "driver_id")
 
 
 def check_energy(evidence: AuditInput, findings: Findings) -> None:
@@ -25,6 +27,10 @@ def check_energy(evidence: AuditInput, findings: Findings) -> None:
     for transaction in stations.transactions:
         findings.checked += 1
         _check(evidence, stations, transaction, billed.get(transaction, []), findings)
+        for row in billed.get(transaction, []):
+            _check_end(evidence, transaction, row, findings)
+    for row in sessions:
+        _check_closed_bill(evidence, row, findings)
     for row in unexplained:
         if _billed_wh(row):
             message = f"{_described(row)}, but its station charged nothing then"
@@ -32,6 +38,8 @@ def check_energy(evidence: AuditInput, findings: Findings) -> None:
     forgotten = sum(each.is_forgotten for each in stations.transactions)
     if forgotten:
         findings.notes.append(f"stations lost their memory before they had reported {forgotten} of the transactions")
+    if without_stop := sum(each.stop != "sent" for each in stations.transactions):
+        findings.notes.append(f"firmware withheld the stop, or may have lost it, in {without_stop} of the transactions")
 
 
 def _matched(
@@ -46,6 +54,8 @@ def _matched(
     by_register: dict[tuple[str, int | None], list[Transaction]] = defaultdict(list)
     for each in stations.transactions:
         by_register[each.point, each.start_wh].append(each)
+        if each.is_start_zero and each.start_wh:
+            by_register[each.point, 0].append(each)
     billed: dict[Transaction, list[SessionRow]] = defaultdict(list)
     unexplained = []
     for row in sessions:
@@ -67,6 +77,8 @@ def _check(
     counted_wh, billed_wh = transaction.energy_wh, sum(_billed_wh(row) for row in rows)
     station = transaction.station
     what = f"station {station} counted {counted_wh} Wh from {civil(transaction.start_ms)} on (transaction {transaction.id})"
+    if transaction.stop != "sent":
+        what += f", of which it reported {transaction.sampled_wh} Wh before its stop ({transaction.stop})"
     events = [event for row in rows for event in _events(evidence, row)]
 
     def violated(check: str, message: str) -> None:
@@ -77,14 +89,51 @@ def _check(
         violated("billed-twice", f"and {len(paying)} sessions bill {billed_wh} Wh")
     elif len(rows) > 1:
         violated("second-session", f"and has {len(rows)} sessions")
-    elif billed_wh > counted_wh:
+    elif billed_wh > transaction.due_wh[-1]:
         violated("billed-more", f"but {billed_wh} Wh are billed")
-    elif billed_wh < counted_wh and not transaction.is_forgotten:
+    elif billed_wh not in transaction.due_wh and not transaction.is_forgotten:
         violated("billed-less" if rows else "not-billed", f"but {billed_wh or 'no'} Wh are billed")
     driver = stations.driver_of(transaction)
     for row in paying:
         if driver is not None and row.driver_id != driver:
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")
+
+
+def _check_end(evidence: AuditInput, transaction: Transaction, row: SessionRow, findings: Findings) -> None:
+    """Check that a session doesn't outlast its charge for long, nor the charge its session."""
+    events = _events(evidence, row)
+    end = next((event for event in events if event.type in ("session.stopped", "session.recorded")), None)
+    what = f"transaction {transaction.id} of station {transaction.station}"
+    free_at = transaction.free_at
+    if free_at is not None and events and (end is None or end.witness > free_at):
+        message = f"session {row.id} blocked its point three minutes after the car of {what} was reported gone"
+        findings.violated("point-blocked", row.point_id, message, rows=[row], events=events)
+    if (unasked_from := transaction.unasked_from) is not None:
+        has_ended = end is not None and end.type == "session.stopped" and end.witness <= unasked_from
+        if has_ended or transaction.stops_before:
+            message = (
+                f"session {row.id} was to stop, but {what} went on charging for ten minutes without a request to "
+                f"stop (requests before: {transaction.stops_before})"
+            )
+            findings.violated("stop-not-repeated", row.point_id, message, rows=[row], events=events)
+
+
+def _check_closed_bill(evidence: AuditInput, row: SessionRow, findings: Findings) -> None:
+    """Check that nothing changes a bill after the event with the station's reason for the stop."""
+    bill: dict[str, object] = {}
+    closing: Event | None = None
+    for event in _events(evidence, row):
+        after = bill | {name: event.data[name] for name in _BILL if name in event.data}
+        if closing is not None and after != bill:
+            changes = ", ".join(
+                f"{name} {bill.get(name)} to {after[name]}" for name in after if after[name] != bill.get(name)
+            )
+            message = f"the bill of session {row.id} was closed, and changed later: {changes}"
+            findings.violated("closed-bill-changed", row.point_id, message, rows=[row], events=[closing, event])
+            return
+        bill = after
+        if closing is None and event.data.get("stop_reason") is not None:
+            closing = event
 
 
 def _billed_wh(row: SessionRow) -> int:

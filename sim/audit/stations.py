@@ -5,6 +5,7 @@ from typing import Any, NamedTuple
 
 import orjson
 
+from sim.audit.rows import Witness
 from sim.errors import AuditError
 
 FILE = "stations.json"
@@ -28,11 +29,29 @@ class Transaction(NamedTuple):
     reason: str | None
     is_forgotten: bool
     """Whether the station lost its memory before it had reported everything."""
+    is_start_zero: bool = False
+    """Whether the firmware reported 0 in place of ``start_wh``."""
+    stop: str = "sent"
+    """``withheld``: the firmware never sent it. ``uncertain``: it hung up after it, and a fault may have lost it."""
+    sampled_wh: int = 0
+    """In both cases, the energy that its other messages show."""
+    free_at: Witness | None = None
+    """Version of the point when the node had known for three minutes that the car was gone."""
+    unasked_from: Witness | None = None
+    """Version of the point at the beginning of the last ten minutes in which energy flowed, and the node asked for no stop."""
+    stops_before: int = 0
+    """How often it had asked until then."""
 
     @property
     def energy_wh(self) -> int:
         """What the meter counted."""
         return 0 if self.end_wh is None else self.end_wh - self.start_wh
+
+    @property
+    def due_wh(self) -> tuple[int, ...]:
+        """What may be billed, in ascending order: what the meter counted or, without a stop, what the station reported."""
+        without_stop = {"withheld": (self.sampled_wh,), "uncertain": (self.sampled_wh, self.energy_wh)}
+        return without_stop.get(self.stop, (self.energy_wh,))
 
 
 class Stations(NamedTuple):
@@ -60,7 +79,13 @@ def read_stations(folder: Path) -> Stations | None:
         return Stations(
             found["cards"],
             {station["id"]: station["undelivered"] for station in stations},
-            [Transaction(station["id"], **each) for station in stations for each in station["transactions"]],
+            [_transaction(station, each) for station in stations for each in station["transactions"]],
         )
     except (OSError, ValueError, TypeError, KeyError) as error:
         raise AuditError(f"{path}: {type(error).__name__}: {error}") from error
+
+
+def _transaction(station: dict[str, Any], members: dict[str, Any]) -> Transaction:
+    versions: dict[str, Any] = {name: tuple(members[name]) for name in ("free_at", "unasked_from") if name in members}
+    is_start_zero = "start-from-zero" in station.get("quirks", ())
+    return Transaction(station["id"], **members | versions, is_start_zero=is_start_zero)

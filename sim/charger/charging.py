@@ -45,6 +45,7 @@ class Charging:
         self._cards = cards
         self._statuses = statuses
         self._dialect = dialect
+        self._firmware = dialect.station.quirks
         self._new_id = new_id
         self._tell = tell
 
@@ -168,6 +169,7 @@ class Charging:
         reading = connector.read(now_ms, "Transaction.Begin")
         charge = Charge(self._new_id(), connector.id, card, now_ms, reading.register_wh)
         self.charges.append(charge)
+        reading = self._firmware.shown(reading, charge)
         reserved = self._usable_reservation(connector, card, parent)
         transaction = Transaction(charge, parent, [reading], remote_start_id=permit.remote_start_id)
         if reserved is not None:
@@ -175,6 +177,7 @@ class Charging:
             self.end_reservation(reserved.id)
         connector.permit, connector.is_finishing, connector.transaction = None, False, transaction
         self._memory.transactions[connector.id] = transaction
+        self._firmware.on_start(transaction)
         self._share_power()
         transaction.state = self._statuses.of(connector)
         self._uplink.store(self._dialect.started(transaction, reading, trigger), transaction)
@@ -189,6 +192,7 @@ class Charging:
         self._close(connector, transaction, reason)
         transaction.stop_card = card
         connector.is_finishing = connector.vehicle is not None
+        self._firmware.on_stop(transaction)
         self.report_end(transaction)
         self.refresh()
 
@@ -197,7 +201,7 @@ class Charging:
         charge = transaction.charge
         now_ms = max(self._clock.now_ms(), charge.start_ms)
         reading = connector.read(now_ms, "Transaction.End")
-        transaction.readings.append(reading)
+        transaction.readings.append(self._firmware.shown(reading, charge))
         charge.end_ms, charge.end_wh, charge.reason = now_ms, reading.register_wh, reason
         connector.transaction, connector.offered_w = None, 0
         self._timers.cancel(("sample", connector.id))
@@ -206,7 +210,8 @@ class Charging:
 
     def report_end(self, transaction: Transaction) -> None:
         """Store the message that a transaction has ended, and forget it."""
-        self._uplink.store(self._dialect.ended(transaction), transaction)
+        if not transaction.charge.has_no_stop:
+            self._uplink.store(self._dialect.ended(transaction), transaction)
         self._memory.transactions.pop(transaction.charge.connector_id, None)
         self._memory.profiles[:] = [
             each
@@ -223,6 +228,7 @@ class Charging:
 
     def deauthorize(self, transaction: Transaction, status: str) -> None:
         """The central system has refused the card of a transaction that has started."""
+        transaction.is_refused = True
         connector = self._connectors[transaction.charge.connector_id]
         if connector.transaction is not transaction:
             return
@@ -296,10 +302,10 @@ class Charging:
         transaction, now_ms = connector.transaction, self._clock.now_ms()
         assert transaction is not None
         reading = connector.read(now_ms)
-        transaction.readings.append(reading)
+        transaction.readings.append(self._firmware.shown(reading, transaction.charge))
         if len(transaction.readings) > _READINGS_MAX:
             del transaction.readings[1::2]
-        self._store(transaction, self._dialect.updated(transaction, reading, "MeterValuePeriodic"))
+        self._firmware.report(transaction, reading, "MeterValuePeriodic")
         self._tell(f"connector {connector.id}: {reading.register_wh} Wh, {reading.power_w} W, {reading.soc} % charged")
         self._sample_next(connector)
 
@@ -312,7 +318,7 @@ class Charging:
         """Read a meter now, and send what it shows."""
         reading: Reading = connector.read(self._clock.now_ms(), context)
         if connector.transaction is not None:
-            self._store(connector.transaction, self._dialect.updated(connector.transaction, reading, trigger))
+            self._firmware.report(connector.transaction, reading, trigger)
         else:
             self._uplink.notify(*self._dialect.idle(connector, reading))
 

@@ -29,6 +29,15 @@ class Charge:
     """The central system's id (1.6), if its response has arrived."""
     is_forgotten: bool = False
     """Whether the station lost its memory before it had reported everything."""
+    has_no_stop: bool = False
+    """Whether the firmware never reports its end."""
+    unanswered_stop: str | None = None
+    """Message id of its stop, if the firmware sent that once and didn't wait for the response."""
+    first_sample_wh: int | None = None
+    """The register at the first reading that was reported while it ran."""
+    last_sample_wh: int | None = None
+    stop_requests: int = 0
+    """How often the central system has asked to stop it while it ran."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +82,12 @@ class Transaction:
     """Whether the central system has refused the card, and the station only stops giving energy."""
     stop_card: str | None = None
     """The card that has ended it."""
+    number: int = 0
+    """Its place among the station's transactions, from 1."""
+    is_refused: bool = False
+    """Whether the central system has refused its card."""
+    is_stopped_twice: bool = False
+    """Whether the firmware has reported its end a second time."""
 
     @property
     def key(self) -> str:
@@ -103,6 +118,10 @@ class StoredMessage:
     transaction: Transaction | None
     attempts: int = 0
     """How often the central system has answered it with an error."""
+    is_stray: bool = False
+    """Whether the firmware made it after the transaction's stop, so that the transaction is complete without it."""
+    is_broken: bool = False
+    """Whether the firmware sends it as invalid JSON the next time."""
 
 
 @dataclass(slots=True)
@@ -123,8 +142,8 @@ class Memory:
 
     def forget(self) -> None:
         """Lose everything but the configuration."""
-        unreported = [message.transaction for message in self.messages] + [*self.transactions.values()]
-        for transaction in unreported:
+        unsent = [message.transaction for message in self.messages if not message.is_stray]
+        for transaction in (*unsent, *self.transactions.values()):
             if transaction is not None:
                 transaction.charge.is_forgotten = True
         for kept in (self.messages, self.transactions, self.reservations, self.profiles, self.local_list, self.cache):

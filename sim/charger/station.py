@@ -13,10 +13,12 @@ from sim.charger.configuration import Configuration
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect
 from sim.charger.energy import Vehicle
+from sim.charger.firmware import Firmware
 from sim.charger.memory import Charge, Memory
 from sim.charger.statuses import Statuses
 from sim.charger.timers import Timers
 from sim.charger.uplink import Uplink
+from sim.scenario.quirks import Quirk
 
 ABNORMAL_CLOSURE = 1006
 """Close code of a connection that breaks: a ``Link`` sends nothing more."""
@@ -41,6 +43,8 @@ class Model:
     vendor: str = "Recarga"
     name: str = "Simulated charger"
     firmware: str = "1.0.0"
+    quirks: tuple[Quirk, ...] = ()
+    """How its firmware deviates from OCPP."""
 
     @property
     def phases(self) -> int:
@@ -79,6 +83,7 @@ class Station:
             for number in range(1, model.connectors + 1)
         }
         self.dialect = dialect(self)
+        self.quirks = Firmware(self)
         self.uplink = Uplink(
             clock, self.memory, self.timers, self.dialect, self.new_id, self._on_accepted, self._wake, self.tell
         )
@@ -213,6 +218,7 @@ class Station:
         self.tell("no power")
         self.has_power = False
         self.charging.lose_power(reason)
+        self.quirks.on_power_loss()
         self._stop()
 
     def regain_power(self, reason: str = "PowerUp", *, keeps_memory: bool = True) -> None:

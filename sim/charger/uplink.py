@@ -5,11 +5,13 @@ from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum
+from functools import partial
 
 from nodes.ocpp.connection import Connection, Disconnected, Link
 from nodes.ocpp.schemas import CallFailed, ErrorCode
 from nodes.ports import Clock
 from sim.charger.dialect import Call, Dialect
+from sim.charger.firmware import FirmwareLink
 from sim.charger.memory import Json, Memory, StoredMessage, Transaction
 from sim.charger.timers import Timers
 
@@ -63,6 +65,7 @@ class Uplink:
         self._memory = memory
         self._timers = timers
         self._dialect = dialect
+        self._firmware = dialect.station.quirks
         self._new_id = new_id
         self._on_accepted = on_accepted
         """Called when messages can be sent: after a registration or, if that is still valid, a new connection."""
@@ -70,6 +73,7 @@ class Uplink:
         """Called after each response."""
         self._tell = tell
         self._connection: Connection | None = None
+        self._link: FirmwareLink | None = None
         self._is_ready = False
         """Whether the present connection has got as far as ``on_accepted``."""
         self._task: asyncio.Task[None] | None = None
@@ -101,7 +105,8 @@ class Uplink:
     def connect(self, link: Link) -> Connection:
         """Begin to talk over a new connection."""
         self.disconnect()
-        connection = Connection(self._dialect.version, link, self._answer, self._new_id)
+        self._link = FirmwareLink(link)
+        connection = Connection(self._dialect.version, self._link, self._answer, self._new_id)
         connection.ended.add_done_callback(lambda _: self._on_ended(connection))
         self._connection = connection
         self._task = asyncio.get_running_loop().create_task(self._run(connection))
@@ -138,11 +143,13 @@ class Uplink:
             self._notices.append(_Notice(self._serial, action, payload, on_response))
             self._wake.set()
 
-    def store(self, call: Call, transaction: Transaction | None) -> None:
+    def store(self, call: Call, transaction: Transaction | None) -> StoredMessage:
         """Send a message about a transaction, now or when the station is online."""
         self._serial += 1
-        self._memory.messages.append(StoredMessage(self._serial, *call, transaction))
+        message = StoredMessage(self._serial, *call, transaction)
+        self._memory.messages.append(message)
         self._wake.set()
+        return message
 
     async def ask(self, action: str, payload: Json) -> Json | None:
         """Send a call before all that wait, and return its response; None if there is none."""
@@ -170,7 +177,7 @@ class Uplink:
     async def _answer(self, action: str, payload: Json) -> Json:
         if self.registration is Registration.REJECTED:
             raise CallFailed(ErrorCode.SECURITY_ERROR, "the central system has rejected this station")
-        response = await self._dialect.answer(action, payload)
+        response = await self._firmware.answer(action, payload)
         self._tell(f"command {action}: {response.get('status', 'answered')}")
         return response
 
@@ -242,8 +249,9 @@ class Uplink:
     async def _send_stored(self, connection: Connection, message: StoredMessage) -> None:
         """Send a message about a transaction. It is removed when it is answered, and not before."""
         response: Json | None = None
+        payload, message_id = self._dialect.complete(message), self._with_quirks(message)
         try:
-            response = await connection.call(message.action, self._dialect.complete(message), _RESPONSE_MAX_S)
+            response = await connection.call(message.action, payload, _RESPONSE_MAX_S, message_id)
         except (TimeoutError, CallFailed) as error:
             self._tell(f"{message.action} {_failure(error)}")
             if self._has_to_repeat(message, error):
@@ -251,6 +259,25 @@ class Uplink:
         self._memory.messages.popleft()
         self._dialect.settled(message, response)
         self._on_change()
+
+    def _with_quirks(self, message: StoredMessage) -> str | None:
+        """Let the link treat a message as the firmware does. Return the id to send it with; None: it is an ordinary one."""
+        hangs_up = self._firmware.hangs_up_after(message)
+        if self._link is None or not (hangs_up or message.is_broken):
+            return None
+        message_id = self._new_id()
+        on_sent = partial(self._hang_up, message_id) if hangs_up else None
+        self._link.expect(message_id, is_broken=message.is_broken, on_sent=on_sent)
+        message.is_broken = False
+        return message_id
+
+    def _hang_up(self, message_id: str) -> None:
+        """Take the stop that was just sent for delivered, and close the connection."""
+        transaction = self._memory.messages.popleft().transaction
+        assert transaction is not None and self._connection is not None
+        transaction.charge.unanswered_stop = message_id
+        self._connection.close(1000, "")
+        self._tell("hangs up without waiting for the response to its stop")
 
     def _has_to_repeat(self, message: StoredMessage, error: TimeoutError | CallFailed) -> bool:
         """Whether a message that has failed is sent again, after a pause. Without a response that is always so."""

@@ -16,8 +16,6 @@ from sim.charger.times import to_ms, to_text
 if TYPE_CHECKING:
     from sim.charger.station import Station
 
-_NO_TRANSACTION = -1
-"""Id in the messages of a transaction whose start the central system has never accepted."""
 _NO_ERROR = "NoError"
 
 
@@ -121,8 +119,7 @@ class Dialect16(Dialect):
         """See ``Dialect.complete``: only the response to the start has told the transaction's id."""
         if message.transaction is None or message.action == "StartTransaction":
             return message.payload
-        remote_id = message.transaction.charge.remote_id
-        return message.payload | {"transactionId": _NO_TRANSACTION if remote_id is None else remote_id}
+        return message.payload | {"transactionId": self.station.quirks.id_of(message.transaction)}
 
     def settled(self, message: StoredMessage, response: Json | None) -> None:
         """See ``Dialect.settled``."""
@@ -207,8 +204,11 @@ class Dialect16(Dialect):
         return _status(is_accepted=True)
 
     def _remote_stop(self, payload: Json) -> Json:
-        meant = payload["transactionId"]
-        return _status(is_accepted=self.commands.remote_stop(lambda each: each.charge.remote_id == meant))
+        def is_meant(transaction: Transaction) -> bool:
+            is_known = transaction.charge.remote_id is not None
+            return is_known and self.station.quirks.id_of(transaction) == payload["transactionId"]
+
+        return _status(is_accepted=self.commands.remote_stop(is_meant))
 
     def _trigger(self, payload: Json) -> Json:
         station, number = self.station, payload.get("connectorId")

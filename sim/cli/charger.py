@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from sim.cli.terminal import BadOption, CommandError, foreseen
+from sim.scenario.quirks import Quirk
 
 if TYPE_CHECKING:
     from ssl import SSLContext
@@ -58,6 +59,10 @@ def charger(
         Path | None, typer.Option(help="File with the station's client certificate (PEM): security profile 3.")
     ] = None,
     tls_key: Annotated[Path | None, typer.Option(help="File with the certificate's private key (PEM).")] = None,
+    quirk: Annotated[
+        list[str] | None,
+        typer.Option(metavar="NAME", help=f"A fault of real firmware; may be repeated: {', '.join(Quirk)}."),
+    ] = None,
 ) -> None:
     """Run a simulated charging station, which connects to any OCPP central system.
 
@@ -73,9 +78,26 @@ def charger(
         if any(not 0 < len(each) <= length_max for each in cards):
             raise BadOption(f"--card: expected 1 to {length_max} characters")
         tls = _tls_context(url, tls_cert, tls_key)
-        asyncio.run(
-            _run(url, station_id, protocol, connectors, password, cards, power, energy, interval, speed, tls, once=once)
-        )
+        quirks = _quirks(quirk or [], protocol)
+        settings = url, station_id, protocol, connectors, password, cards, power, energy, interval, speed, tls, quirks
+        asyncio.run(_run(*settings, once=once))
+
+
+def _quirks(names: list[str], protocol: Protocol) -> tuple[Quirk, ...]:
+    """Return the quirks of these names. Raises ``BadOption``."""
+    quirks: list[Quirk] = []
+    for name in names:
+        try:
+            quirk = Quirk(name)
+        except ValueError:
+            raise BadOption(f"--quirk {name}: unknown; expected one of {', '.join(Quirk)}") from None
+        if quirk.needs_ocpp16 and protocol is not Protocol.V1_6:
+            reason = f"with {protocol} a station chooses the ids of its transactions anyway"
+            raise BadOption(f"--quirk {name} needs --protocol {Protocol.V1_6}: {reason}")
+        if (other := quirk.excluded_by(quirks)) is not None:
+            raise BadOption(f"--quirk {other} and --quirk {name} exclude each other; leave one out")
+        quirks.append(quirk)
+    return tuple(quirks)
 
 
 def _tls_context(url: str, cert: Path | None, key: Path | None) -> "SSLContext | None":
@@ -108,6 +130,7 @@ async def _run(
     interval_s: int,
     speed: float,
     tls: "SSLContext | None",
+    quirks: tuple[Quirk, ...],
     *,
     once: bool,
 ) -> None:
@@ -131,7 +154,7 @@ async def _run(
 
     # as if it had charged since 2026, so that the meter doesn't go back from one start to the next
     register_wh = int((clock.now_ms() / 1000 - _SINCE_S) * power_w / 3600) % _REGISTER_MAX_WH
-    model = Model(station_id, connectors, power_w, register_wh, password)
+    model = Model(station_id, connectors, power_w, register_wh, password, quirks=quirks)
     station = Station(model, clock, Dialect16 if protocol is Protocol.V1_6 else Dialect201, tell)
     station.configuration["MeterValueSampleInterval"] = str(interval_s)
     random = Random()  # noqa: S311 - a simulation

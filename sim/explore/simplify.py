@@ -26,7 +26,14 @@ _BASELINE: Json = {
 """The simplest virtual world: constant latencies, and nothing provoked."""
 _COLLECTIONS = ("limits", "buggify")
 """Settings whose members are left out one by one."""
-_STATION_FAULTS = ("breaks_per_hour", "offline_per_hour", "restarts_per_hour", "failures_per_hour", "clock_skew_s")
+_STATION_FAULTS = (
+    "breaks_per_hour",
+    "offline_per_hour",
+    "restarts_per_hour",
+    "failures_per_hour",
+    "clock_skew_s",
+    "idle_share",
+)
 """Settings of ``network.stations`` that are 0 in the simplest world."""
 _PROVOKING = ("crash_at_commit_share", "repeat_share", "crowds_per_hour", "nuisance_per_hour", "point_reads_per_hour")
 """Settings that provoke rare events: a share of commits or requests, or a rate."""
@@ -80,7 +87,8 @@ def settings_of(data: Json) -> list[str]:
     plain = [name for name, value in _BASELINE.items() if virtual.get(name) != value]
     members = [f"{listed}.{member}" for listed in _COLLECTIONS for member in virtual.get(listed) or ()]
     stations = _stations_of(data)
-    return [*plain, *members, *(f"stations.{name}" for name in _STATION_FAULTS if stations.get(name))]
+    quirks = [f"quirks.{name}" for name in stations.get("quirks") or ()]
+    return [*plain, *members, *(f"stations.{name}" for name in _STATION_FAULTS if stations.get(name)), *quirks]
 
 
 def _stations_of(data: Json) -> Json:
@@ -102,7 +110,10 @@ def with_settings(data: Json, settings: Sequence[str]) -> Json:
     simpler = data | {"virtual": virtual | {"limits": limits, "buggify": buggify}}
     if stations := _stations_of(data):
         unused = {name: 0 for name in _STATION_FAULTS if stations.get(name) and f"stations.{name}" not in settings}
-        simpler["network"] = data["network"] | {"stations": stations | unused}
+        kept = stations | unused
+        if stations.get("quirks"):
+            kept["quirks"] = [name for name in stations["quirks"] if f"quirks.{name}" in settings]
+        simpler["network"] = data["network"] | {"stations": kept}
     return simpler
 
 

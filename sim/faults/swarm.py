@@ -26,6 +26,7 @@ readers             in half of the seeds, 60 or 240 reads an hour of a point tha
 stations            if there are any, their connections break up to 6 times an hour; in half of the seeds they are offline, and
                     in half they restart, up to once an hour; in a third connectors fail, and in half the stations'
                     clocks are wrong by seconds or hours
+quirks              if the scenario lists any, a station has each with a chance of 10, 25 or 50 %; in one seed of 8, none
 client timeout      the scenario's in half of the seeds, else at most 1 s or 0.6 s
 overload            in a tenth of the seeds mailboxes and batches hold one or two requests, disks are slow, and crowds
                     are frequent and large
@@ -98,6 +99,7 @@ _STATION_FAULTS: dict[str, tuple[float | Json, ...]] = {
     "failures_per_hour": (0.0, 0.0, 1.0),
     "clock_skew_s": (0, 0, {"uniform": [-5, 5]}, {"uniform": [-7_200, 7_200]}),
 }
+_QUIRK_SHARES = (0.0, 0.1, 0.1, 0.25, 0.25, 0.25, 0.5, 0.5)
 _FINAL_CRASHES_SHARE = 0.15
 _FINAL_CRASHES_S = 60.0
 _OLD_BACKUP_SHARE = 0.04
@@ -247,6 +249,8 @@ def _client(randomness: Randomness, data: Json) -> Json:
 def _stations(randomness: Randomness, given: Json) -> Json:
     """Return the settings of the charging stations, with what happens to them."""
     drawn = {name: randomness.stream("swarm", name).choice(rates) for name, rates in _STATION_FAULTS.items()}
+    if given.get("quirks"):
+        drawn["quirk_share"] = randomness.stream("swarm", "quirk_share").choice(_QUIRK_SHARES)
     return drawn | given
 
 

@@ -14,6 +14,7 @@ from sim.fleet.city import CityStation
 from sim.fleet.client import FleetClient, SingleUseIdentities
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
+from sim.scenario.quirks import Quirk
 from sim.scenario.stations import Stations
 
 _LOOK_S = 30.0
@@ -27,6 +28,11 @@ _AHEAD_S = (30.0, 1_200.0)
 """How long before its start a window is reserved."""
 _OVERSTAY_SHARE = 0.2
 """Share of drivers who stay until the battery is full, whatever they have reserved."""
+_NEARLY_FULL_PERCENT = (85, 98)
+_SECOND_CAR_SHARE = 0.5
+"""At a station that loses the ids of refused transactions: share of visits with a card that charges at another connector."""
+_RESISTED_STOP_S = 1_200.0
+"""How long a driver who has stopped by app stays away from a station that goes on charging."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +63,7 @@ class StationDrivers:
         self._place = place
         self._settings = settings
         self._rng = rng
+        self._drivers = drivers
         self._away = list(drivers)
         self._identities = identities
         self._serial = 0
@@ -76,6 +83,8 @@ class StationDrivers:
             await self._pause(max(_APP_S, self._settings.pause_s.draw(self._rng)))
             if self._closing.done() or not self._away:
                 continue
+            if await self._bring_second_car(connector):
+                continue
             driver = self._away.pop(self._rng.randrange(len(self._away)))
             before = len(self._station.charges)
             await self._visit(connector, driver)
@@ -83,6 +92,21 @@ class StationDrivers:
                 if charge.connector_id == connector.id:
                     self.visitors[charge.transaction] = driver.id
             self._away.append(driver)
+
+    async def _bring_second_car(self, connector: Connector) -> bool:
+        """Perhaps try a card that is charging at another connector, which the node refuses. Return whether somebody did."""
+        station = self._station
+        if Quirk.REFUSED_WITHOUT_ID not in station.model.quirks:
+            return False
+        in_use = [each.transaction.charge.card for each in station.connectors.values() if each.transaction is not None]
+        owner = next((each for each in self._drivers if each.card in in_use), None)
+        if owner is None or self._rng.random() >= _SECOND_CAR_SHARE:
+            return False
+        station.plug_in(connector.id)
+        await self._show_card(connector, owner)
+        await self._pause(self._rng.uniform(5, 120))
+        station.unplug(connector.id)
+        return True
 
     async def _visit(self, connector: Connector, driver: StationDriver) -> None:
         rng, station = self._rng, self._station
@@ -93,6 +117,9 @@ class StationDrivers:
             return await self._cancel(connector, driver, reserved)
         power_w = rng.choice((3_700, 11_000, 22_000, 50_000))
         vehicle = Vehicle(max(20_000, 2 * energy_wh), rng.randint(5, 75), power_w)
+        stays_idle = self._settings.idle_share > 0 and rng.random() < self._settings.idle_share
+        if stays_idle:
+            vehicle.soc_percent = rng.randint(*_NEARLY_FULL_PERCENT)
         session: str | None = None
         if uses_app:
             session = await self._start_by_app(connector, driver, vehicle)
@@ -100,7 +127,9 @@ class StationDrivers:
             station.plug_in(connector.id, vehicle)
             await self._show_card(connector, driver)
         if connector.transaction is not None:
-            await self._charge(connector, vehicle, energy_wh)
+            await self._charge(connector, vehicle, vehicle.capacity_wh if stays_idle else energy_wh)
+        if connector.transaction is not None and stays_idle:
+            await self._pause(self._settings.idle_s.draw(rng))
         await self._end(connector, driver, session)
         if connector.vehicle is vehicle:
             station.unplug(connector.id)
@@ -147,9 +176,16 @@ class StationDrivers:
         if session is not None and (chance < 0.5 or connector.transaction is None):
             await self._ask(connector, "stop", Stop(session, None, driver.id), {"id": session})
             await self._pause(self._rng.uniform(0, 10))
+            if any(quirk.resists_stop for quirk in self._station.model.quirks):
+                await self._wait_for_end(connector)
         elif driver.card is not None and connector.transaction is not None and chance < 0.7:
             await asyncio.wait([self._station.present_card(connector.id, driver.card)])
             await self._pause(self._rng.uniform(0, 600))
+
+    async def _wait_for_end(self, connector: Connector) -> None:
+        until_s = self._client.environment.now + _RESISTED_STOP_S
+        while connector.transaction is not None and self._client.environment.now < until_s and not self._closing.done():
+            await self._pause(_LOOK_S)
 
     async def _reserve(self, connector: Connector, driver: StationDriver) -> str | None:
         """Reserve, and wait for the window. Return the reservation."""

@@ -6,6 +6,7 @@ from pydantic import Field
 
 from sim.scenario.distribution import Distribution, DurationS, WattHours
 from sim.scenario.quantities import PerHour, ScenarioModel, Share
+from sim.scenario.quirks import Quirk
 
 
 class Stations(ScenarioModel):
@@ -39,3 +40,12 @@ class Stations(ScenarioModel):
     """Offset of a station's clock for the whole run, drawn once per station; below 0: behind."""
     forgets_share: Share = 0.25
     """Share of restarts after which the station has forgotten transactions and unsent messages."""
+    quirks: list[Quirk] = []
+    """Faults of real firmware that stations have, as far as their OCPP version allows. Of quirks that exclude each other, a
+    station gets one at random."""
+    quirk_share: Share = 1
+    """Share of stations that have each of ``quirks``."""
+    idle_share: Share = 0
+    """Share of drivers who come with a nearly full battery, and leave the car plugged in when it is full."""
+    idle_s: DurationS = Distribution(uniform=(3_600, 36_000))
+    """How long such a car stays when it is full."""

@@ -163,6 +163,11 @@ class Host:
         """Whether the node's process exists."""
         return self._process is not None
 
+    @property
+    def is_paused(self) -> bool:
+        """Whether the node's process is suspended."""
+        return self._process is not None and self._process.is_paused
+
     def spawn(self, coroutine: Coroutine[Any, Any, T]) -> "asyncio.Task[T]":
         """Run a coroutine as part of the node's process."""
         assert self._process is not None

@@ -25,6 +25,8 @@ _OF_TRANSACTIONS = ('"StartTransaction"', '"StopTransaction"', '"Started"', '"En
 """What messages about the begin or end of a transaction contain."""
 _STABLE_S = 10.0
 """After a connection of that length, the next one is made soon."""
+_STORED_S = 300.0
+"""A node's process that lives that long after a message has had the time to store it, whatever its disk does."""
 
 
 class StationConnections:
@@ -36,6 +38,8 @@ class StationConnections:
         self._network = network
         self._hosts = hosts
         self._open: dict[StationConnection, None] = {}
+        self.received: set[tuple[str, str]] = set()
+        """Station and id of the last message before each hang-up, if a node got it and had the time to store it."""
 
     async def keep_connected(self, station: Station, node_id: str, rng: Random) -> None:
         """Connect a station whenever it wants to be, after ever longer pauses while that fails."""
@@ -48,10 +52,15 @@ class StationConnections:
                 connection = StationConnection(
                     self._network, self._hosts[node_id], station, rng, self._open.pop, self._tell
                 )
+                connection.on_received = self.received.add
                 self._open[connection] = None
                 await connection.run()
             is_stable = loop.time() - began_s > _CONNECT_S + _STABLE_S
             pause_s = _RETRY_S[0] if is_stable else min(2 * pause_s, _RETRY_S[1])
+
+    def working(self, station: Station) -> "StationConnection | None":
+        """Return a station's connection, if the station and its node can talk over it now."""
+        return next((each for each in self._open if each.is_of(station) and each.is_working), None)
 
     def lose_next(self, station: Station, *, is_answered: bool) -> None:
         """Lose the next message that a transaction has begun or ended and, with it, the connection; if ``is_answered``, lose
@@ -94,6 +103,10 @@ class StationConnection:
         self._at_node: Connection | None = None
         self._at_station: Connection | None = None
         self._is_watched = False
+        self._last_arrived: str | None = None
+        """The station's last message that has reached the node."""
+        self.on_received: Callable[[tuple[str, str]], None] = lambda _: None
+        """Gets an entry of ``StationConnections.received``."""
         self.loses: str | None = None
         """What is lost next, and the connection with it: a ``call`` of the station, or a ``response``."""
         self._is_losing = False
@@ -104,6 +117,18 @@ class StationConnection:
     def is_of(self, station: Station) -> bool:
         """Whether it is a station's present connection."""
         return self._station is station and self._at_station is not None
+
+    @property
+    def is_working(self) -> bool:
+        """Whether messages get through in both directions, and the node runs."""
+        is_cut = self._up.is_cut or self._down.is_cut
+        return self._station.uplink.is_online and self._has_node and self._is_node_running and not is_cut
+
+    @property
+    def _is_node_running(self) -> bool:
+        """Whether the process that accepted the connection is still the node, and isn't suspended."""
+        host = self._host
+        return host.is_listening and host.starts == self._process and not host.is_retired and not host.is_paused
 
     async def run(self) -> None:
         """Connect, and wait until the connection has ended."""
@@ -167,7 +192,19 @@ class StationConnection:
             self._break()
         elif self._at_node is not None and self._has_node:
             self._tell(self._station.model.id, f"> {text}")
+            self._last_arrived = text
             self._host.call_in_process(self._at_node.receive, text)
+
+    def _hang_up_at_node(self) -> None:
+        """The station's close has arrived, after all that it sent."""
+        if self._last_arrived is not None and self._has_node:
+            context = self._network.context
+            self._network.loop.call_later(_STORED_S, self._confirm, self._last_arrived, context=context)
+        self._end_at_node()
+
+    def _confirm(self, text: str) -> None:
+        if self._is_node_running and text.startswith(_CALL):
+            self.on_received((self._station.model.id, text.split('"')[1]))
 
     def _end_at_node(self) -> None:
         """The node notices that the connection has ended."""
@@ -203,7 +240,7 @@ class StationConnection:
                 self._up.close()
             self._after_pings(self._end_at_node)
         else:
-            self._up.send(f"{self._station.model.id} close", self._end_at_node)
+            self._up.send(f"{self._station.model.id} close", self._hang_up_at_node)
         self._end_at_station()
 
     def _arrive_at_station(self, text: str) -> None:

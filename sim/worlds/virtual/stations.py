@@ -19,11 +19,13 @@ from sim.fleet.city import CityStation
 from sim.fleet.client import FleetClient, SingleUseIdentities
 from sim.fleet.station_drivers import StationDriver, StationDrivers
 from sim.history import Json
+from sim.scenario.quirks import Quirk
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.network import Network
 from sim.worlds.virtual.station_connections import StationConnections
+from sim.worlds.virtual.station_watch import StationWatch
 
 _REGISTER_S = 5.0
 """How long the operator waits for a response before asking again."""
@@ -36,6 +38,8 @@ _ANSWERED_SHARE = 0.7
 """Share of broken connections on which the node has handled the last message. The station sends it again."""
 _WITHOUT_CARD = 3
 """Every third driver has no card."""
+_USED_WH = (20_000, 150_000)
+"""Register of a meter that has counted a few charges. Below that, its readings can't be told from those that count from 0."""
 
 
 class VirtualStations:
@@ -59,6 +63,7 @@ class VirtualStations:
         self._stations: list[Station] = []
         self._drivers: dict[str, list[StationDriver]] = {}
         self._visits: list[StationDrivers] = []
+        self._watches: list[StationWatch] = []
         self._tasks: list[asyncio.Task[Any]] = []
         self._visiting: list[asyncio.Task[None]] = []
         self._is_healed = False
@@ -106,7 +111,10 @@ class VirtualStations:
             rng = self._randomness.stream("station", place.id)
             is_201 = rng.random() < self._settings.ocpp201_share
             register_wh = rng.choice((0, rng.randint(1, 50_000_000)))
-            model = Model(place.id, len(place.points), place.points[0].max_power_w, register_wh)
+            quirks = self._draw_quirks(place, is_201=is_201)
+            if any(each.counts_from_zero for each in quirks):
+                register_wh += rng.randint(*_USED_WH)
+            model = Model(place.id, len(place.points), place.points[0].max_power_w, register_wh, quirks=quirks)
             skew_ms = 1000 * self._settings.clock_skew_s.draw(rng)
             clock = VirtualClock(self._loop, client.start_ms, rng, skew_ms=skew_ms)
             station = Station(model, clock, Dialect201 if is_201 else Dialect16, partial(self._tell, place.id))
@@ -123,6 +131,20 @@ class VirtualStations:
             )
             rng = self._randomness.stream("station_faults", place.id)
             self._tasks.append(self._loop.create_task(self._disturb(station, rng)))
+            self._watches.append(StationWatch(station, place, self._hosts, self.connections))
+            self._tasks.append(self._loop.create_task(self._watches[-1].run()))
+
+    def _draw_quirks(self, place: CityStation, *, is_201: bool) -> tuple[Quirk, ...]:
+        """Return the quirks of a station. Each has its own random stream, so that leaving one out changes no other."""
+        rolls = {each: self._randomness.stream(f"quirk.{each}", place.id).random() for each in self._settings.quirks}
+        quirks: list[Quirk] = []
+        for quirk in sorted(rolls, key=rolls.__getitem__):
+            is_possible = not (is_201 and quirk.needs_ocpp16) and quirk.excluded_by(quirks) is None
+            if is_possible and rolls[quirk] < self._settings.quirk_share:
+                quirks.append(quirk)
+        if quirks:
+            self._tell(place.id, f"has the quirks {', '.join(quirks)}")
+        return tuple(quirks)
 
     def _tell(self, station_id: str, text: str) -> None:
         self.log.append(f"{self._loop.time():.3f} s {station_id}: {text}")
@@ -163,12 +185,25 @@ class VirtualStations:
             "id": place.id,
             "node": place.node_id,
             "protocol": station.dialect.version.value,
+            "quirks": station.model.quirks,
             "undelivered": len(station.memory.messages),
             "transactions": [
                 _transaction(charge, place.points[charge.connector_id - 1].id, visitors.get(charge.transaction))
+                | self._stop_of(station, charge)
+                | self._watches[number].notes.get(charge.transaction, {})
                 for charge in station.charges
             ],
         }
+
+    def _stop_of(self, station: Station, charge: Charge) -> Json:
+        """Return what the station did report of a transaction whose stop the node may lack."""
+        is_received = (station.model.id, charge.unanswered_stop) in self.connections.received
+        if not charge.has_no_stop and (charge.unanswered_stop is None or is_received):
+            return {}
+        has_start = Quirk.START_FROM_ZERO not in station.model.quirks  # else only the samples have the same scale
+        first_wh = charge.start_wh if has_start else charge.first_sample_wh
+        sampled_wh = 0 if charge.last_sample_wh is None or first_wh is None else charge.last_sample_wh - first_wh
+        return {"stop": "withheld" if charge.has_no_stop else "uncertain", "sampled_wh": sampled_wh}
 
     async def _disturb(self, station: Station, rng: Random) -> None:
         """Break connections, take the station offline, and restart it, at random times."""

@@ -15,7 +15,8 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
 
-_SMALL = ["time.duration_s=3600", "network.nodes=1", "fleet.vehicles=1", "network.stations.reserve_share=0"]
+_PLAIN = ["network.stations.reserve_share=0", "network.stations.quirks=[]", "network.stations.idle_share=0"]
+_SMALL = ["time.duration_s=3600", "network.nodes=1", "fleet.vehicles=1", *_PLAIN]
 
 
 @pytest.fixture(scope="module")
@@ -105,3 +106,43 @@ def test_what_a_station_has_forgotten_needs_no_bill(folder: Path) -> None:
     assert checks(folder) == set()
     change(folder, lambda content: longest(content).update(end_wh=longest(content)["end_wh"] - 501))
     assert checks(folder) == {"billed-more"}
+
+
+@pytest.mark.parametrize(
+    ("stop", "sampled_more_wh", "counted_more_wh", "expected"),
+    [
+        ("withheld", 0, 500, set()),
+        ("withheld", 1, 500, {"billed-less"}),
+        ("withheld", -1, 0, {"billed-more"}),
+        ("uncertain", 0, 500, set()),
+        ("uncertain", -500, 0, set()),
+        ("uncertain", -1, 1, {"billed-less"}),
+    ],
+)
+def test_without_a_stop_what_the_station_reported_is_due(
+    folder: Path, stop: str, sampled_more_wh: int, counted_more_wh: int, expected: set[str]
+) -> None:
+    """To the watt-hour. The amounts are relative to the bill."""
+
+    def withhold(content: dict[str, Any]) -> None:
+        found = longest(content)
+        sampled_wh = found["end_wh"] - found["start_wh"] + sampled_more_wh
+        found.update(stop=stop, sampled_wh=sampled_wh, end_wh=found["end_wh"] + counted_more_wh)
+
+    change(folder, withhold)
+    assert checks(folder) == expected
+
+
+@pytest.mark.parametrize(
+    ("noted", "expected"),
+    [
+        ({"free_at": [1, 1]}, {"point-blocked"}),
+        ({"unasked_from": [1, 10_000]}, {"stop-not-repeated"}),
+        ({"unasked_from": [1, 1], "stops_before": 1}, {"stop-not-repeated"}),
+        ({"unasked_from": [1, 1], "stops_before": 0}, set()),
+    ],
+)
+def test_a_session_ends_with_its_charge(folder: Path, noted: dict[str, Any], expected: set[str]) -> None:
+    """The point has version 1 before the session, and less than 10,000 after it."""
+    change(folder, lambda content: longest(content).update(noted))
+    assert checks(folder) == expected

@@ -62,6 +62,8 @@ class Central:
         """Whether the response to an action is lost, and the connection with it."""
         self.fails: set[str] = set()
         """Actions that are answered with an error."""
+        self.ids_from = 1
+        """Id of the first transaction (1.6)."""
         self.connection: Connection | None = None
         self._transactions: dict[str, int] = {}
         self._connecting = asyncio.get_running_loop().create_task(self._connect())
@@ -121,7 +123,7 @@ class Central:
             case "StartTransaction":
                 place = f"{payload['connectorId']} {payload['timestamp']}"
                 return {
-                    "transactionId": self._transactions.setdefault(place, len(self._transactions) + 1),
+                    "transactionId": self._transactions.setdefault(place, len(self._transactions) + self.ids_from),
                     **self.info(payload["idTag"]),
                 }
             case _:

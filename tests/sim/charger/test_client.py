@@ -9,11 +9,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from typer.testing import CliRunner
 
 from nodes.util.clocks import LiveClock
 from sim.charger.client import Client
 from sim.charger.station import Model, Station
 from sim.charger.v16 import Dialect16
+from sim.cli import app
 from tests.sim.charger.library_central import central_system
 
 pytestmark = pytest.mark.system
@@ -71,6 +73,30 @@ async def test_a_refused_card_is_an_error(protocol):
         code, out, err = await result_of(await charger("--url", central.url, *options))
     assert (code, err) == (1, "recarga: the card was refused\n")
     assert "card STOLEN is refused: Invalid" in out
+
+
+async def test_it_plays_several_quirks():
+    async with central_system("ocpp1.6") as central:
+        quirks = ["--quirk", "start-from-zero", "--quirk", "id-max"]
+        options = ["--password", "secret", "--energy", "100", "--speed", "200", "--once", *quirks]
+        code, _, err = await result_of(await charger("--url", central.url, *options))
+    assert (code, err) == (0, "")
+    (start,), (stop,) = central.of("StartTransaction"), central.of("StopTransaction")
+    assert (start["meter_start"], stop["transaction_id"]) == (0, 2**63 - 1)
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        (["--quirk", "nostop"], "--quirk nostop: unknown; expected one of samples-from-zero, "),
+        (["--quirk", "id-max", "--protocol", "ocpp2.0.1"], "--quirk id-max needs --protocol ocpp1.6"),
+        (["--quirk", "id-max", "--quirk", "id-zero"], "--quirk id-max and --quirk id-zero exclude each other"),
+    ],
+)
+def test_an_impossible_quirk_is_a_bad_option(options, message):
+    result = CliRunner().invoke(app, ["charger", "--url", "ws://127.0.0.1:1", *options])
+    assert result.exit_code == 2
+    assert message in result.stderr
 
 
 async def test_what_prevents_a_connection_is_said_in_one_line():

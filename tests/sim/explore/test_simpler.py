@@ -120,3 +120,10 @@ def test_what_happens_to_charging_stations_is_left_out_one_by_one() -> None:
     assert faults == ["stations.breaks_per_hour", "stations.restarts_per_hour"]
     kept = simplify.with_settings(data, faults[:1])["network"]
     assert kept == {"nodes": 1, "stations": stations | {"restarts_per_hour": 0}}
+
+
+def test_quirks_of_stations_are_left_out_one_by_one() -> None:
+    """So that a shrunk scenario names those that matter."""
+    data = {"network": {"nodes": 1, "stations": {"per_node": 1, "quirks": ["no-stop", "id-max"]}}}
+    assert simplify.settings_of(data)[-2:] == ["quirks.no-stop", "quirks.id-max"]
+    assert simplify.with_settings(data, ["quirks.id-max"])["network"]["stations"]["quirks"] == ["id-max"]

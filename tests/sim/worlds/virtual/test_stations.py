@@ -12,7 +12,7 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
 
-_SMALL = ["time.duration_s=5400", "network.nodes=1", "fleet.vehicles=1"]
+_SMALL = ["time.duration_s=5400", "network.nodes=1", "fleet.vehicles=1", "network.stations.quirks=[]"]
 _CRASHES = 'faults=[{"at_s": 1200, "kind": "crash", "node": "server1"}, {"at_s": 3000, "kind": "pause", "for_s": 90, "node": "server1"}]'
 
 

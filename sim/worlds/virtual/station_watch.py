@@ -1,0 +1,90 @@
+"""Notes for the audit when a node has had the time to act on what a station does.
+
+Clocks may be wrong, and nodes down or cut off. So only time counts in which both can talk, and a moment is noted as the version
+that the point had then.
+"""
+
+import asyncio
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+from sim.charger.connector import Connector, Status
+from sim.charger.memory import Charge
+from sim.charger.station import Station
+from sim.fleet.city import CityStation
+from sim.history import Json
+from sim.worlds.virtual.host import Host
+from sim.worlds.virtual.station_connections import StationConnection, StationConnections
+
+_LOOK_S = 30.0
+_FREE_LOOKS = 6
+"""Three minutes, after which a connector without a car must be free at the node (docs/audit.md)."""
+_UNASKED_LOOKS = 20
+"""Ten minutes, within which a node must ask again to stop a charge."""
+
+_Version = tuple[int, int]
+
+
+@dataclass(slots=True)
+class _Period:
+    """Consecutive looks at which a connector was in the same state."""
+
+    state: tuple[str, int, bool]
+    """Its last transaction, the requests to stop that, and whether it runs."""
+    version: _Version
+    """Of the point at the first look."""
+    looks: int = 0
+
+
+class StationWatch:
+    """Looks at one station and its node at intervals. It changes neither."""
+
+    def __init__(
+        self, station: Station, place: CityStation, hosts: Mapping[str, Host], connections: StationConnections
+    ) -> None:
+        self.notes: dict[str, Json] = {}
+        """Members of ``stations.json``, by the station's key of a transaction."""
+        self._station = station
+        self._place = place
+        self._hosts = hosts
+        self._connections = connections
+        self._connection: StationConnection | None = None
+        """At the last look; None: they could not talk."""
+        self._periods: dict[int, _Period] = {}
+
+    async def run(self) -> None:
+        """Look until cancelled."""
+        while True:
+            await asyncio.sleep(_LOOK_S)
+            connection = self._connections.working(self._station)
+            if connection is not self._connection:
+                self._periods.clear()
+            self._connection = connection
+            if connection is not None:
+                for connector in self._station.connectors.values():
+                    self._look_at(connector)
+
+    def _look_at(self, connector: Connector) -> None:
+        station, node = self._station, self._hosts[self._place.node_id].node
+        before = self._periods.pop(connector.id, None)
+        charge = next((each for each in reversed(station.charges) if each.connector_id == connector.id), None)
+        point = None if node is None else node.server.point(self._place.points[connector.id - 1].id)
+        status = station.status(connector.id)
+        is_charging = status is Status.CHARGING
+        if charge is None or point is None or not (is_charging or status in (Status.AVAILABLE, Status.RESERVED)):
+            return
+        state, version = (charge.transaction, charge.stop_requests, is_charging), (point.epoch, point.seq)
+        if before is not None and before.state == state:
+            before.looks += 1
+            self._periods[connector.id] = before
+            self._note(charge, before, version)
+        elif not station.memory.messages:  # the node knows all that has happened
+            self._periods[connector.id] = _Period(state, version)
+
+    def _note(self, charge: Charge, period: _Period, version: _Version) -> None:
+        if charge.end_ms is not None and period.looks == _FREE_LOOKS:
+            self.notes.setdefault(charge.transaction, {}).setdefault("free_at", version)
+        elif charge.end_ms is None and period.looks == _UNASKED_LOOKS:
+            unasked = {"unasked_from": period.version, "stops_before": charge.stop_requests}
+            self.notes.setdefault(charge.transaction, {}).update(unasked)
+            period.version, period.looks = version, 0
