@@ -17,7 +17,7 @@ from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.http_server.http_protocol import LimitedHttpProtocol, close_idle_connections
 from nodes.http_server.tls_listener import TlsListener
-from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX, PING_S, LimitedWebSocket
+from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX, LimitedWebSocket
 from nodes.util.tasks import end
 
 SECURITY_HEADERS = [
@@ -82,8 +82,8 @@ def uvicorn_config(
         proxy_headers=False,  # limits count by the connection's address, because clients can forge X-Forwarded-For
         ws=LimitedWebSocket if has_websockets else "none",
         ws_max_size=MESSAGE_BYTES_MAX,
-        ws_ping_interval=PING_S,
-        ws_ping_timeout=None,  # ``LimitedWebSocket`` has its own
+        ws_ping_interval=None,  # ``LimitedWebSocket`` pings: older versions of uvicorn don't
+        ws_ping_timeout=None,
         ws_per_message_deflate=False,  # it would take more memory than all the rest of a station
         lifespan="off",
         access_log=False,

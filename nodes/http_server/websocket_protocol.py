@@ -1,19 +1,33 @@
 """uvicorn's WebSocket protocol with the limits of a node's HTTP connections."""
 
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any
 
 from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
+from websockets.frames import CloseCode, Frame, Opcode
+from websockets.protocol import State
 
-from nodes.ports import CLIENT_CERTIFICATE
+from nodes.ports import CLIENT_CERTIFICATE, TRUST
 
 MESSAGE_BYTES_MAX = 4 * 1024 * 1024
 """Size of a message; then the connection is closed with code 1009. The largest real ones are the readings of a charge of
 several hours in one message: 1 MB."""
+UNTRUSTED_BYTES_MAX = 64 * 1024
+"""The same for a client that the application doesn't trust. A boot has some hundred bytes."""
 PING_S = 30.0
 """Interval of pings, and how long a station may take to answer one."""
 SILENT_S = 660.0
 """How long a station that has never answered a ping may send nothing: two heartbeats, and a minute."""
+_FRAMES_PER_S_MAX = 1_000
+"""Pings, pongs and tiny fragments, and all frames of an untrusted client; then the connection is closed with code 1008."""
+_TINY_BYTES = 64
+_SLICE_BYTES = 16 * 1024
+"""Parsed at a time, so that a flood is noticed early."""
+_LINGER_S = 2.0
+_QUIET_S = 0.25
+"""After a violation, data is discarded until the client is quiet, up to ``_LINGER_S``. A connection that is closed with unread
+data is reset, and the client might not learn why."""
 
 
 class LimitedWebSocket(WebSocketsSansIOProtocol):
@@ -26,11 +40,70 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self._unread: tuple[int, float] | None = None
         self._silent_since_s: float | None = None
         self._silent_s_max = SILENT_S
+        self._pinged_s = self._received_s = self._counted_since_s = self.loop.time()
+        self._counted_frames = 0
+        self._trust: dict[str, Callable[[], bool]] = {"is_trusted": lambda: self.handshake_complete}
+        self._is_trusted = False
+        self._fragments = bytearray()
+        self._has_failed = False
 
     def data_received(self, data: bytes) -> None:
         """See ``asyncio.Protocol``."""
         self._silent_since_s = None
-        super().data_received(data)
+        self._is_trusted = self._trust["is_trusted"]()
+        name = "max_message_size" if hasattr(self.conn, "max_message_size") else "max_size"  # before websockets 16
+        setattr(self.conn, name, self.config.ws_max_size if self._is_trusted else UNTRUSTED_BYTES_MAX)
+        self._received_s = self.loop.time()
+        if self._received_s - self._counted_since_s >= 1:
+            self._counted_since_s, self._counted_frames = self._received_s, 0
+        for start in range(0, len(data), _SLICE_BYTES):
+            if self._has_failed:
+                return
+            super().data_received(data[start : start + _SLICE_BYTES])
+            if self._counted_frames > _FRAMES_PER_S_MAX:
+                self.conn.fail(CloseCode.POLICY_VIOLATION, f"more than {_FRAMES_PER_S_MAX} frames a second")
+                self.handle_parser_exception()
+
+    def handle_events(self) -> None:
+        """See ``WebSocketsSansIOProtocol``. Counts the frames."""
+        for event in self.conn.events:
+            if isinstance(event, Frame):
+                is_tiny = not event.fin and len(event.data) < _TINY_BYTES
+                if is_tiny or not self._is_trusted or event.opcode in (Opcode.PING, Opcode.PONG):
+                    self._counted_frames += 1
+                if event.opcode is Opcode.PONG:
+                    self.handle_pong(event)  # older versions of uvicorn don't
+        super().handle_events()
+
+    def handle_cont(self, event: Frame) -> None:
+        """Collect a frame of a message, and pass a whole message on as bytes.
+
+        uvicorn would close the connection if a text isn't UTF-8, and a station would repeat that message for ever. Its own
+        collecting takes memory for every empty fragment or, in older versions, quadratic time.
+        """
+        self._fragments += event.data
+        if event.fin:
+            message, self._fragments = bytes(self._fragments), bytearray()
+            super().handle_bytes(Frame(Opcode.BINARY, message))
+
+    handle_text = handle_bytes = handle_cont
+
+    def handle_parser_exception(self) -> None:
+        """End the connection after a violation. uvicorn would drop the complete messages that arrived together with it."""
+        if self._has_failed:
+            return
+        self._has_failed = True
+        self.handle_events()
+        if not self.transport.is_closing():
+            self.transport.write(b"".join(self.conn.data_to_send()))
+            self._linger(self.loop.time() + _LINGER_S)
+
+    def _linger(self, until_s: float) -> None:
+        now_s = self.loop.time()
+        if now_s >= min(until_s, self._received_s + _QUIET_S):
+            self.transport.close()
+        else:
+            self.loop.call_later(_QUIET_S, self._linger, until_s)
 
     def handle_pong(self, event: Any) -> None:
         """Expect an answer to every ping from now on.
@@ -46,15 +119,39 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         if certificate := self.transport.get_extra_info("peercert"):  # empty unless it was verified
             names = [value for part in certificate["subject"] for key, value in part if key == "commonName"]
             self.scope.setdefault("extensions", {})[CLIENT_CERTIFICATE] = {"common_names": names}
+        self.scope.setdefault("extensions", {})[TRUST] = self._trust  # type: ignore[assignment] # dicts are invariant
         await super().run_asgi()
+
+    async def send(self, message: Any) -> None:
+        """See ASGI."""
+        if message["type"] == "websocket.close":
+            self._read_rest()
+        await super().send(message)
+
+    def _read_rest(self) -> None:
+        """Take what has arrived and is still with the operating system. A transport stops reading when a write fails, as after a
+        reset. With TLS that data can't be decrypted here.
+        """
+        is_open = self.conn.state is State.OPEN and self.handshake_complete
+        if not is_open or self.scheme != "ws" or (socket := self.transport.get_extra_info("socket")) is None:
+            return
+        with suppress(OSError), socket.dup() as own:  # it doesn't block
+            self.data_received(own.recv(MESSAGE_BYTES_MAX if self._is_trusted else UNTRUSTED_BYTES_MAX))
 
     def connection_lost(self, exc: Exception | None) -> None:
         """See ``asyncio.BaseProtocol``."""
         self._leave()
+        self._read_rest()
+        if self._has_failed and (close := self.conn.close_sent) is not None:
+            self.queue.put_nowait({"type": "websocket.disconnect", "code": close.code, "reason": close.reason})
         super().connection_lost(exc)
 
     def look_after(self, now_s: float) -> None:
-        """Close the connection if the client sends or reads nothing (``LimitedHttpProtocol.look_after``)."""
+        """Ping, and close the connection if the client sends or reads nothing (``LimitedHttpProtocol.look_after``)."""
+        if now_s - self._pinged_s >= PING_S and self.conn.state is State.OPEN and not self.transport.is_closing():
+            self._pinged_s = now_s
+            self.conn.send_ping(b"ping")
+            self.transport.write(b"".join(self.conn.data_to_send()))
         if self._silent_since_s is None:
             self._silent_since_s = now_s
         elif now_s - self._silent_since_s > self._silent_s_max:

@@ -8,17 +8,19 @@ from binascii import Error as NotBase64
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
-from urllib.parse import unquote
+from urllib.parse import unquote_to_bytes
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.domain.station import STATION_ID_PATTERN, Station
 from nodes.errors import NodeBusy, TooManyRequests
+from nodes.ocpp.connection import Connection
 from nodes.ocpp.gateway import StationGateway
 from nodes.ocpp.schemas import Version
+from nodes.ocpp.station import StationActor
 from nodes.ocpp.station_warnings import CONNECTION_REFUSED, NEEDS_RESTART
-from nodes.ports import CLIENT_CERTIFICATE, Clock
+from nodes.ports import CLIENT_CERTIFICATE, TRUST, Clock
 from nodes.util.tasks import end
 
 PATH = "/ocpp/"
@@ -37,6 +39,12 @@ _UNSENT_MAX = 100
 """Messages to a station that doesn't read; then the connection is closed."""
 _REFUSED = 1008
 """WebSocket close code: policy violation."""
+_TOO_LARGE = 1009
+_UNTRUSTED_PAUSE_S = 0.005
+_UNTRUSTED_BYTES_PER_S = 128 * 1024
+"""A station that isn't trusted is read slowly: with a pause after each message, and at this rate."""
+_MAKE_WAY_S = 10.0
+"""How long a handshake waits until the station's connection before has been read to its end."""
 
 _log = logging.getLogger(__name__)
 
@@ -49,6 +57,9 @@ class StationEndpoint:
         self._app = app
         self._gateway = gateway
         self._refused = refused
+        self._clock = clock
+        self._reading: dict[str, asyncio.Future[None]] = {}
+        """By station: done when its last connection has been read to its end."""
         self._rates = RateLimiter(clock, names_max=10_000)
         self._checks = asyncio.Semaphore(_CHECKS_MAX)
 
@@ -59,11 +70,14 @@ class StationEndpoint:
             return
         await receive()  # ``websocket.connect``
         status, reason = 404, "expected /ocpp/{station id}"
-        if name := _station_id(scope["path"]):
+        if name := _station_id(scope["raw_path"]):
             status, reason = await self._admit(name, scope)
-        version = next((Version(each) for each in scope["subprotocols"] if each in set(Version)), None)
+        offered = [
+            each.strip() for header in scope["subprotocols"] for each in header.split(",")
+        ]  # uvicorn 0.35 doesn't split
+        version = next((Version(each) for each in offered if each in set(Version)), None)
         subprotocol, station = version, self._gateway.registry.find(name)
-        if not scope["subprotocols"] and station is not None and station.lenient:
+        if not offered and station is not None and station.lenient:
             version = Version.V1_6
         if status == 200 and version is None:
             # The standard completes the handshake and then closes the connection (1.6 J, 3.1.2), but the test cases of its
@@ -78,8 +92,11 @@ class StationEndpoint:
                 _log.warning("connection to %r from %s refused: %s", scope["path"][:100], _address(scope), reason)
             await _refuse(send, status, reason)
             return
+        if (earlier := self._reading.get(name)) is not None and name in self._gateway.actors:
+            self._gateway.actor(name).make_way()
+            await asyncio.wait([earlier], timeout=_MAKE_WAY_S)
         await send({"type": "websocket.accept", "subprotocol": subprotocol and subprotocol.value})
-        await self._serve(name, version, _certificate_name(scope), receive, send)
+        await self._serve(name, version, scope, receive, send)
 
     async def _admit(self, station_id: str, scope: Scope) -> tuple[int, str]:
         """Return 200, or the status and reason of a refusal."""
@@ -121,13 +138,11 @@ class StationEndpoint:
             self._rates.give_back(address)
         return 200, ""
 
-    async def _serve(
-        self, station_id: str, version: Version, certificate_name: str | None, receive: Receive, send: Send
-    ) -> None:
+    async def _serve(self, station_id: str, version: Version, scope: Scope, receive: Receive, send: Send) -> None:
         link = _WebSocketLink(send)
         sending = asyncio.ensure_future(link.send_all())
         try:
-            connection = self._gateway.connect(station_id, version, link, certificate_name)
+            connection = self._gateway.connect(station_id, version, link, _certificate_name(scope))
         except NodeBusy as error:
             link.close(1013, str(error))
             await sending
@@ -137,13 +152,32 @@ class StationEndpoint:
         actor.warnings.withdraw(NEEDS_RESTART)
         if actor.record.password_hash is None and actor.record.next_password_hash is not None:
             actor.warnings.keep(NEEDS_RESTART)
+        scope["extensions"].get(TRUST, {})["is_trusted"] = lambda: actor.is_trusted
+        reading = self._reading[station_id] = asyncio.get_running_loop().create_future()
         try:
-            while (message := await receive())["type"] == "websocket.receive":
-                connection.receive(message.get("text") or message.get("bytes") or b"")
+            await self._read(actor, connection, receive)
         finally:
+            reading.set_result(None)
+            if self._reading.get(station_id) is reading:
+                del self._reading[station_id]
             self._gateway.disconnected(station_id, connection)
             link.close(1000, "")
             await end(sending)
+
+    async def _read(self, actor: StationActor, connection: Connection, receive: Receive) -> None:
+        """Pass on all messages of a connection, no faster than they are processed."""
+        while (message := await receive())["type"] == "websocket.receive":
+            data = message.get("bytes") or message.get("text") or b""
+            connection.receive(data)
+            await connection.wait_for_room()
+            if actor.is_trusted:
+                await asyncio.sleep(0)  # ``receive`` lets nobody else run while it has messages
+            else:
+                await self._clock.sleep_s(_UNTRUSTED_PAUSE_S + len(data) / _UNTRUSTED_BYTES_PER_S)
+        if message.get("code") in (_TOO_LARGE, _REFUSED) and not connection.ended.done():
+            advice = "" if actor.is_trusted else ". A station that isn't accepted has smaller limits"
+            reason = message.get("reason") or message["code"]
+            actor.warnings.warn_of_message(f"a connection was closed because of a limit: {reason}{advice}")
 
 
 class _WebSocketLink:
@@ -185,14 +219,20 @@ class _WebSocketLink:
         self._has_more.set()
 
 
-def _station_id(path: str) -> str:
-    """Return the station that a path names, or an empty text. Stations append a slash and their id to what was entered, which
-    may end with either.
+def _station_id(raw_path: bytes) -> str:
+    """Return the station that a path names, or an empty text. It is the last segment (1.6 J, 3.1.1): stations append their id
+    to what was entered, which may end with a slash or the id, and some put a segment of their own before it.
     """
-    _, found, rest = path.rpartition(PATH)
-    names = set(rest.split("/")) - {""}
-    name = names.pop() if found and len(names) == 1 else ""
+    _, _, rest = raw_path.partition(PATH.encode())
+    name = _decoded(unquote_to_bytes(rest.rstrip(b"/").rpartition(b"/")[2])).strip(" ")
     return name if _STATION_ID.fullmatch(name) else ""
+
+
+def _decoded(data: bytes) -> str:
+    try:
+        return data.decode()
+    except UnicodeDecodeError:
+        return data.decode("latin-1")
 
 
 def _is_browser(headers: dict[bytes, bytes]) -> bool:
@@ -222,10 +262,14 @@ def _password(header: bytes | None, station_id: str) -> bytes | None:
     if scheme.lower() != b"basic":
         return None
     try:
-        user, colon, password = b64decode(credentials.strip(), validate=True).partition(b":")
+        parts = b64decode(credentials.strip(), validate=True).split(b":")
     except NotBase64:
         return None
-    return password if colon and unquote(user.decode("latin-1")) == station_id else None
+    for count in (1, 1 + station_id.count(":")):  # an id may have colons, percent-encoded or not
+        user = b":".join(parts[:count]).strip(b" ")
+        if len(parts) > count and station_id in (_decoded(user), _decoded(unquote_to_bytes(user))):
+            return b":".join(parts[count:])
+    return None
 
 
 async def _refuse(send: Send, status: int, reason: str) -> None:

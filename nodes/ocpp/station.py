@@ -140,6 +140,18 @@ class StationActor:
         """The station's record."""
         return self.connectors.record
 
+    @property
+    def is_trusted(self) -> bool:
+        """Whether it may send large messages: it is accepted, has a charge to complete, or was asked for a report."""
+        if self.is_deleted:
+            return False
+        if self.record.registration is Registration.ACCEPTED or "NotifyReport" in self._requested:
+            return True
+        sessions = (
+            each for point in self.connectors.points() for each in (point.session, *point.open_sessions.values())
+        )
+        return any(each is not None and each.station_id == self.id for each in sessions)
+
     def connect(self, dialect: Dialect, link: Link, new_id: Callable[[], str]) -> Connection:
         """Begin a connection. The one before is closed; what has arrived on it is processed first."""
         self.make_way()

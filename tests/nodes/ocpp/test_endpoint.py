@@ -38,7 +38,7 @@ def basic(user: str, password: str) -> dict[str, dict[str, str]]:
         ("CP1", {"origin": "https://example.org", "user_agent_header": "Mozilla/5.0 (X11; Linux x86_64)"}, 403),
         ("CP2", {"origin": "null", "additional_headers": {"Accept-Language": "pt-BR"}}, 403),
         ("", {}, 404),
-        ("a/b", {}, 404),
+        ("a%2Fb", {}, 404),
         ("%20", {}, 404),
         ("x" * 49, {}, 404),
     ],
@@ -110,8 +110,8 @@ async def test_a_station_that_charges_is_not_restarted_for_its_password(place: S
             assert bool((await place.ask("GET", "/v1/stations/CP1"))["warning"]) is is_pending
 
 
-@pytest.mark.parametrize("path", ["/CP1", "CP1/", "CP1/CP1"])
-async def test_the_address_at_the_station_may_end_with_a_slash_or_its_id(place: Site, path: str) -> None:
+@pytest.mark.parametrize("path", ["/CP1", "CP1/", "CP1/CP1", "7/CP1", "1.6/site/CP1/?a=b/c", "ocpp/CP1", "%43P1%20"])
+async def test_the_last_segment_of_the_path_names_the_station(place: Site, path: str) -> None:
     await place.accept()
     async with connected(place.url, path) as station:
         assert (await station.boot()).status == "Accepted"

@@ -6,21 +6,17 @@ from pathlib import Path
 
 import aiohttp
 import pytest
-from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
 
-from nodes.http_server import http_protocol, uvicorn_server, websocket_protocol
+from nodes.http_server import http_protocol, websocket_protocol
 from tests.nodes.ocpp.stations import site
 
-pytestmark = pytest.mark.skipif(
-    not hasattr(WebSocketsSansIOProtocol, "send_keepalive_ping"), reason="this version of uvicorn sends no pings"
-)
 Socket = aiohttp.ClientWebSocketResponse
 
 
 @pytest.fixture
 async def station(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Socket]:
     """A connection that answers no ping by itself, and is pinged all the time."""
-    monkeypatch.setattr(uvicorn_server, "PING_S", 0.01)
+    monkeypatch.setattr(websocket_protocol, "PING_S", 0.01)
     monkeypatch.setattr(http_protocol, "_LOOK_S", 0.01)
     async with (
         site(tmp_path) as place,
