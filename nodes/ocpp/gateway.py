@@ -89,13 +89,9 @@ class StationGateway:
         station = self.registry.welcome(station_id, self.connected(), self._forget)
         station = replace(station, certificate_name=certificate_name)
         actor = self.actor(station_id)
-        if actor.connection is not None:
-            actor.connection.close(1000, "the station has connected again")
         dialect: Dialect = Dialect16() if version is Version.V1_6 else Dialect201(version)
-        actor.dialect, actor.certificate_name = dialect, certificate_name
-        answer, answer_invalid = partial(actor.answer, dialect), partial(actor.answer_invalid, dialect)
-        connection = actor.connection = Connection(version, link, answer, self.new_id, answer_invalid)
-        actor.knows = None
+        actor.certificate_name = certificate_name
+        connection = actor.connect(dialect, link, self.new_id)
         now_ms = actor.cards.connected_ms = self._clock.now_ms()
         self.registry.note(replace(station, protocol=version.value, last_seen_ms=now_ms))
         if station.registration is Registration.ACCEPTED:

@@ -147,3 +147,11 @@ async def test_a_message_may_come_in_fragments(place: Site) -> None:
     async with raw(place) as station:
         await station.send(['[2,"1","Hea', "", 'rtbeat",{}]\0'])
         assert json.loads(await station.recv())[:2] == [3, "1"]
+
+
+@pytest.mark.parametrize("payload", [b'{"idTag":"A",}', b'{"idTag":"S\xe3o"}', b'{"idTag":"A'])
+async def test_an_unreadable_message_is_refused_under_its_id_and_leaves_a_warning(place: Site, payload: bytes) -> None:
+    async with raw(place) as station:
+        station.transport.write(frame(b'[2,"m7","Authorize",%b]' % payload))
+        assert json.loads(await station.recv())[:3] == [4, "m7", "FormationViolation"]
+    assert (await warning(place)).startswith("a message was refused, and what it reports is lost: malformed JSON")
