@@ -17,6 +17,7 @@ from nodes.auth.permissions import LegacyApi
 from nodes.command_line import Json, checked_node_id, errors, say
 from nodes.config import Metering, NodeConfig, Strategy
 from nodes.errors import ConfigError
+from nodes.redaction import is_http_url, redacted_url
 from nodes.store import commands as store_commands
 from nodes.util.logs import LogFormat, set_up
 
@@ -200,7 +201,7 @@ def node(
             tls=_tls(tls_cert, tls_key),
             points=points,
             peers=dict(_peer(text) for text in peer or ()),
-            url=url,
+            url=_own_url(url),
             civil_time=civil_time,
             auth_keys=auth_keys,
             auth_keys_json=os.environ.get("RECARGA_AUTH_KEYS_JSON") or None,
@@ -344,6 +345,13 @@ def _tls(cert: Path | None, key: Path | None) -> tuple[Path, Path] | None:
 
 def _peer(text: str) -> tuple[str, str]:
     node_id, equals, url = text.partition("=")
-    if not equals or not url.startswith(("http://", "https://")):
-        raise ConfigError(f"--peer: expected id=http://host:port, got {text[:100]!r}")
+    if not equals or not is_http_url(url) or "://" in node_id:
+        raise ConfigError(f"--peer: expected id=http://host:port, got {redacted_url(text)[:100]!r}")
     return checked_node_id(node_id, "--peer"), url
+
+
+def _own_url(text: str | None) -> str | None:
+    if text is not None and any(sign in text for sign in "@?#"):
+        expected = "http://host:port without a user or query, because the address is published"
+        raise ConfigError(f"--url: expected {expected}; got {redacted_url(text)[:100]!r}")
+    return text

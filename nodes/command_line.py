@@ -13,6 +13,7 @@ import typer
 
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError, RecargaError
+from nodes.redaction import redacted
 
 Json = Annotated[bool, typer.Option("--json", help="Print JSON, one object per line.")]
 
@@ -34,7 +35,20 @@ def run_program(app: typer.Typer) -> None:
         except BrokenPipeError:  # as after ``| head``
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())  # Python flushes it again at its exit
         sys.exit()
+    for step in ("make_context", "invoke"):
+        setattr(command, step, _redacting_usage_errors()(getattr(command, step)))
     command(prog_name="recarga")
+
+
+@contextmanager
+def _redacting_usage_errors() -> Generator[None]:
+    """Typer quotes the arguments that it refuses, such as a URL whose option was forgotten."""
+    try:
+        yield
+    except Exception as error:
+        if isinstance(message := getattr(error, "message", None), str):  # its class depends on typer's version
+            vars(error)["message"] = redacted(message)
+        raise
 
 
 def _context_of(command: Any, names: list[str]) -> typer.Context | None:
@@ -68,9 +82,10 @@ def errors(json: bool) -> Generator[None]:
     except RecargaError as error:
         from nodes.documents import DocumentError
 
+        message = redacted(str(error))
         if json:
-            say(True, "", event="error", error=type(error).__name__, message=str(error))
-        typer.echo(f"recarga: {error}", err=True)
+            say(True, "", event="error", error=type(error).__name__, message=message)
+        typer.echo(f"recarga: {message}", err=True)
         raise typer.Exit(2 if isinstance(error, (ConfigError, DocumentError)) else 1) from None
 
 
@@ -83,5 +98,5 @@ def say(json: bool, text: str, **members: Any) -> None:
 def checked_node_id(text: str, option: str) -> str:
     """Return a valid node id, or raise ``ConfigError``."""
     if not is_node_id(text):
-        raise ConfigError(f"{option}: expected 1 to 32 of a-z, 0-9 and - (not at an end), got {text[:60]!r}")
+        raise ConfigError(f"{option}: expected 1 to 32 of a-z, 0-9 and - (not at an end), got {redacted(text)[:60]!r}")
     return text

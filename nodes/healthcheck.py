@@ -1,6 +1,6 @@
 """``python -m nodes.healthcheck [URL]``: exit code 0 if an HTTP server answers with 200. For containers, which have no curl.
 
-Imports only the standard library, because it runs every few seconds beside the node.
+Imports no library but the standard one, because it runs every few seconds beside the node.
 """
 
 import os
@@ -8,24 +8,30 @@ import sys
 from http.client import HTTPConnection, HTTPException, HTTPSConnection
 from urllib.parse import urlsplit
 
+from nodes.redaction import redacted_url
+
 _TIMEOUT_S = 8
 """Shorter than the container engine's own timeout, so that this program's message is shown."""
 
 
 def healthcheck(url: str) -> str | None:
     """Return what is wrong at that URL; None if it responded with 200."""
-    parts = urlsplit(url)
-    kind = HTTPSConnection if parts.scheme == "https" else HTTPConnection
-    connection = kind(parts.hostname or "", parts.port, timeout=_TIMEOUT_S)
+    shown = redacted_url(url)
+    try:
+        parts = urlsplit(url)
+        kind = HTTPSConnection if parts.scheme == "https" else HTTPConnection
+        connection = kind(parts.hostname or "", parts.port, timeout=_TIMEOUT_S)
+    except ValueError:
+        return f"{shown}: expected http://host:port/path"
     try:
         connection.request("GET", parts.path or "/", headers={"Connection": "close"})
         response = connection.getresponse()
         body = response.read(500).decode(errors="replace")
     except (OSError, HTTPException) as error:
-        return f"{url}: {error!r}"
+        return f"{shown}: {error!r}"
     finally:
         connection.close()
-    return None if response.status == 200 else f"{url}: {response.status} {body}"
+    return None if response.status == 200 else f"{shown}: {response.status} {body}"
 
 
 def own_url() -> str:

@@ -31,7 +31,7 @@ from nodes.node_events import NodeBusListener, NodeEvents
 from nodes.ocpp.gateway import StationGateway
 from nodes.points.importer import PointsImporter
 from nodes.points.index import Filters, PointIndex, PointSearch
-from nodes.ports import Buggify, Bus, Clock, Peers, ReportsRefusals, Store, never
+from nodes.ports import Buggify, Bus, Clock, Peers, Store, never
 from nodes.records import Answer
 from nodes.request import Claim, NodeState, Request
 
@@ -149,7 +149,7 @@ class Node:
         )
 
         # Requests
-        self.point_index = PointIndex(self.server, self.view, clock, bus if isinstance(bus, ReportsRefusals) else None)
+        self.point_index = PointIndex(self.server, self.view, clock, bus)
         self.search = PointSearch(self.server, self.point_index, clock)
         self.dispatcher = Dispatcher(
             config,

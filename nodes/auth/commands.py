@@ -13,6 +13,7 @@ from nodes.command_line import checked_node_id
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError
 from nodes.principal import SIGNED_IN, Role
+from nodes.redaction import redacted
 
 if TYPE_CHECKING:
     from nodes.auth.revocations import Revocation
@@ -219,5 +220,5 @@ def _seconds(text: str) -> int:
 
 
 def _fail(error: ConfigError) -> NoReturn:
-    typer.echo(f"recarga: {error}", err=True)
+    typer.echo(f"recarga: {redacted(str(error))}", err=True)
     raise typer.Exit(2)

@@ -14,6 +14,7 @@ from nodes.domain.ids import is_node_id, point_id
 from nodes.errors import ConfigError
 from nodes.points import read_points
 from nodes.principal import SIGNED_IN, Role
+from nodes.redaction import is_http_url, redacted, redacted_url
 from nodes.util.clocks import LiveClock
 from nodes.util.process import stop_signals
 
@@ -30,6 +31,9 @@ async def keep_access(
     """Write all files; with ``every_s``, keep them up to date until a stop signal."""
     clock, access = LiveClock(), AccessFolder(folder, cluster)
     urls = dict(_named(text, "--node", "http://host:port") for text in nodes)
+    for url in urls.values():
+        if not is_http_url(url):
+            raise ConfigError(f"--node: expected id=http://host:port, got {redacted_url(url)[:100]!r}")
     roles = {name: _role(role) for name, role in (_named(text, "--token", "ROLE") for text in tokens)}
     token = _nothing if keys is None else _tokens(keys, clock, access, cluster, roles, list(urls))
     keeper = AclSync(access, urls, token)
@@ -72,7 +76,7 @@ def _points(text: str, urls: Mapping[str, str]) -> tuple[str, Path]:
 
 def _role(text: str) -> Role:
     if text not in SIGNED_IN:
-        raise ConfigError(f"--token: expected one of {', '.join(SIGNED_IN)}, got {text[:40]!r}")
+        raise ConfigError(f"--token: expected one of {', '.join(SIGNED_IN)}, got {redacted(text)[:40]!r}")
     return Role(text)
 
 
@@ -94,5 +98,5 @@ async def _until_stopped(keeper: AclSync, every_s: float) -> None:
 def _named(text: str, option: str, what: str) -> tuple[str, str]:
     node_id, equals, value = text.partition("=")
     if not equals or not value or not is_node_id(node_id):
-        raise ConfigError(f"{option}: expected id={what}, got {text[:100]!r}")
+        raise ConfigError(f"{option}: expected id={what}, got {redacted_url(text)[:100]!r}")
     return node_id, value

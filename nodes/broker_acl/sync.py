@@ -19,6 +19,7 @@ from nodes.broker_acl.files import AccessFolder, is_own
 from nodes.errors import ConfigError
 from nodes.ports import Clock
 from nodes.principal import Role
+from nodes.redaction import redacted, redacted_url
 
 Jwk = dict[str, Any]
 
@@ -187,7 +188,8 @@ class AclSync:
             changed = self.add(node_id, await self._list(session, node_id, url))
         except (aiohttp.ClientError, TimeoutError, ValidationError, _WrongNode) as error:
             if node_id not in self._failing:
-                _log.warning("%s at %s: cannot read its points: %r", node_id, url, error)
+                reason = redacted(f"{type(error).__name__}: {error}")  # not its repr, which has the request's headers
+                _log.warning("%s at %s: cannot read its points: %s", node_id, redacted_url(url), reason)
                 self._failing.add(node_id)
             return False
         self._failing.discard(node_id)

@@ -23,6 +23,7 @@ from nodes.clients.errors import (
     Unreachable,
     problem_from,
 )
+from nodes.redaction import redacted_url
 from nodes.version import VERSION
 
 Query = Mapping[str, str | int | float | bool | None]
@@ -324,12 +325,12 @@ def _check_url(url: str) -> str:
     try:
         parsed = URL(url.strip())
         is_valid = (
-            parsed.scheme in ("http", "https") and bool(parsed.host) and parsed.user is None and not parsed.query_string
+            parsed.scheme in ("http", "https") and bool(parsed.host) and "@" not in url and not parsed.query_string
         )
     except ValueError:
         is_valid = False
     if not is_valid:
-        raise BadInput("bad.url", typed=url[:100])
+        raise BadInput("bad.url", typed=redacted_url(url.strip())[:100])
     return url.strip().rstrip("/")
 
 

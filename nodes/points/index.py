@@ -41,10 +41,10 @@ class Filters:
 class PointIndex:
     """All known points, sorted by id and by place: own ones in their present state, others in that of the view."""
 
-    def __init__(self, server: NodeActor, view: View, clock: Clock, bus: ReportsRefusals | None = None) -> None:
+    def __init__(self, server: NodeActor, view: View, clock: Clock, bus: object = None) -> None:
         self.connected = False
         """Whether this node is connected to the broker."""
-        self._bus = bus
+        self._bus = bus if isinstance(bus, ReportsRefusals) else None
         self._server = server
         self._view = view
         self._clock = clock

@@ -38,12 +38,12 @@ class Settings:
     data: Path = Path("data")
     database: URL | None = None
     """A PostgreSQL database, instead of SQLite in ``data``."""
-    broker: str | None = None
+    broker: str | None = field(default=None, repr=False)
     broker_password_file: Path | None = None
     tls: tuple[Path, Path] | None = None
     """Certificate chain and private key (PEM); None: HTTP without TLS."""
     points: Path | None = None
-    peers: dict[str, str] = field(default_factory=dict)
+    peers: dict[str, str] = field(default_factory=dict, repr=False)
     """Configured URLs of other nodes, by node id."""
     url: str | None = None
     """The URL at which other nodes reach this one; by default the address that it listens on."""
@@ -51,7 +51,7 @@ class Settings:
     """A laboratory's civil time (``nodes.util.clocks``)."""
     auth_keys: Path | None = None
     """A JWK Set. Without keys there is no authentication, and the node listens on loopback only."""
-    auth_keys_json: str | None = None
+    auth_keys_json: str | None = field(default=None, repr=False)
     """The same as text."""
     seed_contract: LegacyApi = LegacyApi.TOKEN
     web_broker: str | None = None
@@ -90,7 +90,13 @@ def assemble(
     carry = [request_log.carry] if settings.logs_requests else []
     if traces is not None:
         carry.append(traces.carry)
-    peers = HttpPeers(config.node_id, requests_max=config.limits.peer_requests_max, own_token=own_token, carry=carry)
+    peers = HttpPeers(
+        config.node_id,
+        requests_max=config.limits.peer_requests_max,
+        own_token=own_token,
+        carry=carry,
+        configured=settings.peers.values(),
+    )
     node = Node(config, clock, store, bus, peers if traces is None else traces.peers(peers), url=url)
     store.watch(node.server.journal.fail)
     return node, authenticator

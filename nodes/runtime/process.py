@@ -13,6 +13,7 @@ from starlette.types import ASGIApp
 
 from nodes.api.app import create_app
 from nodes.api.middleware.request_log import RequestLog
+from nodes.cluster.peers.http_peers import without_login
 from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
 from nodes.http_server.tls_listener import mutual_tls_context
@@ -109,7 +110,7 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
     republishing: asyncio.Task[None] | None = None
     try:
         for peer_id, url in settings.peers.items():
-            node.view.configure(peer_id, url)
+            node.view.configure(peer_id, without_login(url))
         await node.rollback_detector.check()
         former = {entry.slug: entry.former for entry in file.entries if entry.former is not None}
         await node.enter(((entry.slug, entry.spec) for entry in file.entries), former)

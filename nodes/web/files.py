@@ -24,6 +24,7 @@ from starlette.routing import Route
 
 from nodes.errors import ConfigError
 from nodes.problem_types import PROBLEM_TYPES
+from nodes.redaction import redacted_url
 from nodes.util.http_headers import accepts_gzip, is_unmodified
 from nodes.web.modules import join_modules
 
@@ -194,7 +195,9 @@ def parse_web_broker(text: str) -> str:
     The URL is part of the page, which everybody can read, so it must not hold credentials; the public topics need none.
     """
     if not _is_web_broker(text):
-        raise ConfigError(f"--web-broker: expected ws[s]://host[:port][/path] without a user, got {text[:100]!r}")
+        raise ConfigError(
+            f"--web-broker: expected ws[s]://host[:port][/path] without a user, got {redacted_url(text)[:100]!r}"
+        )
     return text
 
 
@@ -205,7 +208,7 @@ def _is_web_broker(text: str) -> bool:
     except ValueError:
         return False
     could_escape = any(sign in text for sign in " ;,'\"<>")  # from the policy's header, or from the page's attribute
-    return is_websocket and "@" not in parts.netloc and not (parts.query or parts.fragment or could_escape)
+    return is_websocket and "@" not in text and not (parts.query or parts.fragment or could_escape)
 
 
 def origin(url: str) -> str:

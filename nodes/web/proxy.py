@@ -21,6 +21,7 @@ from nodes.cluster.peers.http_encoding import BEHALF_HEADER, EPOCH_HEADER, FORWA
 from nodes.cluster.peers.http_peers import open_session
 from nodes.problem_types import PROBLEM_TYPES, ProblemType
 from nodes.problems import BAD_REQUEST, BODY_TOO_LARGE, NOT_FOUND, problem
+from nodes.redaction import redacted, redacted_url
 from nodes.web.files import web_routes
 
 REQUESTS_MAX = 1_024
@@ -300,10 +301,10 @@ class Upstream:
             try:
                 response = await self._request(self._urls[index], call)
             except aiohttp.ClientConnectorError as error:
-                _log.info("cannot connect to %s: %s", self._urls[index], error)
+                _log.info("cannot connect to %s: %s", redacted_url(self._urls[index]), _reason(error))
                 continue
             except (aiohttp.ClientError, TimeoutError) as error:
-                _log.warning("no response from %s: %s", self._urls[index], str(error) or type(error).__name__)
+                _log.warning("no response from %s: %s", redacted_url(self._urls[index]), _reason(error))
                 may_be_done = True
                 if call.is_repeatable:
                     continue
@@ -338,14 +339,20 @@ class Upstream:
             async with await self._request(url, Call("GET", "/v1/session", [], b"")) as response:
                 body = await response.content.read(_SMALL_BYTES)
         except (aiohttp.ClientError, TimeoutError) as error:
-            _log.info("cannot check whether %s requires a token: %s", url, str(error) or type(error).__name__)
+            _log.info("cannot check whether %s requires a token: %s", redacted_url(url), _reason(error))
             return False
         guarded = response.status == 401 or (response.status == 200 and _member(body, "authentication") is True)
         if guarded:
             self._guarded.add(url)
         else:
-            _log.error("%s is not used: it requires no token, and other machines can reach this server", url)
+            _log.error(
+                "%s is not used: it requires no token, and other machines can reach this server", redacted_url(url)
+            )
         return guarded
+
+
+def _reason(error: Exception) -> str:
+    return redacted(str(error)[:500]) or type(error).__name__
 
 
 async def _is_for_other_node(response: aiohttp.ClientResponse) -> bool:

@@ -11,6 +11,7 @@ from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
 from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
+from nodes.redaction import is_http_url, redacted_url
 from nodes.util.process import is_loopback, stop_signals
 from nodes.web.proxy import Proxy, Upstream, create_proxy
 
@@ -62,6 +63,5 @@ async def serve_web(
 
 
 def _check_url(url: str) -> None:
-    parts = urlsplit(url)
-    if parts.scheme not in ("http", "https") or not parts.hostname or parts.path.strip("/") or parts.query:
-        raise ConfigError(f"--node: expected http://host:port, got {url[:100]!r}")
+    if not is_http_url(url) or urlsplit(url).path.strip("/"):
+        raise ConfigError(f"--node: expected http://host:port, got {redacted_url(url)[:100]!r}")

@@ -21,6 +21,7 @@ from websockets.exceptions import (
 )
 from websockets.typing import Subprotocol
 
+from nodes.redaction import redacted_url
 from sim.charger.station import ABNORMAL_CLOSURE, Station
 from sim.errors import LaboratoryError
 
@@ -74,6 +75,7 @@ class Client:
         self._station = station
         self._tls = tls
         self._url = f"{url.rstrip('/')}/{quote(station.model.id, safe='')}"
+        self._shown = redacted_url(self._url)
         self._tell = tell
         self._random = Random()  # noqa: S311 - jitter
         self._socket: ClientConnection | None = None
@@ -135,23 +137,21 @@ class Client:
                 close_timeout=_CLOSE_MAX_S,
                 ping_interval=self._station.configuration.number("WebSocketPingInterval") or None,
             )
-        except InvalidURI as error:
-            raise ConnectError(f"{self._url}: expected ws://host:port/path or wss://host:port/path") from error
         except InvalidStatus as error:
-            raise _refused(self._url, error.response.status_code, station_id, protocol) from error
+            raise _refused(self._shown, error.response.status_code, station_id, protocol) from error
         except NegotiationError as error:
-            raise ConnectError(f"{self._url} doesn't speak {protocol}") from error
+            raise ConnectError(f"{self._shown} doesn't speak {protocol}") from error
         except InvalidMessage as error:
             if self._url.startswith("wss:"):
                 raise self._closed_after_tls() from error
-            raise ConnectError(f"{self._url}: the server doesn't speak HTTP, or expects wss://") from error
+            raise ConnectError(f"{self._shown}: the server doesn't speak HTTP, or expects wss://") from error
         except InvalidHandshake as error:
-            raise ConnectError(f"{self._url} is no WebSocket: {error}") from error
+            raise ConnectError(f"{self._shown} is no WebSocket: {error}") from error
         except TimeoutError as error:
-            raise ConnectError(f"{self._url}: no response within {_HANDSHAKE_MAX_S:.0f} s") from error
+            raise ConnectError(f"{self._shown}: no response within {_HANDSHAKE_MAX_S:.0f} s") from error
         except ssl.SSLCertVerificationError as error:
             message = (
-                f"{self._url}: its certificate isn't trusted ({error.verify_message}); SSL_CERT_FILE names your CA"
+                f"{self._shown}: its certificate isn't trusted ({error.verify_message}); SSL_CERT_FILE names your CA"
             )
             raise ConnectError(message) from error
         except OSError as error:
@@ -159,16 +159,18 @@ class Client:
                 raise self._closed_after_tls() from error
             reason = os.strerror(error.errno) if error.errno and error.errno > 0 else error.strerror or str(error)
             reason = reason or "the server has closed the connection"
-            raise ConnectError(f"{self._url} is unreachable: {reason}") from error
+            raise ConnectError(f"{self._shown} is unreachable: {reason}") from error
+        except (InvalidURI, ValueError):  # their texts quote the URL
+            raise ConnectError(f"{self._shown}: expected ws://host:port/path or wss://host:port/path") from None
         if socket.subprotocol != protocol:
             await socket.close(1002, "no common subprotocol")
-            raise ConnectError(f"{self._url} doesn't speak {protocol}")
+            raise ConnectError(f"{self._shown} doesn't speak {protocol}")
         return socket
 
     def _closed_after_tls(self) -> ConnectError:
         """In TLS 1.3 a client's handshake is complete before the server checks its certificate."""
         guess = "wants a client certificate" if self._tls is None else "refuses the client certificate"
-        return ConnectError(f"{self._url}: the server has closed the connection; probably it {guess}")
+        return ConnectError(f"{self._shown}: the server has closed the connection; probably it {guess}")
 
     async def _serve(self, socket: ClientConnection) -> None:
         """Pass on messages until the connection ends."""

@@ -13,6 +13,7 @@ import orjson
 import typer
 
 from nodes.errors import RecargaError
+from nodes.redaction import redacted
 from sim.errors import LaboratoryError
 
 if TYPE_CHECKING:
@@ -112,7 +113,7 @@ def _of_the_system(error: OSError) -> str:
 
 
 def _fail(error: Exception, code: ExitCode, *, json: bool, message: str | None = None) -> None:
-    message = message or str(error)
+    message = redacted(message or str(error))
     if json:
         say(event="error", error=type(error).__name__, message=message, exit_code=int(code))
     typer.echo(message if code is ExitCode.BAD_SCENARIO else f"recarga: {message}", err=True)

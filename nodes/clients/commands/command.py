@@ -30,6 +30,7 @@ from nodes.clients.errors import (
 from nodes.clients.input import parse_thousandths, resolve_driver
 from nodes.clients.output import LANGUAGES, Localizer, json_line, language_of_user, plain
 from nodes.clients.times import now_ms
+from nodes.redaction import redacted
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network
@@ -173,7 +174,7 @@ class Settings:
                 text = self.token_file.read_text(encoding="utf-8").strip()
             except (OSError, UnicodeDecodeError) as error:
                 reason = getattr(error, "strerror", None) or error
-                raise BadInput("bad.token_file", file=self.token_file, reason=reason) from error
+                raise BadInput("bad.token_file", file=redacted(str(self.token_file)), reason=reason) from error
             source = f"--token-file {self.token_file}"
         else:
             text, source = os.environ.get("RECARGA_TOKEN", "").strip(), "RECARGA_TOKEN"

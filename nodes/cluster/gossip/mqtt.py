@@ -12,7 +12,7 @@ from nodes.cluster.gossip.mqtt_connection import LoginRefused, MqttConnection, M
 from nodes.config import Limits
 from nodes.errors import BusError, ConfigError
 from nodes.ports import BrokerRefusal, BusListener, Clock, Message, Rng
-from nodes.util.redaction import redacted_url
+from nodes.redaction import redacted_url
 from nodes.util.tasks import end
 
 _PORTS = {"mqtt": 1883, "mqtts": 8883}
@@ -57,7 +57,8 @@ class BrokerAddress:
         try:
             return replace(self, password=file.read_text().strip())
         except (OSError, UnicodeDecodeError) as error:
-            raise ConfigError(f"the broker's password: {file}: {error}") from error
+            reason = getattr(error, "strerror", "it isn't UTF-8 text")  # not the name, which may be the password
+            raise ConfigError(f"the broker's password: cannot read --broker-password-file: {reason}") from None
 
 
 class MqttBus:

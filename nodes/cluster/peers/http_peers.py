@@ -1,7 +1,10 @@
 """The ``Peers`` port over HTTP, with persistent connections and a limit of requests in flight."""
 
-from collections.abc import Callable, Sequence
+import re
+from base64 import b64encode
+from collections.abc import Callable, Iterable, Sequence
 from typing import Any
+from urllib.parse import unquote_to_bytes, urlsplit
 
 import aiohttp
 import orjson
@@ -28,6 +31,17 @@ def open_session(connections_max: int, **options: Any) -> aiohttp.ClientSession:
     return session
 
 
+def without_login(url: str) -> str:
+    """Return a valid URL without its user and password."""
+    return _LOGIN.sub("://", url, count=1)
+
+
+def _basic(url: str) -> str:
+    parts = urlsplit(url)
+    return "Basic " + b64encode(unquote_to_bytes(f"{parts.username}:{parts.password or ''}")).decode()
+
+
+_LOGIN = re.compile(r"://[^/]*@")
 _CONNECT_S = 2.0
 """Time limit for connecting: far longer than any usable network needs."""
 _ANSWER_BYTES_MAX = 4_194_304
@@ -42,7 +56,8 @@ class HttpPeers:
     """Sends requests to other nodes over HTTP, at most ``requests_max`` at a time to each.
 
     ``own_token`` returns the token for a given node; None: none is sent. Each function of ``carry`` adds headers,
-    such as a trace id.
+    such as a trace id. Where a URL of ``configured`` has a user and password, for a proxy, they are sent unless there is a
+    token: the rest of the node knows it only ``without_login``, because it shows and passes on addresses.
     """
 
     def __init__(
@@ -52,7 +67,9 @@ class HttpPeers:
         requests_max: int,
         own_token: Callable[[str], str] | None = None,
         carry: Sequence[Callable[[dict[str, str]], None]] = (),
+        configured: Iterable[str] = (),
     ) -> None:
+        self._logins = {without_login(url): _basic(url) for url in configured if without_login(url) != url}
         self._own_token = own_token
         self._carry = carry
         self._node_id = node_id
@@ -79,6 +96,8 @@ class HttpPeers:
         headers = dict(http.headers)
         if self._own_token is not None:
             headers["Authorization"] = f"Bearer {self._own_token(node_id)}"
+        elif url in self._logins:
+            headers["Authorization"] = self._logins[url]
         for add in self._carry:
             add(headers)
         try:

@@ -7,6 +7,7 @@ from nodes.errors import ConfigError
 
 DRIVER = "postgresql+psycopg"
 _EXPECTED = f"{DRIVER}://user:password@host:port/database"
+_UNREADABLE = f"--database-url: expected {_EXPECTED}; write @ : / and % in a password as %40 %3A %2F and %25"
 
 
 def parse_database_url(text: str) -> URL:
@@ -14,9 +15,9 @@ def parse_database_url(text: str) -> URL:
     try:
         url = make_url(text)
     except (ArgumentError, ValueError):  # SQLAlchemy would quote what it cannot read
-        raise ConfigError(
-            f"--database-url: expected {_EXPECTED}; write @ : / and % in a password as %40 %3A %2F and %25"
-        ) from None
+        raise ConfigError(_UNREADABLE) from None
+    if "@" in f"{url.host}{url.database}" and text.count("@") > 1:
+        raise ConfigError(_UNREADABLE)  # the rest of a password with an @ would be printed as the host
     if url.drivername not in (DRIVER, "postgresql", "postgres"):
         hint = "; without it a node uses SQLite in --data" if url.drivername.startswith("sqlite") else ""
         raise ConfigError(f"--database-url: expected {_EXPECTED}, got one of {url.drivername[:40]}{hint}")
