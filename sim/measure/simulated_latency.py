@@ -33,7 +33,7 @@ def has_fixed_latency(scenario: Scenario) -> bool:
     and retries. Only what makes requests slower tests a limit: a faster disk or network leaves it as untested as before.
     """
     virtual = scenario.virtual
-    kinds = {fault.kind for fault in scenario.faults}
+    kinds: set[str] = {fault.kind for fault in scenario.faults}
     kinds |= {kind for kind, rate in scenario.random_faults.rates() if rate.per_hour}
     kinds |= {"crash"} if virtual.crash_at_commit_share else set()
     plans_trips = any(each.trip_share > 0 for each in scenario.fleet.classes)

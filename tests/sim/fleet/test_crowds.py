@@ -48,3 +48,13 @@ def test_without_a_rate_there_are_no_crowds() -> None:
     city = ScriptedCity()
     gathered(city, per_hour=0)
     assert city.target.asked == []
+
+
+def test_a_crowd_keeps_the_terms_of_its_point() -> None:
+    """Those of a points file or a remote node, which the scenario's don't describe."""
+    city = ScriptedCity()
+    for file in city.client.city.files.values():
+        for entry in file["points"]:
+            entry["terms"] = {"min_window_s": 1_800}
+    gathered(city)
+    assert {request.action.end_ms - request.action.start_ms for _, request in city.asked(Reserve)} == {1_800_000}

@@ -165,7 +165,13 @@ class MadeRun:
         self._rows.append((point, RESERVATIONS, row | members))
 
     def session(
-        self, point: str, civil_from_s: int, civil_until_s: int | None, energy_wh: int = 8_000, cost_minor: int = 800
+        self,
+        point: str,
+        civil_from_s: int,
+        civil_until_s: int | None,
+        energy_wh: int = 8_000,
+        cost_minor: int = 800,
+        **members: Any,
     ) -> None:
         """Add a session to the database of the point's node; None: it runs still."""
         row = {
@@ -178,7 +184,7 @@ class MadeRun:
             "cost_minor": cost_minor,
             "currency": self.currency,
         }
-        self._rows.append((point, SESSIONS, row))
+        self._rows.append((point, SESSIONS, row | members))
 
     def write(self, path: Path) -> Path:
         """Write the folder; return it."""

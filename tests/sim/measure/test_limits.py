@@ -148,6 +148,16 @@ def test_a_latency_limit_that_no_load_can_break_is_not_tested(measured: Measured
         ({"random_faults": {"pause": {"per_hour": 1}}}, False),
         ({"virtual": {"fsync_ms": 20}}, False),
         ({"network": {"strategy": "row_lock"}}, False),
+        ({"virtual": {"fsync_ms": 0.1}}, True),
+        ({"virtual": {"fsync_ms": {"exponential": 50, "at_most": 1}}}, True),
+        ({"virtual": {"latency_ms": 0.1, "read_ms": 0}}, True),
+        ({"virtual": {"latency_ms": 30, "fsync_ms": 0.1}}, False),
+        ({"virtual": {"links": [{"from": ["vehicles"], "to": ["server1"], "latency_ms": 0}]}}, True),
+        ({"virtual": {"links": [{"from": ["vehicles"], "to": ["server1"], "loss_share": 0.1}]}}, False),
+        ({"virtual": {"limits": {"segment_records": 9_999, "digest_ms": 100}}}, True),
+        ({"virtual": {"limits": {"segment_records": 1}}}, False),
+        ({"random_faults": {"pause": {"per_hour": 0}}}, True),
+        ({"network": {"strategy": "none"}}, True),
     ],
 )
 def test_faults_and_slower_disks_can_break_a_latency_limit_in_virtual_time(

@@ -26,7 +26,7 @@ from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.worlds.credentials import Credentials, token_issuer
 from sim.worlds.local import LocalWorld
-from sim.worlds.remote import RemoteError
+from sim.worlds.remote import RemoteError, save_export
 from tests import refusing
 
 pytestmark = pytest.mark.system
@@ -104,6 +104,40 @@ async def test_reservations_of_others_are_no_violations(network: LocalWorld, tmp
     assert (report.run.mode, report.verdict) == ("remote", "PASS")
     begun = orjson.loads((folders[1] / "history.jsonl").read_bytes().splitlines()[0])["value"]
     assert abs(begun["civil_start_ms"] - begun["started_ms"]) < 30_000
+
+
+@pytest.mark.long
+async def test_a_run_after_an_interrupted_one_measures_only_itself(network: LocalWorld, tmp_path: Path) -> None:
+    """With drivers who plug in without a reservation, and with crowds."""
+    urls, first, second = list(network.urls.values()), tmp_path / "first", tmp_path / "second"
+    changes = ["time.duration_s=3", "fleet.classes.0.walk_up_share=0.5", "virtual.crowds_per_hour=36000"]
+    playing = asyncio.create_task(remote_run(first, urls, *changes).play())
+    while (
+        not (first / "history.jsonl").exists()
+        or b'"started_ms"' not in (first / "history.jsonl").read_bytes().partition(b"\n")[2]
+    ):
+        await asyncio.wait([playing], timeout=0.05)
+        assert not playing.done()
+    playing.cancel()
+    await asyncio.wait([playing])
+    await remote_run(second, urls, *changes).play()
+    assert verdicts(second)["P5"] is Verdict.PASS
+    report = build_report(second, audit(second).to_json())
+    lines = [orjson.loads(line) for line in (second / "history.jsonl").read_bytes().splitlines()]
+    assert sum(node.sessions for node in report.nodes) == report.operations["start"].total.accepted > 0
+    assert any(line.get("class") == "crowd" for line in lines)
+    earlier = "SELECT status FROM reservation WHERE driver_id NOT LIKE ?"
+    statuses: set[str] = set()
+    for path in (second / "nodes").glob("*.db"):
+        with closing(sqlite3.connect(path)) as connection:
+            statuses |= {row[0] for row in connection.execute(earlier, (f"%-{report.run.run_id}",))}
+    assert "FULFILLED" in statuses, "the first run has stopped its sessions"
+    async with aiohttp.ClientSession() as session:
+        await save_export(session, urls[0], tmp_path / "after.db")
+    held = "SELECT count(*) FROM reservation WHERE status IN ('RESERVED', 'ACTIVE') AND driver_id LIKE ?"
+    for path, is_held in ((second / "nodes" / "server1.db", True), (tmp_path / "after.db", False)):
+        with closing(sqlite3.connect(path)) as connection:
+            assert bool(connection.execute(held, (f"%-{report.run.run_id}",)).fetchone()[0]) == is_held
 
 
 async def test_a_lost_reservation_is_found_in_the_exported_database(network: LocalWorld, tmp_path: Path) -> None:

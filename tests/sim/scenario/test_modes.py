@@ -1,12 +1,13 @@
-"""Scenarios for local runs: faults that only virtual runs have are rejected."""
+"""What each mode plays, refuses and ignores of a scenario."""
 
 from pathlib import Path
 
 import pytest
 
 from nodes.documents import DocumentError
-from sim.scenario.load import load_scenario
-from sim.scenario.modes import check_local
+from sim.scenario.keys import QUANTITY, sections
+from sim.scenario.load import load_scenario, scenario_from_data
+from sim.scenario.modes import _PLAYED_IN, check_local, check_remote, ignored_keys
 
 SCENARIO = """\
 name: mixed
@@ -80,3 +81,50 @@ def test_faults_of_local_runs_are_accepted(tmp_path: Path, kind: str) -> None:
     path = tmp_path / "real.yaml"
     path.write_text(SCENARIO.replace("loss, share: 0.5", kind).split("random")[0])
     check_local(load_scenario(path))
+
+
+def test_every_key_is_decided_for_every_mode() -> None:
+    """A new key needs an entry in ``_PLAYED_IN``, unless it is within a part that the same modes play as a whole."""
+    keys = {key.path for section in sections() for key in section.keys if not key.path.startswith(QUANTITY)}
+
+    def is_within(inner: str, outer: str) -> bool:
+        return inner == outer or inner.startswith((f"{outer}.", f"{outer}[]."))
+
+    assert {
+        key for key in keys if not any(is_within(key, each) or is_within(each, key) for each in _PLAYED_IN)
+    } == set()
+    assert set(_PLAYED_IN) - keys == set()
+
+
+EVERYTHING = {
+    "name": "all",
+    "time": {"start": "2026-06-01T08:00:00Z", "duration_s": 600, "scale": 1},
+    "network": {"nodes": 2, "points_per_node": 3, "strategy": "row_lock", "terms": {"no_show_s": 60}},
+    "virtual": {"fsync_ms": 9, "crowds_per_hour": 5, "nuisance_per_hour": 5, "shuffle": False},
+    "client": {"connections_max": 2, "timeout_ms": 100},
+    "generator": {"late_ms_p99_max": 9},
+}
+
+
+@pytest.mark.parametrize(
+    ("mode", "ignored"),
+    [
+        ("virtual", "time.scale client.connections_max generator"),
+        ("model", "time.scale network.strategy virtual client generator"),
+        ("local", "virtual.fsync_ms virtual.nuisance_per_hour"),
+        (
+            "remote",
+            "time.start network.points_per_node network.terms network.strategy virtual.fsync_ms virtual.nuisance_per_hour",
+        ),
+    ],
+)
+def test_a_mode_names_the_keys_that_it_ignores(mode: str, ignored: str) -> None:
+    """Not those that have their default."""
+    assert ignored_keys(scenario_from_data(EVERYTHING, "test").scenario, mode) == ignored.split()
+
+
+def test_a_remote_run_refuses_chargers_that_it_would_have_to_create(tmp_path: Path) -> None:
+    path = tmp_path / "site.yaml"
+    path.write_text("name: s\ntime: {duration_s: 600}\nnetwork: {sites: [{name: A, chargers: {count: 2}}]}\n")
+    with pytest.raises(DocumentError, match=r"site\.yaml:3:19: network\.sites\[0\]: a remote run creates no chargers"):
+        check_remote(load_scenario(path))

@@ -1,0 +1,33 @@
+"""Figures as people write them."""
+
+import pytest
+
+from sim.wording import number, percent
+
+
+@pytest.mark.parametrize(
+    ("value", "digits", "words"),
+    [
+        (1e3, 3, "1,000"),
+        (999.7, 3, "1,000"),
+        (1_234.5678, 3, "1,235"),
+        (1e9, 12, "1,000,000,000"),
+        (3600.0, 12, "3,600"),
+        (0.1 + 0.2, 12, "0.3"),
+        (2e-5, 12, "0.00002"),
+        (0.96, 1, "1"),
+        (12.0, 1, "12"),
+        (-0.0, 3, "0"),
+        (-2.5, 3, "-2.5"),
+    ],
+)
+def test_a_number_has_no_exponent_and_no_noise(value: float, digits: int, words: str) -> None:
+    assert number(value, digits) == words
+
+
+def test_a_number_for_a_scenario_has_no_commas() -> None:
+    assert number(1e6, grouped=False) == "1000000"
+
+
+def test_a_percentage_has_three_digits() -> None:
+    assert [percent(each) for each in (0.05, 0.07, 0.9996, 12.0)] == ["5 %", "7 %", "100 %", "1,200 %"]
