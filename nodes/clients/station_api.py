@@ -24,8 +24,8 @@ from nodes.clients.objects import ApiObject, Card, Json, Station
 
 T = TypeVar("T", bound=ApiObject)
 
-COMMAND_TIMEOUT_S = 40.0
-"""For a request that waits for a station: nodes give it 30 s to respond."""
+COMMAND_TIMEOUT_S = 70.0
+"""For a request that waits for a station: nodes give it 30 s to respond, and as long for a call before."""
 _ACCEPTED = frozenset({"Accepted", "Scheduled", "Unlocked"})
 _GONE = frozenset({"LEFT", "REMOVED"})
 

@@ -6,10 +6,12 @@ from typing import Annotated
 
 from nodes.domain.fields import IN_MEMORY, INTERNAL, Layout, Millis, PointId, Value
 
-STATION_ID_PATTERN = r"^[A-Za-z0-9*_=:+|@.-]{1,48}$"
-"""As OCPP 2.0.1 defines the identity of a station (part 4, 3.1.1)."""
-ID_TAG_PATTERN = r"^[!-~]{1,36}$"
-"""Printable ASCII without spaces: up to 20 characters in OCPP 1.6, 36 in 2.0.1."""
+STATION_ID_PATTERN = r"^[!-.0-~À-ɏ]([ -.0-~À-ɏ]{0,46}[!-.0-~À-ɏ])?$"
+"""Up to 48 characters of printable ASCII or Latin letters, without a slash, and with spaces only inside. OCPP 2.0.1 allows less
+(part 4, 3.1.1), but 1.6 anything that is percent-encoded.
+"""
+ID_TAG_PATTERN = r"^[!-~]([ -~]{0,34}[!-~])?$"
+"""Printable ASCII with spaces only inside: up to 20 characters in OCPP 1.6, 36 in 2.0.1."""
 StationId = Annotated[str, Value("identity of the station", "CP1", pattern=STATION_ID_PATTERN)]
 IdTag = Annotated[
     str, Value("a card's or app's identifier; upper and lower case are the same", "04A1B2C3", pattern=ID_TAG_PATTERN)
@@ -178,5 +180,5 @@ class Card:
 
 
 def canonical_tag(id_tag: str) -> str:
-    """Return an identifier as it is stored: OCPP compares without regard to case."""
-    return id_tag.strip().upper()
+    """Return an identifier as it is stored: OCPP compares without regard to case. Some readers pad it."""
+    return id_tag.strip().strip("\0 ").upper()

@@ -7,6 +7,7 @@ from urllib.parse import urlencode
 import orjson
 from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
+from starlette.convertors import PathConvertor, register_url_convertor
 
 from nodes.api.documentation import problems, success
 from nodes.api.middleware.caller import caller_of, check_token_for
@@ -33,8 +34,17 @@ _CardPath = Annotated[str, Path(alias="id", pattern=ID_TAG_PATTERN, examples=["0
 _Asked = Annotated[
     NodeId | None, Query(alias="node", description="the node to ask; default: the one that receives the request")
 ]
-_FORWARDED_MS = int(1_250 * CALL_TIMEOUT_S)
-"""How long another node may take: it may wait for its station."""
+_FORWARDED_MS = int(2_000 * CALL_TIMEOUT_S)
+"""How long another node may take: it may wait for its station's response to an earlier call, and then to this one."""
+
+
+class _CardConvertor(PathConvertor):
+    """A card's identifier in a path. It may contain slashes (Base64), which are decoded before the route is found."""
+
+    regex = ".*[^/]"
+
+
+register_url_convertor("card", _CardConvertor())
 
 
 def stations_router(exchange: RequestHandler) -> APIRouter:
@@ -137,7 +147,8 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
         http: HttpRequest, station_id: _StationPath, body: CommandBody, asked: _Asked = None
     ) -> Response:
         """Any call of a central system, such as `Reset`, `UnlockConnector` or `GetConfiguration`, with its payload as the
-        station's OCPP version writes it. Responds when the station has, within 30 s.
+        station's OCPP version writes it. Responds when the station has, within 30 s of the sending. Before, the command
+        waits up to 90 s for the responses to earlier ones.
         """
         return await run(http, "commandStation", asked, lambda: operator.command(station_id, body.action, body.payload))
 
@@ -163,7 +174,7 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
         return await run(http, "listCards", asked, answer)
 
     @router.put(
-        "/cards/{id}",
+        "/cards/{id:card}",
         operation_id="putCard",
         summary="Add or change a card",
         responses=success(CardAnswer, point=False) | problems(),
@@ -182,7 +193,7 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
         return await run(http, "putCard", asked, lambda: operator.put_card(card))
 
     @router.delete(
-        "/cards/{id}",
+        "/cards/{id:card}",
         operation_id="deleteCard",
         summary="Delete a card",
         responses=success(CardAnswer, point=False) | problems("unknown-card", "card-in-use"),

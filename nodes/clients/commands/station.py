@@ -81,7 +81,8 @@ async def accept(
     lenient: Annotated[
         bool | None,
         typer.Option(
-            "--lenient/--strict", help="Accept messages that violate OCPP, or refuse them (a new station's default)."
+            "--lenient/--strict",
+            help="Accept all readable messages that violate OCPP, or only harmless deviations (a new station's default).",
         ),
     ] = None,
 ) -> None:

@@ -1,11 +1,14 @@
 """``/v1/stations`` and ``/v1/cards`` of another node, asked for with ``?node=``. Stations themselves: ``tests/nodes/ocpp``."""
 
+from base64 import b64encode
 from pathlib import Path
 from urllib.parse import quote
 
+import pytest
 from yarl import URL
 
 from tests.nodes.ocpp.stations import connected, site
+from tests.nodes.ocpp.test_endpoint import PASSWORD
 from tests.nodes.running import running_node
 
 
@@ -39,3 +42,30 @@ async def test_cards_of_another_node_are_read_and_changed(tmp_path: Path) -> Non
         rest = (await near.get("/v1/cards", params={"node": "server1", "cursor": first["next_cursor"]})).body
         assert [card["id_tag"] for card in first["items"] + rest["items"]] == ["AA&1", "BB%2", "CC"]
         assert (await near.get("/v1/cards")).body["items"] == []
+
+
+@pytest.mark.parametrize(
+    ("name", "user", "tag"),
+    [
+        ("RDAM 123", "RDAM 123", "04 A1 B2"),
+        ("00:1B:44 #2?", "00:1B:44 #2?", "Q/8+/w=="),
+        ("São João", "S%C3%A3o%20Jo%C3%A3o", "VID:00#1?"),
+        ("50%25", "50%25", "A%20B"),
+    ],
+)
+async def test_ids_as_devices_send_them_pass_another_node_and_authentication(
+    tmp_path: Path, name: str, user: str, tag: str
+) -> None:
+    async with site(tmp_path) as owner, running_node(tmp_path, "server2", peers={"server1": owner.node.url}) as near:
+        for kind, identifier, body in (
+            ("stations", name, {"password": PASSWORD}),
+            ("cards", tag, {"driver_id": "ana"}),
+        ):
+            url = URL(f"{near.url}/v1/{kind}/{quote(identifier, safe='')}?node=server1", encoded=True)
+            async with near.session.put(url, json=body) as reply:
+                assert reply.status == 200, await reply.text()
+        login = {"Authorization": "Basic " + b64encode(f"{user}:{PASSWORD}".encode()).decode()}
+        async with connected(owner.url, quote(name, safe=""), additional_headers=login) as station:
+            assert (await station.boot()).status == "Accepted"
+            assert (await station.may_charge(f"{tag.lower()}  \0"))["status"] == "Accepted"
+        assert [each["id"] for each in (await near.get("/v1/stations?node=server1")).body["items"]] == [name]

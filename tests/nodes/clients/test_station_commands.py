@@ -7,6 +7,7 @@ from contextlib import ExitStack
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import AsyncMock
+from urllib.parse import quote
 
 import pytest
 
@@ -195,3 +196,13 @@ def test_a_node_that_has_crashed_is_named() -> None:
         [],
         ["server2: it is down; repeat this when it is back"],
     )
+
+
+def test_ids_may_have_spaces_and_signs(nodes: Nodes, card: CommandRunner) -> None:
+    station, name = CommandRunner(nodes[:1], "station"), "Yard [b] 50%"
+    assert ask(f"{nodes[1].url}/v1/stations/{quote(name)}", "PUT", {"registration": "PENDING"}).status == 200
+    assert station.one("accept", name)["id"] == name
+    assert name in station.run("list").stdout
+    assert station.one("delete", name)["id"] == name
+    assert card.one("set", "04 a1/b2", "--driver", "ana")["id_tag"] == "04 A1/B2"
+    assert card.one("delete", "04 a1/b2")["id_tag"] == "04 A1/B2"

@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from websockets.exceptions import InvalidStatus
 
-from nodes.ocpp.repair import repaired
+from nodes.ocpp.repair import repair, repaired
 from nodes.ocpp.schemas import Version, check
 from tests.nodes.ocpp.stations import POINTS, Site, Station201, ago, connected, site, site_with_cards
 from tests.nodes.ocpp.test_gateway_16 import reading, start, stop
@@ -55,6 +55,87 @@ async def test_a_station_that_cannot_boot_is_listed_with_the_reason_and_boots_wh
         assert (await place.ask("GET", "/v1/stations/CP1"))["vendor"] == BOOT["chargePointVendor"]
         assert await send(station, "Authorize", {}) == "OccurenceConstraintViolation"
         assert await send(station, "Dance", {}) == "NotImplemented"
+
+
+async def test_harmless_deviations_are_accepted_with_a_warning_that_hides_no_other(place: Site) -> None:
+    boot = {"chargePointVendor": "V", "chargePointModel": "M", "chargePointSerialNumber": "7" * 40}
+    async with raw(place) as station:
+        assert (await send(station, "BootNotification", boot))["status"] == "Accepted"
+        assert (await place.ask("GET", "/v1/stations/CP1"))["serial"] == "7" * 40
+        assert (await warning(place)).startswith("BootNotification was accepted, although it deviates from OCPP")
+        assert await send(station, "Authorize", {"idTag": 5}) == "TypeConstraintViolation"
+        assert (await send(station, "Authorize", {"idTag": "TAG1", "port": 1}))["idTagInfo"]["status"] == "Accepted"
+        assert (await warning(place)).startswith("Authorize was refused")
+        assert (await place.accept(lenient=True))["warning"] is None
+
+
+async def test_a_warning_is_shown_again_when_a_later_one_is_withdrawn(place: Site) -> None:
+    async with raw(place) as station:
+        await send(station, "Dance", {})
+    with pytest.raises(InvalidStatus):
+        await raw(place, protocol=None)
+    async with raw(place) as station:
+        await send(station, "Heartbeat", {})
+    assert "Dance" in await warning(place)
+
+
+@pytest.mark.parametrize(
+    ("response", "status"),
+    [
+        ({"configurationKey": [{"key": "K", "readonly": True, "value": "x" * 551}], "more": 1}, "ANSWERED"),
+        ({"configurationKey": None}, "ANSWERED"),
+        ({"configurationKey": [{"key": "K", "readonly": "no"}]}, "FAILED"),
+    ],
+)
+async def test_a_response_may_deviate_harmlessly(place: Site, response: Any, status: str) -> None:
+    async with raw(place) as station:
+        asking = asyncio.ensure_future(place.ask("POST", "/v1/stations/CP1/commands", action="GetConfiguration"))
+        await station.send(json.dumps([3, json.loads(await station.recv())[1], response]))
+        answer = await asking
+    assert answer["status"] == status
+    if status == "ANSWERED":
+        assert answer["response"] == response
+        assert (await warning(place)).startswith("the response to GetConfiguration was accepted")
+
+
+@pytest.mark.parametrize("lenient", [False, True])
+async def test_a_long_identifier_is_never_cut_into_another_card(place: Site, lenient: bool) -> None:
+    await place.accept(lenient=lenient)
+    for tag in ("A" * 20, "A" * 36):
+        await place.ask("PUT", f"/v1/cards/{tag}", driver_id="eva")
+    async with raw(place) as station:
+        answers = [await send(station, "Authorize", {"idTag": "A" * chars}) for chars in (21, 36, 37, 500)]
+        assert [each["idTagInfo"]["status"] for each in answers] == ["Invalid", "Accepted", "Invalid", "Invalid"]
+        begin = {"connectorId": 1, "idTag": "A" * 37, "meterStart": 0, "timestamp": ago(minutes=1)}
+        assert (await send(station, "StartTransaction", begin))["idTagInfo"]["status"] == "Invalid"
+    assert await place.sessions("eva") == []
+
+
+@pytest.mark.parametrize(
+    ("version", "sample", "is_harmless"),
+    [
+        (Version.V1_6, {"value": "5", "quality": "good", "phase": None, "unit": ""}, True),
+        (Version.V1_6, {"value": "5", "Unit": "kWh"}, False),
+        (Version.V1_6, {"value": "5", "multiplier": 3}, False),
+        (Version.V1_6, {"value": "5", "unit": "Hz"}, False),
+        (Version.V1_6, {"value": 5}, False),
+        (Version.V2_0_1, {"value": 5, "unit": "kWh"}, False),
+    ],
+)
+def test_a_deviation_that_may_change_a_reading_is_not_harmless(
+    version: Version, sample: Any, is_harmless: bool
+) -> None:
+    payload = {"connectorId": 1, "evseId": 1, "meterValue": [{"timestamp": TIME, "sampledValue": [sample]}]}
+    found = repair(version, "MeterValues", payload)
+    assert (found is not None and found.is_harmless) is is_harmless
+
+
+def test_of_too_many_readings_the_first_and_last_are_repaired() -> None:
+    values = [{"timestamp": TIME, "sampledValue": [{"value": wh}, {"value": wh}]} for wh in range(30_000)]
+    kept = repaired(Version.V1_6, "MeterValues", {"connectorId": 1, "meterValue": values})["meterValue"]
+    assert len(kept) == 6_666
+    assert [each["sampledValue"] for each in (kept[0], kept[-1])] == [[{"value": "0"}] * 2, [{"value": "29999"}] * 2]
+    assert {len(each["sampledValue"]) for each in kept} == {2}
 
 
 @pytest.mark.parametrize("lenient", [False, True])

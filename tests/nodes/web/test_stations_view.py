@@ -2,6 +2,7 @@
 
 import json
 import re
+from urllib.parse import quote
 
 import pytest
 from websockets.sync.client import connect
@@ -70,10 +71,12 @@ def test_a_driver_sees_what_the_station_measures(network: Network, user: Browser
 def test_a_refused_message_is_shown_as_text_and_the_station_is_made_lenient(
     network: Network, user: BrowserUser, width: int
 ) -> None:
-    url, name = network.server1.url, f"ODD-{width}"
-    boot = {"chargePointVendor": "<b>A Vendor With A Long Name</b>", "chargePointModel": "M"}
-    with connect(f"{url.replace('http', 'ws')}/ocpp/{name}", subprotocols=["ocpp1.6"]) as connection:
+    url, name = network.server1.url, f"ODD <i>{width}%"
+    boot = {"chargePointVendor": "<b>A Vendor With A Long Name</b>", "chargePointModel": 22}
+    with connect(f"{url.replace('http', 'ws')}/ocpp/{quote(name)}", subprotocols=["ocpp1.6"]) as connection:
         connection.send(json.dumps([2, "1", "BootNotification", boot]))
+        assert json.loads(connection.recv())[0] == 4
+        connection.send(json.dumps([2, "2", "Authorize", {"idTag": [boot["chargePointVendor"]]}]))
         assert json.loads(connection.recv())[0] == 4
         page = user.open(network.client_1.url, "/#/operator", width=width)
         station = page.locator(".station", has_text=name)
@@ -83,9 +86,9 @@ def test_a_refused_message_is_shown_as_text_and_the_station_is_made_lenient(
         page.get_by_label("Messages that violate OCPP").select_option("lenient")
         page.locator("dialog .primary").click()
         page.wait_for_selector(f".toast >> text={name} has been accepted")
-        connection.send(json.dumps([2, "2", "BootNotification", boot]))
+        connection.send(json.dumps([2, "3", "BootNotification", boot]))
         assert json.loads(connection.recv())[2]["status"] == "Accepted"
-    assert ask(f"{url}/v1/stations/{name}?force=true", "DELETE").status == 200
+    assert ask(f"{url}/v1/stations/{quote(name)}?force=true", "DELETE").status == 200
 
 
 def test_a_card_is_blocked_with_a_switch(network: Network, user: BrowserUser) -> None:
@@ -100,15 +103,15 @@ def test_a_card_is_blocked_with_a_switch(network: Network, user: BrowserUser) ->
 
 def test_a_card_stays_concurrent_when_it_is_blocked(network: Network, user: BrowserUser) -> None:
     page = user.open(network.client_1.url, "/#/operator")
-    page.get_by_label("Card number").fill("FREEVEND")
+    page.get_by_label("Card number").fill("FREE VEND")
     page.get_by_label("Driver", exact=True).fill("Guests")
     page.get_by_label("Charges at once").select_option("several")
     page.get_by_role("button", name="Save card").click()
     page.wait_for_selector(".rfid >> text=Guests · several charges at once")
-    page.get_by_role("switch", name="FREEVEND may charge").click()
-    page.wait_for_selector(".toast >> text=FREEVEND is blocked")
+    page.get_by_role("switch", name="FREE VEND may charge").click()
+    page.wait_for_selector(".toast >> text=FREE VEND is blocked")
     cards = ask(f"{network.server2.url}/v1/cards").json["items"]
-    assert [card["concurrent"] for card in cards if card["id_tag"] == "FREEVEND"] == [True]
+    assert [card["concurrent"] for card in cards if card["id_tag"] == "FREE VEND"] == [True]
 
 
 def test_a_card_is_deleted_on_the_nodes_that_have_it(network: Network, user: BrowserUser) -> None:

@@ -9,11 +9,10 @@ import { icon } from "./icons.js";
 import { mayManage } from "./identity.js";
 import { explain } from "./problems.js";
 import { now } from "./server_time.js";
-import { deleteCard, readCards, saveCard } from "./stations.js";
+import { CARD_TAG, deleteCard, readCards, saveCard } from "./stations.js";
 import { toast } from "./toast.js";
 
 const MOST = 100;
-const TAG = /^[!-~]{1,36}$/;
 
 /** Return `{element, read, cards}`. `read()` reads the cards of all nodes that are `present()`; `cards()` returns them. `down()` names
  * nodes that have crashed. */
@@ -23,7 +22,7 @@ export function cardList({ present, down }) {
   const note = h("p", { class: "soft small", role: "status" });
   const filled = (flaw) => (text) => (text.trim() === "" ? { flaw: t(flaw) } : { value: text.trim() });
   const fields = {
-    tag: formField({ id: "card-tag", label: t("card.tag"), check: (text) => (TAG.test(text.trim()) ? { value: text.trim() } : { flaw: t("card.tag_rule") }), maxlength: 36, class: "mono", spellcheck: "false", autocapitalize: "characters", oninput: draw }),
+    tag: formField({ id: "card-tag", label: t("card.tag"), check: (text) => (CARD_TAG.test(text.trim()) ? { value: text.trim() } : { flaw: t("card.tag_rule") }), maxlength: 36, class: "mono", spellcheck: "false", autocapitalize: "characters", oninput: draw }),
     driver: formField({ id: "card-driver", label: t("card.driver"), check: filled("card.driver_rule"), maxlength: 100 }),
     expires: formField({ id: "card-expires", label: t("card.expires"), type: "date" }),
     atOnce: formField({ id: "card-at-once", label: t("card.at_once"), options: [["", t("card.one")], ["several", t("card.several")]] }),

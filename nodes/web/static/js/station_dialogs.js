@@ -5,6 +5,7 @@ import { h, setChildren } from "./dom.js";
 import { formField } from "./form_field.js";
 import { t } from "./i18n.js";
 import { points } from "./point_store.js";
+import { CARD_TAG } from "./stations.js";
 
 const PASSWORD = /^[!-~]{16,40}$/;
 const CONNECTORS_MOST = 20;
@@ -53,7 +54,7 @@ export async function askForPoints(station, stations) {
 /** Ask for the card that pays for a charge. Resolves to its identifier, or to null. */
 export function askForCard(station, number, cards) {
   const usable = cards.filter(({ status }) => status === "ACCEPTED");
-  const field = formField({ id: "start-card", label: t("card.tag"), check: (text) => (/^[!-~]{1,36}$/.test(text.trim()) ? { value: text.trim() } : { flaw: t("card.tag_rule") }), list: "start-cards", spellcheck: "false", autocapitalize: "characters" });
+  const field = formField({ id: "start-card", label: t("card.tag"), check: (text) => (CARD_TAG.test(text.trim()) ? { value: text.trim() } : { flaw: t("card.tag_rule") }), list: "start-cards", spellcheck: "false", autocapitalize: "characters" });
   if (usable.length > 0) field.fill(usable[0].id_tag);
   const list = h("datalist", { id: "start-cards" }, usable.map(({ id_tag: tag, driver_id: driver }) => h("option", { value: tag }, driver)));
   return ask(t("station.start_ask", { id: station.id, number }), [field.element, list], t("station.start"), () => field.read().value ?? null);

@@ -2,7 +2,8 @@
 
 import { call, get, query } from "./api.js";
 
-const COMMAND_MS = 40_000; // nodes give a station 30 s to respond
+const COMMAND_MS = 70_000; // nodes give a station 30 s to respond, and as long for a call before
+export const CARD_TAG = /^[ -~]{1,36}$/; // of a trimmed text
 const CARDS_MOST = 1_000;
 const DONE = ["Accepted", "Scheduled", "Unlocked"];
 
