@@ -21,7 +21,7 @@ from sim.measure.vehicle_outcomes import Service
 from sim.report.audited import audit_and_report
 from sim.report.files import read_report
 from sim.report.row_tables import ROW_TABLES, write_requests, write_row_tables
-from sim.report.verdict import served_words
+from sim.report.verdict import energy_words, served_words
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 
@@ -104,6 +104,9 @@ class Run:
             "vehicles": service.vehicles,
             "served": service.served,
             "served_share": service.served / service.vehicles if service.vehicles else None,
+            "satisfied": service.satisfied,
+            "satisfied_share": service.satisfied_share,
+            "energy_share": service.energy_share,
             "waiting_mean_s": service.waiting_mean_s,
             "waiting_p50_s": service.waiting_p50_s,
             "waiting_p90_s": service.waiting_p90_s,
@@ -111,6 +114,7 @@ class Run:
             "points": len(points),
             "busy_share": sum(point.busy_share for point in points) / len(points) if points else None,
             "charging_share": sum(point.charging_share for point in points) / len(points) if points else None,
+            "idle_share": sum(point.idle_share for point in points) / len(points) if points else None,
             "sessions": sum(point.sessions for point in points),
             "energy_wh": sum(point.energy_wh for point in points),
             "revenue_minor": revenue_minor,
@@ -221,16 +225,17 @@ class Run:
 
     @property
     def headline(self) -> str:
-        """Name, verdict, and how many vehicles charged after how long, on one line.
+        """Name, verdict, and how many vehicles charged after how long, and what energy they got, on one line.
 
         ::
 
             >>> run.headline
-            'smoke: PASS, 23 of 60 vehicles charged (38.3 %); waiting time 4 min 31 s on average, p90 9 min 50 s'
+            'smoke: PASS, 23 of 60 vehicles charged (38.3 %); their waiting time 4 min (median), 9 min (p95); …'
         """
         keys = ", ".join(dict.fromkeys(note.key for note in self.notes if note.is_warning))
         warned = f"; see notes for warnings about {keys}" if keys else ""
-        return f"{self._report.run.name}: {self.verdict}, {served_words(self._service)}{warned}"
+        words = "; ".join(filter(None, (served_words(self._service), energy_words(self._service))))
+        return f"{self._report.run.name}: {self.verdict}, {words}{warned}"
 
     @property
     def _service(self) -> Service:

@@ -3,7 +3,7 @@ model.
 """
 
 import math
-from collections.abc import Generator
+from collections.abc import Generator, Iterator
 from typing import Any
 
 from simpy.events import Event
@@ -15,6 +15,7 @@ from nodes.request import Request
 from sim.fleet.driver import Driver
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
+from sim.scenario.vehicle_class import is_satisfied
 
 _LAST_POWER = 0.1
 """Power of a full battery, as a share of full power."""
@@ -82,6 +83,8 @@ class Charge:
 CLOSING = RequestOutcome("fail", error="closing")
 """Outcome of a driver who still waited for a point when the run closed."""
 _MS = 1000
+_IDLE_MIN_S = 1.0
+"""A full vehicle that unplugs within this time has not stood idle."""
 _AC_CONNECTORS = frozenset({Connector.IEC_62196_T1, Connector.IEC_62196_T2, Connector.GBT_AC})
 """Connectors for alternating current, which the vehicle's own charger converts."""
 
@@ -102,7 +105,7 @@ class Stay:
         driver = self.driver
         arrival_s = driver.simulated_s(reservation["start_ms"]) + driver.plan.lateness_s
         yield from driver.wait(arrival_s - driver.now_s)
-        charge = self.charge_of(reservation["point_id"])
+        came_s, charge = driver.now_s, self.charge_of(reservation["point_id"])
         action = StartReservation(reservation["id"], driver.id, charge.room_wh)
         value = {"reservation_id": reservation["id"], "max_energy_wh": charge.room_wh}
         while not driver.client.closing.triggered:
@@ -112,11 +115,23 @@ class Stay:
                 driver.client.queue.taken(reservation["point_id"])
                 return outcome
             body = outcome.body if isinstance(outcome.body, dict) else {}
+            if outcome.error == "reservation-over":
+                self._note_lateness(reservation, came_s)
             retry_ms = body.get("free_from_ms") or body.get("start_from_ms")
             if retry_ms is None or driver.simulated_s(retry_ms) > until_s:
                 return outcome
             yield from driver.wait(max(1.0, driver.simulated_s(retry_ms) - driver.now_s))
+        driver.limited_by.add("drain_s")
         return CLOSING
+
+    def _note_lateness(self, reservation: Json, came_s: float) -> None:
+        """Record the key by which the driver came too late, if so: the point's terms, or a window that was over by then."""
+        driver = self.driver
+        point, came_ms = driver.client.city.by_id.get(reservation["point_id"]), driver.civil_ms(came_s)
+        if came_ms >= reservation["end_ms"]:
+            driver.limited_by.add("lateness_s")
+        elif point is not None and came_ms >= reservation["start_ms"] + point.term_ms("no_show_s"):
+            driver.limited_by.add("no_show_s")
 
     def charge(self, session: Json, end_civil_s: float) -> Generator[Event, Any, RequestOutcome]:
         """Charge until the battery is full, the driver returns or the run closes; then unplug.
@@ -141,10 +156,35 @@ class Stay:
                 if metered.error == "session-over" or (metered.kind == "ok" and metered.body["status"] != "ACTIVE"):
                     break
         energy_wh = charge.energy_wh(driver.now_s - plugged_s)
+        if client.closing.triggered and driver.now_s < done_s:
+            driver.limited_by.add("drain_s")
+        elif driver.now_s >= leaves_s and not is_satisfied(energy_wh, charge.target_wh):
+            driver.limited_by.add("stay_s" if driver.plan.leaves_s is None else "ready_by")
+        if (idle_s := driver.now_s - plugged_s - charge.duration_s) > _IDLE_MIN_S:
+            driver.idle_s += idle_s
+            started_ms = session["started_ms"]
+            driver.full.append((session["point_id"], started_ms, started_ms + round(charge.duration_s * _MS)))
         request = Request(session["point_id"], Stop(session["id"], energy_wh, driver.id), driver.new_key())
         outcome = yield from driver.request("stop", request, {"id": session["id"], "energy_wh": energy_wh})
         client.queue.freed(session["point_id"])
+        if outcome.kind == "ok":
+            driver.limited_by.update(self._limits_of(session, outcome.body, round(end_civil_s * _MS)))
         return outcome
+
+    def _limits_of(self, session: Json, bill: Json, window_end_ms: int) -> Iterator[str]:
+        """Yield the keys of the point's terms that ended a session, and those of the battery that limited it."""
+        plan, point = self.driver.plan, self.driver.client.city.by_id.get(session["point_id"])
+        if point is None or plan.station is not None:
+            return
+        ended_ms, charge = bill.get("ended_ms"), self.charge_of(point.id)
+        if plan.overstay_s and ended_ms == window_end_ms + point.term_ms("late_stop_s"):
+            yield "late_stop_s"
+        if not plan.names_end and ended_ms == session["started_ms"] + point.term_ms("max_window_s"):
+            yield "max_window_s"
+        if charge.power_w == plan.power_w < point.max_power_w:
+            yield "battery.max_power_w"
+        if charge.room_wh + 1 < plan.wanted_wh < math.inf:
+            yield "battery.capacity_wh"
 
     def charge_of(self, point_id: str) -> Charge:
         """Return the vehicle's charging curve at a point."""

@@ -9,11 +9,14 @@ from random import Random
 
 from nodes.documents import DocumentError
 from nodes.domain.ids import owner_of, point_id, slug_from
+from nodes.domain.point import Terms
 from sim.engine.randomness import Randomness
 from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_points
 from sim.fleet.popularity import PointGroup, choose
 from sim.history import Json
 from sim.scenario.schema import Area, Network
+
+_USUAL_TERMS = Terms()
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,6 +27,12 @@ class CityPoint:
     place: Place
     max_power_w: int
     connector: str | None = None
+    terms: Json = field(default_factory=dict, compare=False)
+    """The terms that its entry in the points file has."""
+
+    def term_ms(self, name: str) -> int:
+        """Return one of its terms, such as ``late_stop_s``, in milliseconds."""
+        return 1000 * int(self.terms.get(name, getattr(_USUAL_TERMS, name)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -162,7 +171,7 @@ def _add_stations(network: Network, randomness: Randomness, files: dict[str, Jso
 def _city_point(node_id: str, item: Json, area: Area) -> CityPoint:
     """Return what vehicles know of an entry of a points file."""
     identifier, place = point_id(node_id, item["id"]), place_of(item, area)
-    return CityPoint(identifier, place, item["max_power_w"], item.get("connector"))
+    return CityPoint(identifier, place, item["max_power_w"], item.get("connector"), item.get("terms", {}))
 
 
 def _without_none(data: Json) -> Json:

@@ -10,11 +10,13 @@ from simpy.events import Event
 
 from nodes.request import Request
 from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
+from sim.fleet.giving_up import reason_to_give_up
 from sim.fleet.plan import Plan
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.target import PointSearch
 from sim.history import Json
 from sim.scenario.vehicle_class import VehicleClass
+from sim.scenario.visits import TERMS_BY_ERROR
 
 _RETRY_S = 0.2
 """First pause before a retry, in wall-clock seconds; exponential backoff with jitter."""
@@ -35,6 +37,14 @@ class Driver:
         self.rng: Random = client.randomness.stream("act", plan.vehicle if plan.stream is None else plan.stream)
         self.attempts = 0
         """Number of reservations, trips or points tried."""
+        self.barred_by = ""
+        """The last refusal by a point's terms, if there was one."""
+        self.limited_by: set[str] = set()
+        """Keys of the scenario that limited the visit (docs/scenarios.md, *Defaults and limits*)."""
+        self.full: list[tuple[str, int, int]] = []
+        """Sessions in which the vehicle stayed plugged in with its energy: point, start, and when it had the energy."""
+        self.idle_s = 0.0
+        """For how long, in all of them."""
         self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle)
         self._node_index = plan.home
         self._node_id = client.city.node_ids[plan.home % len(client.city.node_ids)]
@@ -72,6 +82,8 @@ class Driver:
             outcome: RequestOutcome = answered.outcome if type(answered) is Answered else (yield answered)
             if outcome.kind == "ok" or outcome.is_under_way:
                 return outcome
+            if outcome.error in TERMS_BY_ERROR:
+                self.barred_by = outcome.error
             if f == "reserve" and outcome.kind == "fail" and outcome.witness is not None:
                 self._observed = {request.point_id: (outcome.witness[0], outcome.witness[1], client.civil_ms())}
             if outcome.needs_another_node:
@@ -112,7 +124,7 @@ class Driver:
     def _send_search(self, start_s: float | None, *, elsewhere: bool) -> Event:
         plan, client = self.plan, self.client
         if plan.site is None or elsewhere:
-            radius_m, limit = client.scenario.fleet.look_radius_m, _SEARCH_LIMIT
+            radius_m, limit = client.scenario.fleet.look_radius_m, max(_SEARCH_LIMIT, client.scenario.fleet.candidates)
         else:
             radius_m, limit = plan.site.radius_m, _SITE_SEARCH_LIMIT
         from_ms = until_ms = None
@@ -156,11 +168,30 @@ class Driver:
         """Wait as long as drivers of this class do after a refusal, at most until the run closes."""
         yield from self.wait(self.kind.think_s.draw(self.rng))
 
+    def give_up(self, wanted_wh: int) -> None:
+        """Record that the driver got no charger, and why."""
+        client, facts = self.client, {"attempts": self.attempts, "wanted_wh": wanted_wh}
+        if self.barred_by:
+            self.limited_by.add(TERMS_BY_ERROR[self.barred_by])
+            self.end("not_allowed", error=self.barred_by, **facts)
+        elif client.closing.triggered:
+            self.limited_by.add("drain_s")
+            self.end("left", error="closing", **facts)
+        else:
+            if self.plan.station is None:  # a recorded session has no choice
+                radius_m = client.scenario.fleet.look_radius_m
+                self.limited_by.add(reason_to_give_up(self.plan, self.attempts, client.city, radius_m))
+            self.end("gave_up", **facts)
+
     def end(self, outcome: str, **facts: Any) -> None:
         """Record how the vehicle ended."""
         decided_ms, wished_ms = self.civil_ms(self.plan.arrival_s), self.civil_ms(self.plan.wished_s)
         if self.plan.site is not None:
             facts["site"] = self.plan.site.name
+        if self.limited_by:
+            facts["limited_by"] = sorted(self.limited_by)
+        if self.full:
+            facts["full"], facts["idle_s"] = self.full, round(self.idle_s, 1)
         self.client.record_vehicle_outcome(self._identity, outcome, decided_ms=decided_ms, wished_ms=wished_ms, **facts)
 
     def civil_ms(self, simulated_s: float) -> int:

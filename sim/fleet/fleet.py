@@ -25,6 +25,7 @@ from sim.fleet.recorded_sessions import (
 )
 from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
 from sim.scenario.schema import Scenario
+from sim.scenario.visits import VisitBounds
 
 if TYPE_CHECKING:
     from sim.fleet.client import FleetClient
@@ -41,6 +42,10 @@ class Fleet:
         self._sessions: list[RecordedSession] = [] if replay is None else read_sessions(replay, warnings)
         stations = stations_of(self._sessions)
         network = scenario.network if replay is None else network_for(self._sessions, replay, scenario.network)
+        visits = self._visit_bounds()
+        network = visits.admitted_by(network)
+        self.drain_s = visits.drain_s(scenario.time)
+        """How long vehicles may stay after ``time.duration_s``: as the scenario says, or else as long as they need."""
         zipf_s, start = scenario.fleet.popularity_zipf_s, scenario.time.start
         self.city: City = build_city(network, zipf_s, self._randomness, stations, start)
         if replay is not None:
@@ -50,13 +55,26 @@ class Fleet:
         self._visitors: list[SiteVisitors] = visitors_of(scenario, self.city.sites, self._randomness, count)
         self._count: int = count + sum(len(each.vehicles) for each in self._visitors)
         self.city.warnings += [*warnings, *warnings_of(scenario, self.city)]
-        self.outages: list[Outage] = outages_of(scenario, self.city, self._randomness)
+        self.outages: list[Outage] = outages_of(scenario, self.city, self._randomness, self.end_s)
         """When chargers are out of service, in virtual runs and those without nodes."""
         if replay is None and count:
             places = [point.place for point in self.city.points]
             self.city.warnings += far_points_warnings(network.area, scenario.fleet.look_radius_m, places)
         self.departed = 0
         """Number of vehicles that have finished."""
+
+    def _visit_bounds(self) -> VisitBounds:
+        fleet, time = self._scenario.fleet, self._scenario.time
+        if fleet.replay is None:
+            return VisitBounds.of(fleet.classes)
+        stays_s = [(each.departure - each.arrival).total_seconds() for each in self._sessions]
+        last_s = max((each.departure - time.start).total_seconds() for each in self._sessions)
+        return VisitBounds(min(stays_s), max(stays_s), fleet.replay.reserve_ahead_s, last_s - time.duration_s)
+
+    @property
+    def end_s(self) -> float:
+        """When all vehicles have to unplug, in seconds after the scenario's start."""
+        return self._scenario.time.duration_s + self.drain_s
 
     @property
     def numbers(self) -> int:

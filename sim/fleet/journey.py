@@ -118,8 +118,7 @@ class Journey:
         wished_s = driver.simulated_s(itinerary.stops[0].start_ms)
         trip = yield from self._plan_until_confirmed(itinerary)
         if trip is None:
-            wanted_wh = self._wanted_wh * len(itinerary.stops)
-            driver.end("gave_up", attempts=driver.attempts, wanted_wh=wanted_wh)
+            driver.give_up(self._wanted_wh * len(itinerary.stops))
         elif plan.cancels and self._rng.random() < _CANCEL_BEFORE_START_SHARE:
             yield from self._wait_until_random_time_before(trip["stops"][0])
             outcome = yield from self._cancel_trip(trip)

@@ -23,23 +23,24 @@ class Outage:
     """Whether the charger fails, which ends a session; otherwise a session goes on, and no other begins."""
 
 
-def outages_of(scenario: Scenario, city: City, randomness: Randomness) -> list[Outage]:
-    """Return all outages of a run, by point and time."""
+def outages_of(scenario: Scenario, city: City, randomness: Randomness, end_s: float | None = None) -> list[Outage]:
+    """Return all outages of a run, by point and time. ``end_s``: its latest end; default: by ``time.drain_s``."""
     if not scenario.network.has_outages:
         return []
-    return [*_planned(scenario, city), *_failures(scenario, city, randomness)]
+    end_s = scenario.time.duration_s + scenario.time.drain_s if end_s is None else end_s
+    return [*_planned(scenario, city, end_s), *_failures(scenario, city, randomness, end_s)]
 
 
-def _planned(scenario: Scenario, city: City) -> Iterator[Outage]:
+def _planned(scenario: Scenario, city: City, end_s: float) -> Iterator[Outage]:
     """Yield the planned outages. Of equal chargers, the first are out."""
     time = scenario.time
     for spec, site in zip(scenario.network.sites, city.sites, strict=True):
         first = 0
         for kind in spec.charger_kinds:
             if kind.out_of_service is not None:
-                steps = steps_by_time(kind.out_of_service, time.start, time.duration_s + time.drain_s, time.zone)
+                steps = steps_by_time(kind.out_of_service, time.start, end_s, time.zone)
                 for number in range(kind.count):
-                    for from_s, until_s in _times_above(steps, number, time.duration_s + time.drain_s):
+                    for from_s, until_s in _times_above(steps, number, end_s):
                         yield Outage(site.points[first + number], from_s, until_s, is_failure=False)
             first += kind.count
 
@@ -55,7 +56,7 @@ def _times_above(steps: list[Step], threshold: float, end_s: float) -> Iterator[
             from_s = None
 
 
-def _failures(scenario: Scenario, city: City, randomness: Randomness) -> Iterator[Outage]:
+def _failures(scenario: Scenario, city: City, randomness: Randomness, end_s: float) -> Iterator[Outage]:
     """Draw the failures of each charger from its own stream: a Poisson process, which pauses during repairs."""
     for identifier, kind in _kinds(scenario, city, randomness):
         if kind.mtbf_h is None:
@@ -63,7 +64,7 @@ def _failures(scenario: Scenario, city: City, randomness: Randomness) -> Iterato
         rng, now_s = randomness.stream("failures", identifier), 0.0
         while True:
             now_s += rng.expovariate(1 / (kind.mtbf_h * 3_600))
-            if now_s >= scenario.time.duration_s:
+            if now_s >= end_s:
                 break
             repaired_s = now_s + max(0.0, kind.repair_h.draw(rng)) * 3_600
             yield Outage(identifier, now_s, repaired_s, is_failure=True)

@@ -31,6 +31,9 @@ class PointGroup:
         self._ids = ids
         self._ends = list(accumulate(map(weights.__getitem__, ids)))
 
+    def __len__(self) -> int:
+        return len(self._ids)
+
     def choose(self, count: int, rng: Random, without: Sequence[str] = ()) -> list[str]:
         """Draw up to ``count`` different points that are not in ``without``, the first choice first."""
         ids, ends, chosen = self._ids, self._ends, list(without)

@@ -47,7 +47,7 @@ class Vehicle:
             return
         reservation = yield from self._find_reservation(wished_s)
         if reservation is None:
-            driver.end("gave_up", attempts=driver.attempts, wanted_wh=self._wanted_wh)
+            driver.give_up(self._wanted_wh)
             return
         if plan.cancels:
             yield from self._cancel(reservation)
@@ -133,7 +133,7 @@ class Vehicle:
             waited_s = driver.now_s - wished_s
             yield from self._charge(started.body, reservation["end_ms"] / _MS, waited_s)
         elif started is CLOSING:
-            driver.end("left", error=started.error)
+            driver.end("left", error=started.error, wanted_wh=self._wanted_wh)
         else:
             outcome = "refused_at_start" if started.kind == "fail" else "lost"
             driver.end(outcome, error=started.error, wanted_wh=self._wanted_wh)
@@ -143,10 +143,8 @@ class Vehicle:
         driver, walk_in = self._driver, WalkIn(self._driver, self._stay)
         wished_s = driver.now_s
         started = yield from walk_in.plug_in()
-        if started is None:
-            driver.end("gave_up", attempts=driver.attempts, wanted_wh=self._wanted_wh)
-        elif started is CLOSING:
-            driver.end("left", error=started.error)
+        if started is None or started is CLOSING:
+            driver.give_up(self._wanted_wh)
         else:
             yield from self._charge(started.body, walk_in.end_ms / _MS, driver.now_s - wished_s)
 

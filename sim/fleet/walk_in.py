@@ -43,7 +43,8 @@ class WalkIn:
             elsewhere = yield from self._plug_in_elsewhere(until_s)
             if elsewhere is not None:
                 return elsewhere
-        return (yield from self._wait_in_queue(until_s)) if driver.plan.queues else None
+        # Waiting doesn't help against a point's terms, and would keep free points from those behind.
+        return (yield from self._wait_in_queue(until_s)) if driver.plan.queues and not driver.barred_by else None
 
     def _choose(self, free: list[str]) -> list[str]:
         """Return the points to try, in order: at a site the quickest for this vehicle first, else by popularity."""
@@ -119,7 +120,7 @@ class WalkIn:
                         return started
                     if position.called_to == point_id:
                         queue.keep_position(driver.client.environment, position)
-                if driver.now_s >= until_s or self._has_tried_all:
+                if driver.now_s >= until_s or self._has_tried_all or driver.barred_by:
                     return None
             return CLOSING
         finally:

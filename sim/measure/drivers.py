@@ -75,11 +75,15 @@ class Visits:
     """Vehicles that wanted to charge and could not."""
     waiting_p50_s: float | None
     waiting_p95_s: float | None
+    satisfied: int | None = field(default=None, compare=False)
+    """Vehicles that left with the energy that they wanted; None in files of older versions."""
+    barred: int = 0
+    """Of ``unserved``, those that a rule or the end of the run kept from charging."""
 
 
 @dataclass(frozen=True, slots=True)
 class FullTime:
-    """How long all chargers of a place were reserved or charging at once."""
+    """How long all chargers of a place were reserved or occupied at once."""
 
     place: str
     """A site, or a node if the scenario has no sites."""
@@ -99,7 +103,8 @@ class Drivers:
     """Vehicles by outcome, as in ``fates``, and ``unfinished``. They add up to ``vehicles``."""
     waiting: WaitingTimes | None = None
     shortest: Slot | None = None
-    """The period in which the largest share of the vehicles could not charge; if all could, the one with the longest waiting times."""
+    """The period in which the largest share of the vehicles could not charge; if all could, the one with the longest waiting times.
+    Vehicles that a rule or the end of the run kept from charging are left out."""
     days: list[Day] = field(default_factory=list)
     """Of runs over several days."""
     sites: list[Visits] = field(default_factory=list)
@@ -109,7 +114,9 @@ class Drivers:
     under_way: list[float] = field(default_factory=list)
     """Mean number of vehicles between their decision to charge and their outcome, per bucket of ``timeline``."""
     charging: list[float] = field(default_factory=list)
-    """Mean number of vehicles plugged in, per bucket of ``timeline``."""
+    """Mean number of vehicles that took energy, per bucket of ``timeline``."""
+    idle: list[float] = field(default_factory=list)
+    """The same of vehicles that had their energy and were still plugged in; empty in files of older versions."""
 
 
 def drivers(
@@ -132,12 +139,13 @@ def drivers(
         vehicles=totals.total(),
         outcomes=dict(sorted(totals.items(), key=lambda item: (-item[1], item[0]))),
         waiting=waiting_times(outcomes.waited_s()),
-        shortest=_shortest(times, zone),
+        shortest=_shortest([each for each in times if not each.is_barred], zone),
         days=_days(times, zone),
         sites=_visits(times, places),
         full=_full_times(places, use),
         under_way=mean_number(((each.decided_ms, each.ended_ms) for each in times), *buckets),
-        charging=mean_number((session for point in use.values() for session in point.sessions), *buckets),
+        charging=mean_number((session for point in use.values() for session in point.charging), *buckets),
+        idle=mean_number((interval for point in use.values() for interval in point.idle), *buckets),
     )
 
 
@@ -256,8 +264,10 @@ def _visits(times: Sequence[VehicleTimes], places: Mapping[str, Sequence[str]]) 
         waited = sorted(max(0.0, each.waited_s) for each in vehicles if not isnan(each.waited_s))
         p50_s, p95_s = (percentile(waited, part) if waited else None for part in (0.5, 0.95))
         unserved = sum(each.is_unserved for each in vehicles)
-        found.append(Visits(site, len(places.get(site, ())), len(vehicles), len(waited), unserved, p50_s, p95_s))
-    return sorted(found, key=lambda each: (-each.unserved, each.site))
+        chargers, satisfied = len(places.get(site, ())), sum(each.is_satisfied for each in vehicles)
+        barred = sum(each.is_barred for each in vehicles)
+        found.append(Visits(site, chargers, len(vehicles), len(waited), unserved, p50_s, p95_s, satisfied, barred))
+    return sorted(found, key=lambda each: (each.barred - each.unserved, each.site))
 
 
 def _full_times(places: Mapping[str, Sequence[str]], use: Mapping[str, PointUse]) -> list[FullTime]:

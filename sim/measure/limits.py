@@ -143,13 +143,16 @@ class Measured:
 
     def energy(self) -> float | None:
         """See ``sim.scenario.limits``."""
-        wanted_wh = sum(each.wanted_wh + each.unserved_wh for each in self.fates)
-        return sum(each.energy_wh for each in self.fates) / wanted_wh if wanted_wh else None
+        return self.recording.fates.service().energy_share
 
     def utilisation(self) -> float | None:
         """See ``sim.scenario.limits``."""
-        own = [point for point in self.points if point.max_power_w is not None]
-        return sum(point.busy_share for point in own) / len(own) if own else None
+        return self.mean_of_points(lambda point: point.busy_share)
+
+    def mean_of_points(self, figure: Callable[[PointFigures], float]) -> float | None:
+        """Return the mean of a figure over the points that exist."""
+        own = [figure(point) for point in self.points if point.max_power_w is not None]
+        return sum(own) / len(own) if own else None
 
     def recovery(self) -> float | None:
         """See ``sim.scenario.limits``."""
@@ -161,9 +164,12 @@ _SCALARS: Mapping[str, Callable[[Measured], float | None]] = {
     "gini": Measured.gini,
     "attempts_per_intent": Measured.attempts,
     "served_share": lambda measured: measured.share_of("served"),
+    "satisfied_share": lambda measured: measured.recording.fates.service().satisfied_share,
     "no_show_share": lambda measured: measured.share_of(NO_SHOW),
     "energy_share": Measured.energy,
     "utilisation": Measured.utilisation,
+    "charging_share": lambda measured: measured.mean_of_points(lambda point: point.charging_share),
+    "idle_share": lambda measured: measured.mean_of_points(lambda point: point.idle_share),
     "recovery_s": Measured.recovery,
 }
 

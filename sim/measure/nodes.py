@@ -34,6 +34,8 @@ class NodeFigures:
     database_bytes: int = 0
     demand: Demand = field(default_factory=Demand)
     """Demand for its points, through any node."""
+    idle_share: float = 0.0
+    """Mean over its points."""
 
 
 def node_figures(
@@ -57,6 +59,7 @@ def _node_figures(database: NodeDatabase, points: Sequence[PointFigures], reques
         revenue_minor=total_revenue(own),
         busy_share=sum(point.busy_share for point in own) / len(own) if own else 0.0,
         charging_share=sum(point.charging_share for point in own) / len(own) if own else 0.0,
+        idle_share=sum(point.idle_share for point in own) / len(own) if own else 0.0,
         database_bytes=database.bytes,
         no_shows=sum(point.no_shows for point in own),
         demand=total_demand(point.demand for point in own),

@@ -11,37 +11,55 @@ from sim.measure.intervals import Interval, clipped, covering_grid, length, on_g
 
 @dataclass(slots=True)
 class PointUse:
-    """The intervals in which a point was reserved or charging."""
+    """The intervals in which a point was reserved or occupied."""
 
     windows: list[Interval] = field(default_factory=list)
     """Reservations in force. They never overlap at a correct node."""
     sessions: list[Interval] = field(default_factory=list)
+    idle: list[Interval] = field(default_factory=list)
+    """The last parts of sessions, in which the vehicle had its energy and was still plugged in."""
+
+    @property
+    def charging(self) -> list[Interval]:
+        """The sessions without their idle parts."""
+        full_ms = {end: begin for begin, end in self.idle}
+        return [(begin, until) for begin, end in self.sessions if begin < (until := full_ms.get(end, end))]
 
     @property
     def busy_ms(self) -> int:
-        """The time in which it was reserved or charging."""
+        """The time in which it was reserved or a vehicle was plugged in."""
         return length(union([*self.windows, *self.sessions]))
 
     @property
     def charging_ms(self) -> int:
-        """The time in which a vehicle was plugged in."""
-        return length(union(self.sessions))
+        """The time in which a vehicle took energy."""
+        return length(union(self.charging))
+
+    @property
+    def idle_ms(self) -> int:
+        """The time in which a vehicle was plugged in and took no more energy."""
+        return length(union(self.idle))
 
 
-def use_by_point(databases: Sequence[NodeDatabase], run: Interval) -> dict[str, PointUse]:
+def use_by_point(
+    databases: Sequence[NodeDatabase], run: Interval, full_ms: Mapping[tuple[str, int], int] | None = None
+) -> dict[str, PointUse]:
     """Return the use of every point. ``run`` is the scenario's time that was played; an active session lasts until
-    its end.
+    its end. ``full_ms``: see ``VehicleOutcomes``.
     """
     windows: defaultdict[str, list[Interval]] = defaultdict(list)
     sessions: defaultdict[str, list[Interval]] = defaultdict(list)
+    idle: defaultdict[str, list[Interval]] = defaultdict(list)
     for database in databases:
         for window in database.windows:
             windows[window.point_id].append((window.start_ms, window.until_ms))
         for session in database.sessions:
             ended_ms = run[1] if session.ended_ms is None else session.ended_ms
             sessions[session.point_id].append((session.started_ms, ended_ms))
+            if full_ms and (idle_ms := full_ms.get((session.point_id, session.started_ms))) is not None:
+                idle[session.point_id].append((idle_ms, ended_ms))
     points = (point.id for database in databases for point in database.points)
-    return {point: PointUse(clipped(windows[point], run), clipped(sessions[point], run)) for point in points}
+    return {point: PointUse(*(clipped(each[point], run) for each in (windows, sessions, idle))) for point in points}
 
 
 _FATES = ELSEWHERE + 1
@@ -118,15 +136,26 @@ class PointFigures:
     revenue_minor: dict[str, int]
     """By currency, in its minor unit."""
     busy_share: float
-    """Share of the run's time in which it was reserved or charging."""
+    """Share of the run's time in which it was reserved or a vehicle was plugged in."""
     charging_share: float
+    """Share in which a vehicle took energy."""
     no_shows: int = 0
+    idle_share: float = 0.0
+    """Share in which a vehicle had its energy and was still plugged in."""
+    refused_by_terms: int = 0
+    """Of ``demand.refused``, windows that its terms don't allow, whether it is free or not."""
 
 
 def point_figures(
-    databases: Sequence[NodeDatabase], demand: Mapping[str, Demand], use: Mapping[str, PointUse], run: Interval
+    databases: Sequence[NodeDatabase],
+    demand: Mapping[str, Demand],
+    use: Mapping[str, PointUse],
+    run: Interval,
+    by_terms: Mapping[str, int] | None = None,
 ) -> list[PointFigures]:
-    """Return the figures of every point that a node has or vehicles requested, sorted by node and id."""
+    """Return the figures of every point that a node has or vehicles requested, sorted by node and id. ``by_terms``:
+    ``Recording.refused_by_terms``.
+    """
     run_ms = max(1, run[1] - run[0])
     found: dict[str, PointFigures] = {}
     for database in databases:
@@ -154,6 +183,8 @@ def point_figures(
                 busy_share=use[point.id].busy_ms / run_ms,
                 charging_share=use[point.id].charging_ms / run_ms,
                 no_shows=no_shows[point.id],
+                idle_share=use[point.id].idle_ms / run_ms,
+                refused_by_terms=by_terms.get(point.id, 0) if by_terms else 0,
             )
     for name, asked in demand.items():
         if name not in found:
@@ -171,9 +202,11 @@ def _nobodys_point(name: str, asked: Demand) -> PointFigures:
 
 
 def most_contended(points: Sequence[PointFigures]) -> list[PointFigures]:
-    """Return the points with refusals, most refusals first."""
-    refusing = (point for point in points if point.demand.refused)
-    return sorted(refusing, key=lambda point: (-point.demand.refused, -point.demand.offered, point.id))
+    """Return the points with refusals, most refusals first. Refusals by the terms are no contention."""
+    refusing = (point for point in points if point.demand.refused > point.refused_by_terms)
+    return sorted(
+        refusing, key=lambda point: (point.refused_by_terms - point.demand.refused, -point.demand.offered, point.id)
+    )
 
 
 POINTS_MAX = 120
@@ -194,9 +227,11 @@ class OccupancyRow:
     reserved: list[Interval]
     """Reservations in force."""
     charging: list[Interval]
-    """Sessions."""
+    """Sessions, while the vehicle took energy."""
     conflicts: list[Interval]
     """Overlaps of reservations or sessions: none at a correct node."""
+    idle: list[Interval] = field(default_factory=list)
+    """The rest of sessions."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -232,13 +267,14 @@ def _row(point: PointFigures, use: PointUse, start_ms: int, step_ms: int) -> Occ
         point=point.id,
         node=point.node,
         reserved=on_grid(use.windows, start_ms, step_ms),
-        charging=on_grid(use.sessions, start_ms, step_ms),
+        charging=on_grid(use.charging, start_ms, step_ms),
         conflicts=covering_grid(twice, start_ms, step_ms),
+        idle=on_grid(use.idle, start_ms, step_ms),
     )
 
 
 def _intervals(row: OccupancyRow) -> int:
-    return len(row.reserved) + len(row.charging) + len(row.conflicts)
+    return len(row.reserved) + len(row.charging) + len(row.idle) + len(row.conflicts)
 
 
 def _steps_ms(run_ms: int) -> list[int]:

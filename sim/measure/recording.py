@@ -1,17 +1,19 @@
 """Reads a history once and collects everything that the figures need."""
 
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from sim.errors import MeasureError
 from sim.history import HistoryError, Json, read_history
-from sim.measure.columns import Operations, Outcome, Wishes, outcome_of, refused_point, wishes_of
+from sim.measure.columns import Operations, Outcome, Wishes, fates_of, outcome_of, refused_point, wishes_of
 from sim.measure.faults import Faults
 from sim.measure.outages import OutageLog
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.measure.staleness import Seen, Views
 from sim.measure.vehicle_outcomes import VehicleOutcomes
+from sim.scenario.visits import TERMS_BY_ERROR
 
 OnLines = Callable[[int], None]
 """Called every ``_LINES_PER_CALL`` lines, and at the end, with the number of lines read."""
@@ -40,6 +42,8 @@ class Recording:
     agreed: Agreed | None = None
     resources: list[ProcessUse] = field(default_factory=list)
     outages: OutageLog = field(default_factory=OutageLog)
+    refused_by_terms: Counter[str] = field(default_factory=Counter)
+    """By point: requested windows that its terms don't allow."""
 
     def civil_ms(self, at_ns: int) -> int:
         """Return the scenario's time at a moment of the history."""
@@ -178,6 +182,9 @@ class Recorder:
         """Add the outcomes of a trip's stops. Drivers plan trips without reading the points' state."""
         response = line.get("value") or {}
         self.recording.operations.settle_stops(first, wishes, outcome, response)
+        if line.get("error") in TERMS_BY_ERROR:
+            fates = fates_of(wishes, outcome, response)
+            self.recording.refused_by_terms.update(point for point, fate in fates if fate == Outcome.REFUSED)
         if outcome is Outcome.REFUSED and line.get("error") == _WINDOW_TAKEN:
             self.recording.views.refused(refused_point(wishes, response), None, 0)
 
@@ -192,6 +199,8 @@ class Recorder:
             return
         if line["f"] != "reserve":
             return
+        if line.get("error") in TERMS_BY_ERROR:
+            self.recording.refused_by_terms[point] += 1
         state = invoked.get("seen")
         seen: Seen | None = None if state is None else (state[1], state[2])
         if seen is not None:

@@ -3,20 +3,25 @@
 from array import array
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from math import fsum, isnan, nan
 from typing import Any, NamedTuple, Self
 
+from sim.scenario.vehicle_class import is_satisfied
 from sim.statistics.samples import percentile
 
 SERVED = "served"
 GAVE_UP = "gave_up"
 NO_SHOW = "no_show"
-FATES = (SERVED, GAVE_UP, "canceled", NO_SHOW, "refused_at_start", "left", "lost")
+FATES = (SERVED, GAVE_UP, "canceled", NO_SHOW, "refused_at_start", "left", "lost", "not_allowed")
 """All outcomes: charged; found no point; cancelled; didn't come; was refused at the point; was sent away when the run
-ended; got no clear response."""
+ended; got no clear response; was refused by the points' terms."""
 GOT_ONE = (SERVED, "canceled", NO_SHOW)
+_RULES = frozenset(
+    {"max_window_s", "min_window_s", "horizon_s", "no_show_s", "lateness_s", "drain_s", "connectors", "look_radius_m"}
+)
+"""Keys that keep a vehicle from charging although chargers may be free."""
 _HOUR_MS = 3_600_000
 _ATTEMPTS_MAX = 50
 """Higher numbers are counted as this one."""
@@ -43,6 +48,22 @@ class Service:
     waiting_p90_s: float | None
     waiting_p50_s: float | None = field(default=None, compare=False)
     waiting_p95_s: float | None = field(default=None, compare=False)
+    satisfied: int | None = field(default=None, compare=False)
+    """Vehicles that left with the energy that they wanted; None in files of older versions."""
+    wanted_wh: int = field(default=0, compare=False)
+    """Energy that all vehicles wanted, served or not, however long they could stay."""
+    energy_wh: int = field(default=0, compare=False)
+    """Energy that they got."""
+
+    @property
+    def satisfied_share(self) -> float | None:
+        """Share of the vehicles that left with the energy that they wanted."""
+        return self.satisfied / self.vehicles if self.vehicles and self.satisfied is not None else None
+
+    @property
+    def energy_share(self) -> float | None:
+        """Share of the wanted energy that was delivered."""
+        return self.energy_wh / self.wanted_wh if self.wanted_wh else None
 
     @classmethod
     def of(cls, vehicles: int, waited_s: Sequence[float]) -> Self:
@@ -77,6 +98,10 @@ class VehicleTimes(NamedTuple):
     """Whether it wanted to charge and could not."""
     site: str = ""
     """The site to which it came, if the scenario has sites."""
+    is_satisfied: bool = False
+    """Whether it left with the energy that it wanted."""
+    is_barred: bool = False
+    """Whether a rule or the end of the run kept it from charging, so that it says nothing about scarcity."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +128,8 @@ class ClassOutcomes:
     """Number of vehicles by number of attempts."""
     gave_up: dict[int, int] = field(default_factory=dict)
     """The same for vehicles that gave up."""
+    satisfied: int | None = None
+    """Vehicles that left with the energy that they wanted; None in files of older versions."""
 
     @property
     def served(self) -> int:
@@ -132,6 +159,7 @@ class _Sums:
     wanted_wh: float = 0
     energy_wh: int = 0
     cost_minor: int = 0
+    satisfied: int = 0
 
 
 class VehicleOutcomes:
@@ -149,14 +177,29 @@ class VehicleOutcomes:
         self._site = array("H")
         self._sites: dict[str, int] = {}
         """Number of each site, by name."""
+        self._satisfied = array("b")
+        self._barred = array("b")
+        self.limited_by: defaultdict[str, Counter[str]] = defaultdict(Counter)
+        """For each key that limited visits: the number of vehicles by class."""
+        self.full_ms: dict[tuple[str, int], int] = {}
+        """When a vehicle that stayed plugged in had its energy, by the session's point and start."""
 
     def add(self, class_name: str, value: Mapping[str, Any], ended_ms: int | None = None) -> None:
         """Add one vehicle; ``ended_ms`` is the scenario's time at its end."""
         sums = self._classes[class_name]
         sums.fates[str(value["fate"])] += 1
+        is_served, keys = value["fate"] == SERVED, value.get("limited_by", ())
+        satisfied = is_served and is_satisfied(value["energy_wh"], value.get("wanted_wh", 0))
+        sums.satisfied += satisfied
+        for key in keys:
+            self.limited_by[key][class_name] += 1
+        for point, started_ms, full_ms in value.get("full", ()):
+            self.full_ms[point, started_ms] = full_ms
         if "decided_ms" in value:
+            self._satisfied.append(satisfied)
+            self._barred.append(value["fate"] not in GOT_ONE and not _RULES.isdisjoint(keys))
             self._decided_ms.append(value["decided_ms"])
-            self._waited_s.append(value["waited_s"] if value["fate"] == SERVED else nan)
+            self._waited_s.append(value["waited_s"] if is_served else nan)
             self._ended_ms.append(value["decided_ms"] if ended_ms is None else ended_ms)
             self._unserved.append(value["fate"] not in GOT_ONE)
             self._site.append(self._sites.setdefault(value.get("site", ""), len(self._sites)))
@@ -167,7 +210,7 @@ class VehicleOutcomes:
             sums.tried[number] += 1
             if value["fate"] == GAVE_UP:
                 sums.tried_in_vain[number] += 1
-        if value["fate"] == SERVED:
+        if is_served:
             sums.waited_s.append(value["waited_s"])
             sums.wanted_wh += value.get("wanted_wh", 0)
             sums.energy_wh += value["energy_wh"]
@@ -183,12 +226,19 @@ class VehicleOutcomes:
         """Return the times of every vehicle."""
         unserved, names = map(bool, self._unserved), list(self._sites)
         sites = (names[site] for site in self._site)
-        columns = zip(self._decided_ms, self._ended_ms, self._waited_s, unserved, sites, strict=True)
+        flags = map(bool, self._satisfied), map(bool, self._barred)
+        columns = zip(self._decided_ms, self._ended_ms, self._waited_s, unserved, sites, *flags, strict=True)
         return [VehicleTimes(*row) for row in columns]
 
     def service(self) -> Service:
         """Return the figures of all vehicles together."""
-        return Service.of(sum(sums.fates.total() for sums in self._classes.values()), self.waited_s())
+        classes = self._classes.values()
+        return replace(
+            Service.of(sum(sums.fates.total() for sums in classes), self.waited_s()),
+            satisfied=sum(sums.satisfied for sums in classes),
+            wanted_wh=round(sum(sums.wanted_wh + sums.unserved_wh for sums in classes)),
+            energy_wh=sum(sums.energy_wh for sums in classes),
+        )
 
     def by_hour(self, utc_offset: timedelta) -> list[HourlyService]:
         """Return the figures by hour of the day, beginning with the hour of the first vehicle."""
@@ -235,4 +285,5 @@ def _class_fates(name: str, sums: _Sums) -> ClassOutcomes:
         unserved_wh=round(sums.unserved_wh),
         attempts=dict(sorted(sums.tried.items())),
         gave_up=dict(sorted(sums.tried_in_vain.items())),
+        satisfied=sums.satisfied,
     )

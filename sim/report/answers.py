@@ -30,10 +30,11 @@ OUTCOMES: Mapping[str, str] = {
     "served": "charged",
     "gave_up": "found no charger in time",
     "refused_at_start": "had a reservation and could not plug in",
+    "not_allowed": "were refused by the points' terms",
     "lost": "got no clear response from a server",
     "canceled": "reserved and cancelled",
     "no_show": "reserved and did not come",
-    "left": "still waited when the run ended",
+    "left": "had not charged yet when the run ended",
     UNFINISHED: "had not finished when the run ended",
 }
 """What became of a driver, by the outcome's name."""
@@ -94,12 +95,13 @@ def _when(report: Report, slot: Slot) -> str:
             f"Chargers were scarcest {period}: {slot.served or 'none'} of the {count(slot.vehicles, 'driver')} "
             "who decided to charge then did."
         )
-    return f"All drivers who wanted to charge did. Waits were longest {period}, with a p95 of {wait_words(slot.waiting_p95_s)}."
+    all_did = "All drivers who wanted to charge did. " if report.drivers.outcomes.keys() <= set(GOT_ONE) else ""
+    return f"{all_did}Waits were longest {period}, with a p95 of {wait_words(slot.waiting_p95_s)}."
 
 
 def _where(report: Report) -> str:
     found = report.drivers
-    site = found.sites[0] if len(found.sites) > 1 and found.sites[0].unserved else None
+    site = found.sites[0] if len(found.sites) > 1 and found.sites[0].unserved > found.sites[0].barred else None
     if site is not None:
         most = (
             f"Most drivers without a charger came to {site.site}: {site.served:,} of {site.vehicles:,} charged there."

@@ -17,7 +17,13 @@ from sim.measure.latency_breakdown import latency_breakdown, queues, slowest
 from sim.measure.limits import Measured, failed_by_lateness, judge_limit
 from sim.measure.nodes import node_figures
 from sim.measure.operation_table import main_booking, operation_table
-from sim.measure.points import demand_by_point, occupancy, point_figures, requests_by_node, use_by_point
+from sim.measure.points import (
+    demand_by_point,
+    occupancy,
+    point_figures,
+    requests_by_node,
+    use_by_point,
+)
 from sim.measure.recording import OnLines, Recording
 from sim.measure.run_metadata import INVALID, VIRTUAL, generator_health
 from sim.measure.simulated_latency import has_fixed_latency
@@ -59,8 +65,8 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
     scenario, recording, databases = files.scenario, files.recording, files.databases
     operations, start_ms = recording.operations, recording.begin.civil_start_ms
     played: Interval = (start_ms, start_ms + max(1, round(recording.civil_duration_s * 1000)))
-    use = use_by_point(databases, played)
-    points = point_figures(databases, demand_by_point(operations), use, played)
+    use = use_by_point(databases, played, recording.fates.full_ms)
+    points = point_figures(databases, demand_by_point(operations), use, played, recording.refused_by_terms)
     promises = promises_from(audit)
     generator = generator_health(
         recording.end,

@@ -57,7 +57,8 @@ def _data(report: Report) -> dict[str, Any]:
     if any(report.drivers.under_way):
         vehicles = (
             ("charging", "charging", report.drivers.charging),
-            ("not charging", "reserved", not_charging(report)),
+            *([("idle", "idle", report.drivers.idle)] if any(report.drivers.idle) else []),
+            ("not plugged in", "reserved", not_charging(report)),
         )
         charts["vehicles"] = {
             "unit": "vehicles",

@@ -30,7 +30,7 @@ from sim.report.wording import GLOSSARY, meaning_of
 
 CONTENDED_MAX = 12
 """Rows in the table of the most contended points."""
-_FATES = frozenset({"served", "gave_up", "refused_at_start", "lost", "canceled", "no_show", "left"})
+_FATES = frozenset({"served", "gave_up", "refused_at_start", "lost", "canceled", "no_show", "left", "not_allowed"})
 """Outcomes with a colour of their own."""
 
 
@@ -208,6 +208,7 @@ def _context(report: Report) -> Mapping[str, object]:
         "clock_words": "in virtual time" if report.run.is_virtual else "in real time",
         "started": _utc(report.run.started),
         "points_by_id": {point.id: point for point in report.points},
+        "has_idle": any(point.idle_share for point in report.points),
         "has_conflicts": any(row.conflicts for row in report.occupancy.rows),
         **_assets(report),
         **drawings(report),

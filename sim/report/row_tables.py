@@ -16,9 +16,11 @@ from sim.errors import LaboratoryError, ReportError
 from sim.history import FUNCTIONS, Json, read_history, select_history
 from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.recording import OBSERVERS
+from sim.measure.vehicle_outcomes import SERVED
 from sim.report.tables import write_csv
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
+from sim.scenario.vehicle_class import is_satisfied
 
 Row: TypeAlias = Sequence[Any]
 Columns: TypeAlias = Mapping[str, Literal["integer", "number", "text", "time"]]
@@ -45,6 +47,9 @@ VEHICLES: Columns = {
     "energy_wh": "integer",
     "cost_minor": "integer",
     "currency": "text",
+    "satisfied": "integer",
+    "idle_s": "number",
+    "limited_by": "text",
 }
 SESSIONS: Columns = {
     "session": "text",
@@ -185,6 +190,9 @@ def _vehicles(folder: RunFolder) -> Iterator[Row]:
             value.get("energy_wh"),
             value.get("cost_minor"),
             None if point is None else currencies.get(point),
+            int(value["fate"] == SERVED and is_satisfied(value["energy_wh"], value.get("wanted_wh", 0))),
+            None if point is None else value.get("idle_s", 0.0),
+            " ".join(value.get("limited_by", ())) or None,
         )
 
 

@@ -19,7 +19,7 @@ from sim.report.answers import outage_words, shortage
 from sim.report.captions import first_faults
 from sim.report.model import Report
 from sim.report.random_day import random_day
-from sim.report.verdict import PROMISES, Promise, limit_value, promises_from, served_words, story_of
+from sim.report.verdict import PROMISES, Promise, limit_value, promises_from, served_sentences, story_of
 from sim.report.wording import (
     decimal,
     duration,
@@ -27,7 +27,6 @@ from sim.report.wording import (
     listed,
     milliseconds,
     request_name,
-    sentence,
     share,
     visible,
     whole,
@@ -125,7 +124,7 @@ def _answers(report: Report) -> list[str]:
     outages = [words] if (words := outage_words(report)) else []
     if report.service is None or not report.service.vehicles:
         return outages
-    vehicles = sentence(served_words(report.service))
+    vehicles = " ".join(served_sentences(report.service))
     chance = random_day(report.run)
     return [
         *([] if vehicles in report.explanation else [vehicles]),

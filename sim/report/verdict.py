@@ -217,7 +217,7 @@ def explain_model(
     effect.
     """
     failed = _failed_limits(limits)
-    sentences = [sentence(served_words(service))]
+    sentences = served_sentences(service)
     sentences += [_failed(failed)] if failed else []
     sentences += [f"The run was ended early by the limit {aborted_by}."] if aborted_by is not None else []
     sentences += [sentence(listed(generator.reasons))] if generator.reasons else []
@@ -253,7 +253,7 @@ def explain(
         return " ".join([*sentences, "The run proves nothing: no promise was checked."])
     others = [PROMISES[name].kept for name in kept if name != "P1"]
     if service is not None and service.vehicles and not reserve.offered and not trips.offered:
-        sentences.append(sentence(served_words(service)))
+        sentences += served_sentences(service)
     sentences.append(_not_twice(promises["P1"], reserve, trips, points))
     sentences += [sentence(listed(others))] if others else []
     if limits and not failed:
@@ -280,6 +280,19 @@ def served_words(service: Service) -> str:
         return charged
     half, most = wait_words(service.waiting_p50_s), wait_words(service.waiting_p95_s)
     return f"{charged} ({share(service.served, service.vehicles)}); their waiting time {half} (median), {most} (p95)"
+
+
+def energy_words(service: Service) -> str:
+    """Return how many vehicles left with the energy that they wanted, and its share; empty if that is not known."""
+    if service.satisfied is None or not service.wanted_wh:
+        return ""
+    satisfied = f"{service.satisfied:,} left with the energy they wanted ({share(service.satisfied, service.vehicles)})"
+    return f"{satisfied}; {share(service.energy_wh, service.wanted_wh)} of the wanted energy was delivered"
+
+
+def served_sentences(service: Service) -> list[str]:
+    """Return ``served_words`` and ``energy_words`` as sentences."""
+    return [sentence(words) for words in (served_words(service), energy_words(service)) if words]
 
 
 def _all_held(held: int) -> str:

@@ -190,7 +190,7 @@ class LocalRun:
         """Run vehicles and crowds until the scenario's end, then close the run and give them time to unplug."""
         time_spec = self._scenario.time
         fleet = self._fleet.start(client)
-        end = limits.or_aborted(environment.timeout(time_spec.duration_s + time_spec.drain_s))
+        end = limits.or_aborted(environment.timeout(self._fleet.end_s))
         limits.start()
         crowds = Crowds.of_scenario(client)
         environment.process(crowds.run())

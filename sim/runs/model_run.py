@@ -118,12 +118,12 @@ class ModelRun:
             environment.process(operator.take_out(outage))
         self._limits.start()
         environment.process(self._report_progress(record))
-        yield driving | self._limits.or_aborted(environment.timeout(time_spec.duration_s + time_spec.drain_s))
+        yield driving | self._limits.or_aborted(environment.timeout(self._fleet.end_s))
         client.closing.succeed()
         yield driving | environment.timeout(_UNPLUG_S)
 
     def _report_progress(self, record: RunRecord) -> Generator[Event, Any, None]:
-        total_s = self._scenario.time.duration_s + self._scenario.time.drain_s
-        for _ in range(_PROGRESS_STEPS):
-            self._on_progress(record.progress("driving"))
-            yield self._environment.timeout(total_s / _PROGRESS_STEPS)
+        while self._environment.now < self._fleet.end_s:
+            progress = record.progress("driving")
+            self._on_progress(progress)
+            yield self._environment.timeout(progress.total_s / _PROGRESS_STEPS)

@@ -232,7 +232,10 @@ class RunRecord:
         return Progress(
             phase=phase,
             civil_s=self._client.environment.now,
-            total_s=self._scenario.time.duration_s + self._scenario.time.drain_s,
+            total_s=max(
+                self._scenario.time.duration_s + self._scenario.time.drain_s,
+                min(self._client.environment.now, self._fleet.end_s),
+            ),
             departed=self._fleet.departed,
             vehicles=self._fleet.size,
             requests=self._client.requests,

@@ -201,11 +201,11 @@ class VirtualRun:
         self, world: VirtualWorld, client: FleetClient, record: RunRecord, liveness_phase: LivenessPhase
     ) -> Generator[Event, Any, None]:
         """The SimPy process that runs the safety phase, the liveness phase and the convergence, in that order."""
-        environment, time_spec = self._environment, self._scenario.time
+        environment = self._environment
         # Safety phase: vehicles, faults and all other clients run side by side.
         fleet = self._fleet.start(client)
         world.stations.start(client)
-        end = self._limits.or_aborted(environment.timeout(time_spec.duration_s + time_spec.drain_s))
+        end = self._limits.or_aborted(environment.timeout(self._fleet.end_s))
         self._limits.start()
         faults = [environment.process(self._nemesis(world, record, fault)) for fault in self._faults]
         environment.process(self._report_progress(record))
@@ -286,10 +286,10 @@ class VirtualRun:
             self._environment.process(watching)
 
     def _report_progress(self, record: RunRecord) -> Generator[Event, Any, None]:
-        time_spec = self._scenario.time
-        for _ in range(_PROGRESS_STEPS):
-            self._on_progress(record.progress("driving"))
-            yield self._environment.timeout((time_spec.duration_s + time_spec.drain_s) / _PROGRESS_STEPS)
+        while self._environment.now < self._fleet.end_s:
+            progress = record.progress("driving")
+            self._on_progress(progress)
+            yield self._environment.timeout(progress.total_s / _PROGRESS_STEPS)
 
     async def _final_view_reads(self, client: FleetClient) -> None:
         """Read every node's view of every other node's points. The audit compares them with the owners."""

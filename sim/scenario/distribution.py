@@ -104,6 +104,16 @@ class Distribution(ScenarioModel):
         numbers = shape[:1] if self.lognormal is not None else shape if isinstance(shape, tuple) else (shape,)
         return self._clamped(min(numbers)), self._clamped(max(numbers))
 
+    def drawn_range(self) -> tuple[float, float]:
+        """Return the least and the greatest value that is drawn. Where there is none, one in a million is beyond each."""
+        if self.exponential is not None:
+            return self._clamped(self.exponential * _TAIL), self._clamped(-self.exponential * math.log(_TAIL))
+        if self.lognormal is not None:
+            median, sigma = self.lognormal
+            factor = math.exp(sigma * _TAIL_SIGMAS)
+            return self._clamped(median / factor), self._clamped(median * factor)
+        return self.parameter_range()
+
     def _clamped(self, value: float) -> float:
         low = -VALUE_MAX if self.at_least is None else self.at_least
         high = VALUE_MAX if self.at_most is None else self.at_most
@@ -111,6 +121,9 @@ class Distribution(ScenarioModel):
 
 
 _KINDS = ("constant", "uniform", "triangular", "exponential", "lognormal")
+_TAIL = 1e-6
+_TAIL_SIGMAS = 4.76
+"""Standard deviations beyond which a normal distribution has ``_TAIL``."""
 
 
 def within(low: float, high: float) -> Callable[[Distribution], Distribution]:

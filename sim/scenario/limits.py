@@ -58,13 +58,18 @@ SCALARS: dict[str, str] = {
     "gini": "Gini coefficient of the demand for points: 0: all alike, 1: one point had all",
     "attempts_per_intent": "reservations or points that a vehicle tried, mean over vehicles",
     "served_share": "of the vehicles that are done, the share that charged",
+    "satisfied_share": "of the vehicles that are done, the share that left with the energy that they wanted",
     "no_show_share": "of the vehicles that are done, the share that reserved and didn't come",
     "energy_share": "of the energy that vehicles wanted, the share that they got",
-    "utilisation": "of the points' time, the share in which they were reserved or charging",
+    "utilisation": "of the points' time, the share in which they were reserved or a vehicle was plugged in",
+    "charging_share": "of the points' time, the share in which a vehicle took energy",
+    "idle_share": "of the points' time, the share in which a vehicle had its energy and was still plugged in",
     "recovery_s": "longest time from a fault's end to full recovery, by the history's clock",
 }
 """Figures with a single value for the run."""
-LIVE_SCALARS = frozenset({"jain_fairness", "attempts_per_intent", "served_share", "no_show_share", "recovery_s"})
+LIVE_SCALARS = frozenset(
+    {"jain_fairness", "attempts_per_intent", "served_share", "satisfied_share", "no_show_share", "recovery_s"}
+)
 """Scalars that are known during the run; the others are computed from the nodes' databases afterwards."""
 LIVE_DISTRIBUTIONS = OF_REQUESTS | {"waited_s"}
 """Distributions that are known during the run."""

@@ -4,14 +4,14 @@ from collections.abc import Iterator
 
 from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
-from sim.scenario.limits import Comparison, Figure, Number
+from sim.scenario.limits import SCALARS, Comparison, Figure, Number
 from sim.scenario.schema import Scenario
 
 _SHORT_S = 60
 """Durations below this are mostly minutes or hours."""
 _FEW_POINTS = 2
 """Drivers who see fewer mostly find none that is free."""
-_SHARES = ("served_share", "no_show_share", "energy_share", "utilisation", "jain_fairness", "gini")
+_SHARES = (*(name for name in SCALARS if name.endswith("_share")), "utilisation", "jain_fairness", "gini")
 """Figures from 0 to 1."""
 
 Finding = tuple[Path, str]

@@ -80,7 +80,8 @@ class Time(ScenarioModel):
     duration_s: Annotated[float, Field(gt=0, le=YEAR_S, allow_inf_nan=False)]
     """How long vehicles keep arriving, in seconds of civil time."""
     drain_s: Seconds = 3_600
-    """How long after ``duration_s`` vehicles may go on charging, in seconds of civil time. Then all must unplug."""
+    """How long after ``duration_s`` vehicles may go on charging, in seconds of civil time. Then all must unplug.
+    Default: until the last vehicle has left."""
     scale: Annotated[float, Field(gt=0, le=10_000, allow_inf_nan=False)] = 60
     """Seconds of civil time per second of wall-clock time, in local and remote runs."""
 
@@ -124,7 +125,9 @@ def _terms_field(member: Member) -> tuple[Any, Any]:
 
 
 class TermsModel(ModelOf[ScenarioModel, Terms, _terms_field]):
-    """Reservation terms of all generated points, in seconds. Default: the node's."""
+    """Reservation terms of all generated points, in seconds. Default: the node's, but ``min_window_s``, ``max_window_s`` and
+    ``horizon_s`` admit what the drivers ask for.
+    """
 
     @model_validator(mode="after")
     def _are_terms(self) -> "TermsModel":

@@ -103,3 +103,12 @@ class VehicleClass(ScenarioModel):
                 "remove it, or set trip_share to 0"
             )
         return self
+
+
+_MISSING_SHARE = 0.001
+"""Of the wanted energy, what may be missing: bills are rounded down, and requests take time."""
+
+
+def is_satisfied(energy_wh: float, wanted_wh: float) -> bool:
+    """Whether a vehicle got the energy that its driver wanted."""
+    return wanted_wh - energy_wh <= max(1.0, _MISSING_SHARE * wanted_wh)

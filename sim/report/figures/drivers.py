@@ -1,7 +1,7 @@
 """Charts: vehicles under way and charging over time, and a histogram of waiting times."""
 
 from collections.abc import Sequence
-from itertools import accumulate
+from itertools import accumulate, zip_longest
 
 from markupsafe import Markup
 
@@ -28,14 +28,25 @@ _TOP, _LEFT, _RIGHT, _HEIGHT, _FOOT = 34.0, 46.0, 8.0, 200.0, 26.0
 
 def not_charging(report: Report) -> list[float]:
     """Return the mean number of vehicles under way that were not plugged in, per bucket."""
-    found = report.drivers
-    return [max(0.0, round(all_ - some, 3)) for all_, some in zip(found.under_way, found.charging, strict=True)]
+    return [
+        max(0.0, round(all_ - some, 3)) for all_, some in zip(report.drivers.under_way, _plugged(report), strict=True)
+    ]
+
+
+def _plugged(report: Report) -> list[float]:
+    """Return the mean number of vehicles that were plugged in, per bucket."""
+    return [some + idle for some, idle in zip_longest(report.drivers.charging, report.drivers.idle, fillvalue=0.0)]
 
 
 def vehicles_figure(report: Report, size: Size, label: str) -> Markup:
-    """Draw the vehicles over time: charging, and above that all others under way. There must have been some."""
-    charging, others = report.drivers.charging, not_charging(report)
-    most = max(one + other for one, other in zip(charging, others, strict=True))
+    """Draw the vehicles over time: charging, above that idle, then all others under way. There must have been some."""
+    charging, idle, plugged, others = (
+        report.drivers.charging,
+        report.drivers.idle,
+        _plugged(report),
+        not_charging(report),
+    )
+    most = max(one + other for one, other in zip(plugged, others, strict=True))
     bottom, width_s = _TOP + _HEIGHT, report.timeline.civil_bucket_ms / 1000
     x = Scale(0, len(charging) * width_s, _LEFT, size.width - _RIGHT)
     history_x = Scale(0, x.high / report.run.scale, x.at_low, x.at_high)
@@ -49,7 +60,8 @@ def vehicles_figure(report: Report, size: Size, label: str) -> Markup:
             text("vehicles", 0, 12, "axis-name"),
             grid,
             _steps(charging, [0.0] * len(charging), x, y, width_s, "charging"),
-            _steps(others, charging, x, y, width_s, "reserved"),
+            _steps(idle, charging, x, y, width_s, "idle") if any(idle) else "",
+            _steps(others, plugged, x, y, width_s, "reserved"),
             fault_flags(report.faults, history_x, _TOP - 5),
             clock_axis(report.run.civil_start, x, bottom),
             _tooltips(report, x, width_s, bottom),

@@ -70,6 +70,7 @@ class _Group:
             line(x.at_low, middle, x.at_high, middle, "track"),
             self._strokes(row.reserved, middle, "reserved"),
             self._strokes(row.charging, middle, "charging"),
+            self._strokes(row.idle, middle, "idle"),
             self._strokes(row.conflicts, middle, "conflict"),
         ]
         if percent:

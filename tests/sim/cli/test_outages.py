@@ -32,12 +32,14 @@ def test_outages_are_in_the_terminal_the_page_and_the_json(tmp_path: Path, mode:
     start, end = (datetime.fromisoformat(report["run"][name]) for name in ("civil_start", "civil_end"))
     with closing(sqlite3.connect(out / "nodes" / "server1.db")) as database:
         ((unbilled,),) = database.execute("SELECT count(*) FROM session WHERE status = 'INVALID'")
-    out_s = sum(each.until_s - each.from_s for each in drawn)
+    run_s = (end - start).total_seconds()
+    drawn = [each for each in drawn if each.from_s < run_s]  # the run ends when the last vehicle has left
+    out_s = sum(min(each.until_s, run_s) - each.from_s for each in drawn)
     assert unbilled > 1
     assert report["outages"] == {
         "count": len(drawn),
         "failures": len(drawn) - 1,
-        "time_share": pytest.approx(out_s / (3 * (end - start).total_seconds()), rel=0.01),
+        "time_share": pytest.approx(out_s / (3 * run_s), rel=0.01),
         "sessions_ended": unbilled,
     }
     words = f"in {len(drawn) - 1} failures and 1 planned outage. Failures ended {unbilled} sessions"

@@ -1,0 +1,151 @@
+"""Notes that say which limits and defaults changed the run's answer, and the keys that change them.
+
+Vehicles record the keys that limited their visits (``limited_by``). A rule that keeps drivers from charging as the scenario
+describes is a warning, whether the scenario sets it or not. What drivers do by default is an assumption.
+"""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from operator import attrgetter
+
+from sim.report.model import Note
+from sim.report.run_files import RunFiles
+from sim.report.wording import count, duration, money, power, share
+from sim.scenario.schema import Scenario
+from sim.scenario.vehicle_class import VehicleClass
+
+_TERMS = {
+    "max_window_s": "wanted to stay longer than the points' terms allow",
+    "min_window_s": "wanted to stay shorter than the points' terms allow",
+    "horizon_s": "wanted to reserve further ahead than the points' terms allow",
+    "no_show_s": "came so late that the reservation had been released",
+    "late_stop_s": "overstayed until the point ended the session",
+}
+"""What happened to the vehicles that a term limited."""
+_DEFAULTS = {
+    "stay_s": "left before having the wanted energy, when the stay ended",
+    "patience_s": "gave up when patience ended",
+    "attempts_max": "gave up after the last attempt",
+    "queue_share": "came without a reservation and did not wait",
+    "lateness_s": "came when the reserved window was over",
+    "no_show_share": "reserved and did not come",
+    "cancel_share": "reserved and cancelled",
+    "battery.max_power_w": "took less power than the charger offers",
+}
+"""The same for keys of a class."""
+_OUTCOMES = {"no_show_share": "no_show", "cancel_share": "canceled"}
+
+
+def default_notes(files: RunFiles) -> list[Note]:
+    """Return the notes about the limits and defaults of a run."""
+    fates, scenario = files.recording.fates, files.scenario
+    limited = dict(fates.limited_by)
+    for key, outcome in _OUTCOMES.items():
+        limited[key] = Counter({each.name: each.fates.get(outcome, 0) for each in fates.by_class()})
+    totals = Counter({key: by_class.total() for key, by_class in limited.items()})
+    if files.recording.end is None or files.recording.end.aborted_by is not None:
+        del totals["drain_s"]  # something else has closed the run, and the verdict says what
+    return [
+        *_about_terms(scenario, totals),
+        *_about_limits(scenario, totals),
+        *_about_classes(scenario, limited),
+        *_about_chargers(scenario),
+    ]
+
+
+def _about_terms(scenario: Scenario, totals: Counter[str]) -> Iterator[Note]:
+    network = scenario.network
+    for name, what in _TERMS.items():
+        if not totals[name]:
+            continue
+        key, given_s = f"network.terms.{name}", getattr(network.terms, name)
+        limit = f"{key}, which is {duration(given_s)}" if given_s is not None else key
+        if network.points_files:
+            limit = f"terms.{name} in the points file, or for generated points {limit}"
+        elif given_s is None and name == "max_window_s":
+            limit = f"{key}, which is at its maximum of 30 days"
+        elif given_s is None and name != "horizon_s":
+            limit = f"{key}, by default {duration(getattr(network.terms.terms(), name))}"
+        is_warning = name != "late_stop_s"  # ending an overstay is what the term is for, and costs no driver a charge
+        why = " That is a rule, not a lack of chargers:" if is_warning else " See"
+        text = f"{count(totals[name], 'vehicle')} {what}.{why} {limit}."
+        yield Note(key=key, text=text, vehicles=totals[name], is_warning=is_warning)
+
+
+def _about_limits(scenario: Scenario, totals: Counter[str]) -> Iterator[Note]:
+    time = scenario.time
+    is_given = "drain_s" in time.model_fields_set
+    limits = {
+        "drain_s": (
+            "time.drain_s",
+            "had to unplug or leave early, because the run ended "
+            + (f"{duration(time.drain_s)} after time.duration_s. " if is_given else "first. ")
+            + ("Raise time.drain_s, or remove it to run until all have left." if is_given else "Set time.drain_s."),
+        ),
+        "connectors": (
+            "fleet.classes[].connectors",
+            "found no charger that fits, free or not. Compare connectors in fleet.classes with those of the chargers.",
+        ),
+        "look_radius_m": (
+            "fleet.look_radius_m",
+            (
+                f"saw no charger, free or not, within fleet.look_radius_m ({scenario.fleet.look_radius_m:,g} m). "
+                "Raise it, or change network.area."
+            ),
+        ),
+        "battery.capacity_wh": (
+            "fleet.classes[].battery.capacity_wh",
+            (
+                "had no room for wanted_wh, so only what fits counts as wanted. "
+                "See battery.capacity_wh and battery.soc_at_arrival in fleet.classes."
+            ),
+        ),
+    }
+    for name, (key, what) in limits.items():
+        if totals[name]:
+            yield Note(key=key, text=f"{count(totals[name], 'vehicle')} {what}", vehicles=totals[name])
+
+
+def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> Iterator[Note]:
+    """Yield the defaults of classes that limited visits. What a class sets is part of the question, and gets no note."""
+    if scenario.fleet.replay is not None:
+        text = "Replayed vehicles are taken to charge at 1.25 times their mean power, 1 kW at least, and then to stand idle."
+        yield Note(key="fleet.replay", text=text, is_warning=False)
+        return
+    for name, what in _DEFAULTS.items():
+        by_class = limited.get(name, Counter())
+        vehicles = sum(by_class[kind.name] for kind in scenario.fleet.classes if not _sets(kind, name))
+        if vehicles:
+            text = f"{count(vehicles, 'vehicle')} {what}: {name} in fleet.classes is {_default(name)} by default."
+            yield Note(key=f"fleet.classes[].{name}", text=text, vehicles=vehicles, is_warning=False)
+
+
+def _sets(kind: VehicleClass, name: str) -> bool:
+    section, _, key = name.rpartition(".")
+    return key in (kind.battery if section else kind).model_fields_set
+
+
+def _default(name: str) -> str:
+    """Return the default of a class's key in words: ``15 min to 1 h``."""
+    value = attrgetter(name)(VehicleClass())
+    if name.endswith("_share"):
+        return share(value, 1)
+    if isinstance(value, int):
+        return str(value)
+    return " to ".join(map(power if name.endswith("_w") else duration, value.parameter_range()))
+
+
+def _about_chargers(scenario: Scenario) -> Iterator[Note]:
+    """Yield the defaults of chargers that the scenario describes. A replay takes what it needs from its file."""
+    network = scenario.network
+    if scenario.fleet.replay is not None:
+        return
+    has_scattered = network.points_per_node is not None and len(network.points_files) < len(network.node_ids)
+    kinds = [kind for path, kind in network.charger_kinds() if has_scattered or path[0] != "kinds"]
+    if (kind := next((each for each in kinds if "max_power_w" not in each.model_fields_set), None)) is not None:
+        text = f"Chargers without max_power_w have the default of {power(kind.max_power_w)}."
+        yield Note(key="max_power_w", text=text, is_warning=False)
+    if (kind := next((each for each in kinds if "price_per_kwh_minor" not in each.model_fields_set), None)) is not None:
+        price = money({network.currency or "BRL": kind.price_per_kwh_minor})
+        text = f"Chargers without price_per_kwh_minor have the default of {price} per kWh."
+        yield Note(key="price_per_kwh_minor", text=text, is_warning=False)

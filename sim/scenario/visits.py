@@ -1,0 +1,88 @@
+"""How long drivers stay and how far ahead they reserve, and the defaults that follow from it: ``time.drain_s`` and
+``network.terms`` cut no visit unless the scenario sets them.
+"""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from math import ceil, floor, inf
+
+from nodes.domain.point import TERMS_RANGES, Terms
+from sim.scenario.distribution import TRIP_STOPS_MAX
+from sim.scenario.quantities import YEAR_S
+from sim.scenario.schema import Network, Time
+from sim.scenario.vehicle_class import VehicleClass
+
+TERMS_BY_ERROR = {
+    "window-too-long": "max_window_s",
+    "window-too-short": "min_window_s",
+    "window-beyond-horizon": "horizon_s",
+}
+"""Refusals that a free point would give, too, and the term behind each."""
+_LONGEST_DAY_S = 25 * 3_600
+"""The longest stay until a time of the day: on the day on which summer time ends."""
+_MARGIN_S = 600
+"""Between what drivers ask for and a derived limit, as requests take time and clocks differ."""
+_SHORT_MARGIN_S = 60
+"""The same for the shortest window."""
+
+
+@dataclass(frozen=True, slots=True)
+class VisitBounds:
+    """Bounds of the visits of a scenario's drivers, in seconds."""
+
+    shortest_stay_s: float
+    longest_stay_s: float
+    ahead_s: float
+    """From a request to the start of the window that it asks for."""
+    after_arrivals_s: float
+    """From the end of ``time.duration_s`` until the last vehicle has left."""
+
+    @classmethod
+    def of(cls, classes: Sequence[VehicleClass]) -> "VisitBounds":
+        """Return the bounds of generated drivers."""
+        each = [_of_class(kind) for kind in classes]
+        return cls(
+            min(bounds.shortest_stay_s for bounds in each),
+            max(bounds.longest_stay_s for bounds in each),
+            max(bounds.ahead_s for bounds in each),
+            max(bounds.after_arrivals_s for bounds in each),
+        )
+
+    def drain_s(self, time: Time) -> float:
+        """Return how long the run may go on after the last arrival. It ends earlier once all vehicles have left."""
+        if "drain_s" in time.model_fields_set:
+            return time.drain_s
+        return min(YEAR_S, max(time.drain_s, ceil(self.after_arrivals_s + _MARGIN_S)))
+
+    def admitted_by(self, network: Network) -> Network:
+        """Return the network with terms that admit these visits, as far as it sets none and nodes allow."""
+        usual = Terms()
+        needed = {
+            "min_window_s": floor(min(usual.min_window_s, self.shortest_stay_s - _SHORT_MARGIN_S)),
+            "max_window_s": max(usual.max_window_s, ceil(self.longest_stay_s + _MARGIN_S)),
+            "horizon_s": max(usual.horizon_s, ceil(self.ahead_s + _MARGIN_S)),
+        }
+        derived = {
+            name: max(TERMS_RANGES[name][0], min(TERMS_RANGES[name][1], value))
+            for name, value in needed.items()
+            if value != getattr(usual, name) and getattr(network.terms, name) is None
+        }
+        return network.model_copy(update={"terms": network.terms.model_copy(update=derived)})
+
+
+def _of_class(kind: VehicleClass) -> VisitBounds:
+    shortest_s, stay_s = kind.stay_s.drawn_range()
+    if kind.ready_by is not None:
+        shortest_s, stay_s = inf, _LONGEST_DAY_S
+    elif kind.stay_s.parameter_range()[1] < Terms().min_window_s:
+        shortest_s = inf  # probably minutes or hours: ``sim.scenario.plausibility`` warns, and points refuse them
+    lead_s, patience_s, think_s, late_s, drive_s, stops = (
+        max(0.0, each.drawn_range()[1])
+        for each in (kind.lead_s, kind.patience_s, kind.think_s, kind.lateness_s, kind.trip_drive_s, kind.trip_stops)
+    )
+    ahead_s = lead_s + patience_s
+    if kind.trip_share:  # each refusal may postpone a stop
+        ahead_s += min(TRIP_STOPS_MAX, stops) * (stay_s + drive_s) + kind.attempts_max * patience_s
+    # An overstay is at most as long as the stay. Only the window of a driver who names no end includes it.
+    window_s = 2 * stay_s if kind.open_ended_share and kind.overstay_share else stay_s
+    return VisitBounds(shortest_s, window_s, ahead_s, ahead_s + kind.attempts_max * think_s + late_s + 2 * stay_s)

@@ -1,0 +1,223 @@
+"""No limit and no default changes a run's answer in silence; and whether drivers got the energy that they wanted."""
+
+import csv
+from pathlib import Path
+from typing import Any, Literal
+
+import orjson
+import pytest
+
+import recarga
+from sim.report.answers import shortage
+from sim.report.files import read_report
+from sim.report.model import Report
+
+DAY_S = 86_400
+Mode = Literal["model", "virtual"]
+both_modes = pytest.mark.parametrize("mode", ["model", "virtual"])
+RESERVES = {"walk_up_share": 0, "no_show_share": 0, "cancel_share": 0, "overstay_share": 0, "lateness_s": 0}
+VAN = {"capacity_wh": 50_000, "soc_at_arrival": 0.2, "max_power_w": 50_000, "taper_from": 1}
+"""Wants 40 kWh: four hours at the site's chargers."""
+
+
+def yard(kind: dict[str, Any], **sections: Any) -> dict[str, Any]:
+    """Return a scenario: a few vehicles of one class come within an hour to a site with chargers for all."""
+    chargers = {"count": 12, "max_power_w": 10_000, "price_per_kwh_minor": 30} | sections.pop("chargers", {})
+    site = {"name": "Yard", "chargers": chargers, "vehicles_per_h": 5}
+    return sections | {
+        "name": "yard",
+        "time": {"start": "2026-06-01 17:00", "time_zone": "Europe/Lisbon", "duration_s": 3_600}
+        | sections.get("time", {}),
+        "network": {"sites": [site]} | sections.get("network", {}),
+        "fleet": {"meter_every_s": 7_200, "classes": [{"name": "van", "battery": VAN} | kind]},
+    }
+
+
+def played(folder: Path, scenario: dict[str, Any], mode: Mode = "model") -> Report:
+    recarga.run(scenario, mode=mode, out=folder / "run", progress=False)
+    report = read_report(folder / "run")
+    assert report.run.vehicles >= 3
+    return report
+
+
+def rows(folder: Path) -> list[dict[str, str]]:
+    return list(csv.DictReader((folder / "run/tables/vehicles.csv").read_text().splitlines()))
+
+
+def warned(report: Report) -> dict[str, int | None]:
+    return {note.key: note.vehicles for note in report.notes if note.is_warning}
+
+
+@pytest.mark.parametrize(
+    ("kind", "mode"),
+    [
+        ({"stay_s": 3 * DAY_S, "leaves_when_full": False}, "model"),
+        ({"stay_s": DAY_S + 1}, "virtual"),
+        ({"stay_s": 2 * DAY_S, "leaves_when_full": False, "open_ended_share": 1}, "model"),
+        ({"stay_s": 2 * DAY_S, **RESERVES}, "model"),
+        ({"stay_s": {"lognormal": [2 * DAY_S, 0.3]}}, "model"),
+        ({"stay_s": {"uniform": [20, 400]}}, "model"),
+        ({"stay_s": 300}, "virtual"),
+        ({"lead_s": 120 * DAY_S, **RESERVES}, "model"),
+        ({"ready_by": "08:00"}, "virtual"),
+    ],
+)
+def test_terms_and_drain_admit_what_drivers_ask_for(tmp_path: Path, kind: dict[str, Any], mode: Mode) -> None:
+    report = played(tmp_path, yard(kind), mode)
+    assert report.drivers.outcomes == {"served": report.run.vehicles}
+    assert warned(report) == {}
+
+
+def test_guests_stay_overnight_without_a_drain(tmp_path: Path) -> None:
+    played(tmp_path, yard({"ready_by": "08:00"}))
+    assert {row["ended_at"][:15] for row in rows(tmp_path)} <= {"2026-06-02 08:0", "2026-06-02 07:5"}
+
+
+def test_a_replay_lasts_until_its_last_departure(tmp_path: Path) -> None:
+    file = tmp_path / "sessions.csv"
+    sessions = (f"2026-06-01T17:0{n}:00+01:00,2026-06-04T09:00:00+01:00,30,s{n}\n" for n in range(3))
+    file.write_text("arrival,departure,delivered_energy (kWh),station_id\n" + "".join(sessions))
+    scenario = {"name": "replay", "time": yard({})["time"], "fleet": {"replay": {"path": str(file), "format": "acn"}}}
+    report = played(tmp_path, scenario)
+    assert {(row["ended_at"], row["satisfied"]) for row in rows(tmp_path)} == {("2026-06-04 09:00:00", "1")}
+    assert [key for key in warned(report) if key.startswith(("time", "network.terms"))] == []
+
+
+@both_modes
+@pytest.mark.parametrize(
+    ("kind", "term", "value"),
+    [
+        ({"stay_s": 7_200}, "max_window_s", 3_600),
+        ({"stay_s": 7_200, **RESERVES}, "max_window_s", 3_600),
+        ({"stay_s": {"triangular": [300, 300, 1_200]}}, "min_window_s", 1_200),
+        ({"lead_s": 7_200, **RESERVES}, "horizon_s", 600),
+    ],
+)
+def test_a_term_that_is_set_is_kept_and_named(
+    tmp_path: Path, kind: dict[str, Any], term: str, value: int, mode: Mode
+) -> None:
+    report = played(tmp_path, yard(kind, network={"terms": {term: value}}), mode)
+    assert report.drivers.outcomes == {"not_allowed": report.run.vehicles}
+    assert warned(report) == {f"network.terms.{term}": report.run.vehicles}
+    assert shortage(report) == []
+    assert {row["limited_by"] for row in rows(tmp_path)} == {term}
+    assert f"network.terms.{term}" in (tmp_path / "run/report.html").read_text().partition("Were the drivers")[0]
+
+
+def test_trips_that_the_terms_refuse_are_no_scarcity(tmp_path: Path) -> None:
+    fleet = {"vehicles": 3, "classes": [{"trip_share": 1, "trip_near_share": 0, "stay_s": 7_200}]}
+    scenario = {"name": "trips", "time": {"duration_s": 600}, "network": {"terms": {"max_window_s": 3_600}}}
+    report = played(tmp_path, scenario | {"fleet": fleet})
+    assert warned(report) == {"network.terms.max_window_s": 3}
+    assert shortage(report) == []
+
+
+def test_the_terms_of_a_points_file_are_kept_and_named(tmp_path: Path) -> None:
+    file = tmp_path / "points.json"
+    file.write_bytes(
+        orjson.dumps(
+            {
+                "points": [
+                    {
+                        "id": "a",
+                        "name": "A",
+                        "connector": "IEC_62196_T2",
+                        "location": {"lat": -8.063, "lon": -34.871},
+                        "max_power_w": 11_000,
+                        "price_per_kwh_minor": 30,
+                    }
+                ]
+            }
+        )
+    )
+    network = {"nodes": 1, "points_files": {"server1": str(file)}}
+    fleet = {"vehicles": 3, "classes": [{"stay_s": 2 * DAY_S, **RESERVES}]}
+    report = played(tmp_path, {"name": "file", "time": {"duration_s": 600}, "network": network, "fleet": fleet})
+    assert report.drivers.outcomes == {"not_allowed": 3}
+    assert "terms.max_window_s in the points file" in report.warnings[0]
+
+
+def test_who_is_refused_by_the_terms_keeps_nobody_waiting(tmp_path: Path) -> None:
+    scenario = yard({"stay_s": 7_200, "patience_s": 7_200}, network={"terms": {"max_window_s": 3_600}})
+    scenario["network"]["sites"][0]["vehicles_per_h"] = 20
+    scenario["fleet"]["classes"].append({"name": "car", "stay_s": 600, "patience_s": 0})
+    played(tmp_path, scenario)
+    outcomes = {(row["class"], row["outcome"]) for row in rows(tmp_path)}
+    assert outcomes == {("van", "not_allowed"), ("car", "served")}
+
+
+@both_modes
+@pytest.mark.parametrize(
+    ("kind", "sections", "key"),
+    [
+        ({"ready_by": "08:00"}, {"time": {"drain_s": 3_600}}, "time.drain_s"),
+        ({"lead_s": 20_000, **RESERVES}, {"time": {"drain_s": 3_600}}, "time.drain_s"),
+        ({"stay_s": 7_200, **RESERVES, "lateness_s": 1_000}, {}, "network.terms.no_show_s"),
+        ({"stay_s": 9_000, "open_ended_share": 1}, {"network": {"terms": {"max_window_s": 3_600}}}, "network.terms.max_window_s"),
+        ({"wanted_wh": 45_000}, {}, "fleet.classes[].battery.capacity_wh"),
+    ],
+)  # fmt: skip
+def test_what_cuts_visits_is_named(
+    tmp_path: Path, kind: dict[str, Any], sections: dict[str, Any], key: str, mode: Mode
+) -> None:
+    report = played(tmp_path, yard(kind, **sections), mode)
+    assert warned(report) == {key: report.run.vehicles}
+    assert not any("scarce" in words for words in shortage(report))
+    assert report.service is not None
+    assert report.service.wanted_wh == 40_000 * report.run.vehicles
+
+
+def test_vehicles_that_no_charger_fits_are_no_scarcity(tmp_path: Path) -> None:
+    with pytest.warns(UserWarning, match="no charger that fits"):
+        report = played(tmp_path, yard({"connectors": ["CHAdeMO"]}))
+    assert warned(report) == {"fleet.classes[].connectors": report.run.vehicles}
+    assert shortage(report) == []
+
+
+def test_chargers_out_of_sight_are_no_scarcity(tmp_path: Path) -> None:
+    fleet = {"vehicles": 3, "look_radius_m": 1, "classes": [{"walk_up_share": 1}]}
+    with pytest.warns(UserWarning, match="a driver sees"):
+        report = played(tmp_path, {"name": "far", "time": {"duration_s": 600}, "fleet": fleet})
+    assert warned(report) == {"fleet.look_radius_m": 3}
+    assert shortage(report) == []
+
+
+@pytest.mark.parametrize(("kind", "is_named"), [({}, True), ({"stay_s": 1_800}, False)])
+def test_a_short_stay_is_named_if_it_is_the_default(tmp_path: Path, kind: dict[str, Any], is_named: bool) -> None:
+    report = played(tmp_path, yard(kind))
+    expected = [("fleet.classes[].stay_s", report.run.vehicles, False)] * is_named
+    assert [(note.key, note.vehicles, note.is_warning) for note in report.notes] == expected
+
+
+def test_chargers_fail_after_the_last_arrival_too(tmp_path: Path) -> None:
+    scenario = yard({"ready_by": "08:00"}, chargers={"mtbf_h": 20, "repair_h": 1})
+    played(tmp_path, scenario)
+    lines = map(orjson.loads, (tmp_path / "run/history.jsonl").read_bytes().splitlines())
+    assert any(line["f"] == "operate" and line["time_ns"] > 3 * 3_600e9 for line in lines)
+
+
+@both_modes
+def test_charged_is_not_satisfied(tmp_path: Path, mode: Mode) -> None:
+    """An hour gives 10 of the wanted 40 kWh."""
+    limits = ["served_share >= 100 %", "satisfied_share >= 50 %", "energy_share >= 50 %"]
+    report = played(tmp_path, yard({"stay_s": 3_600}, slo=limits), mode)
+    assert [limit.figure for limit in report.slo] == pytest.approx([1, 0, 0.25], abs=0.001)
+    assert "0 left with the energy they wanted (0 %); 25.0 % of the wanted energy was delivered" in report.explanation
+    summary = recarga.open(tmp_path / "run").summary
+    assert (summary["satisfied"], summary["energy_share"]) == (0, pytest.approx(0.25, abs=0.001))
+
+
+@both_modes
+def test_a_full_vehicle_is_idle_and_not_charging(tmp_path: Path, mode: Mode) -> None:
+    """Four hours of charging, then six of standing."""
+    limits = ["satisfied_share >= 1", "charging_share >= 0", "idle_share >= 0", "utilisation >= 0"]
+    report = played(tmp_path, yard({"stay_s": 36_000, "leaves_when_full": False}, slo=limits), mode)
+    satisfied, charging, idle, busy = (limit.figure or 0 for limit in report.slo)
+    assert (satisfied, charging / busy, idle / busy) == pytest.approx((1, 0.4, 0.6), abs=0.001)
+    hours = [
+        sum(each) * report.timeline.civil_bucket_ms / 3.6e6 for each in (report.drivers.charging, report.drivers.idle)
+    ]
+    assert hours == pytest.approx([4 * report.run.vehicles, 6 * report.run.vehicles], rel=0.01)
+    (charged,), (stood,) = report.occupancy.rows[0].charging, report.occupancy.rows[0].idle
+    assert charged[1] == stood[0]
+    assert {round(float(row["idle_s"]), -1) for row in rows(tmp_path)} == {21_600}
