@@ -36,6 +36,16 @@ class Comparison:
         """
         return self._found.has_regressed
 
+    @property
+    def warnings(self) -> list[str]:
+        """Limits of the scenario that changed the figures of a side.
+
+        ::
+
+            assert not compared.warnings
+        """
+        return list(self._found.warnings)
+
     @cached_property
     def figures(self) -> Any:
         """A row per figure, and per setting of a sweep. ``verdict`` is ``better``, ``same``, ``worse`` or ``unclear``.

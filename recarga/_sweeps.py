@@ -49,6 +49,26 @@ class Sweep:
         """
         return self._report.verdict
 
+    @property
+    def warnings(self) -> list[str]:
+        """What to know before reading the figures, such as that a limit of the scenario has cut runs short.
+
+        ::
+
+            assert not sweep.warnings
+        """
+        return list(self._report.warnings)
+
+    @property
+    def assumptions(self) -> list[str]:
+        """Defaults and terms that shaped the figures.
+
+        ::
+
+            print(sweep.assumptions)
+        """
+        return list(self._report.assumptions)
+
     @cached_property
     def figures(self) -> Any:
         """A row per combination of settings: the means over all seeds, with units in their names.
@@ -87,7 +107,7 @@ class Sweep:
         return page_at(self.folder / HTML_FILE, self._temporary)
 
     def __repr__(self) -> str:
-        return f"<Sweep {self.headline}>"
+        return f"<Sweep {_with_warnings(self)}>"
 
     @property
     def headline(self) -> str:
@@ -101,6 +121,10 @@ class Sweep:
 
     def _settings(self, cell: "CellRow") -> dict[str, Any]:
         return {axis.path: cell.settings.get(axis.path) for axis in self._report.axes}
+
+
+def _with_warnings(finished: Sweep) -> str:
+    return f"{finished.headline}; see its warnings" if finished.warnings else finished.headline
 
 
 def sweep(
@@ -164,7 +188,7 @@ def sweep(
             if name:
                 Path(name).write_bytes(path.read_bytes())
             finished = Sweep(played.folder, played.report, temporary)
-            line.end(finished.headline)
+            line.end(_with_warnings(finished))
     return finished
 
 

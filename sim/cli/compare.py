@@ -107,6 +107,7 @@ def _say(found: "Comparison", page: Path | None) -> None:
         left_out_failed=found.left_out_failed,
         without_nodes=found.without_nodes,
         notes=found.notes,
+        warnings=found.warnings,
         page=page,
     )
 
@@ -130,6 +131,8 @@ def _print(found: "Comparison") -> None:
         console().print(f"{runs} not compared: the other side has none with the same seed{failed}")
     for note in found.notes:
         console().print(note)
+    for warning in found.warnings:
+        console().print(f"WARNING: {warning}", markup=False)
     _print_verdicts(found)
     if found.has_regressed:
         console().print(f"regressions: {len(found.regressions) + len(found.newly_broken)}")

@@ -17,10 +17,20 @@ from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
 from sim.experiments.running import OnProgress
 from sim.experiments.schedule import Schedule
 from sim.experiments.sweeping import PlayedSweep, SweepInterrupted, SweepPlan, cores, settings_of
+from sim.report.wording import listed
 
 __all__ = ["Sweeping", "cores", "settings_of"]
 
-_IN_TABLE = ("served_share", "waiting_mean_s", "refused_share", "reserve_p99_ms", "busy_share", REVENUE)
+_IN_TABLE = (
+    "served_share",
+    "satisfied_share",
+    "energy_share",
+    "waiting_mean_s",
+    "refused_share",
+    "reserve_p99_ms",
+    "busy_share",
+    REVENUE,
+)
 _WITH_RANGE = "served_share"
 """Of this figure the lowest and the highest run are shown, too: how much days differ."""
 _EXIT_CODES = {
@@ -68,6 +78,7 @@ class Sweeping(SweepPlan):
                 explanation=report.explanation,
                 answer=report.answer,
                 warnings=report.warnings,
+                assumptions=report.assumptions,
                 cells=len(report.cells),
                 runs=report.runs,
                 reused=played.reused,
@@ -76,7 +87,13 @@ class Sweeping(SweepPlan):
             )
             return
         console().print(_table(report))
-        for message in report.warnings:  # beside the figures: what was printed at the start has scrolled away
+        if report.assumptions:
+            lines = ["Defaults and terms that shaped these figures:", *(f"  {text}." for text in report.assumptions)]
+            console().print(Text("\n".join(lines)))
+        for message in [
+            *report.warnings,
+            *_cut_short(report),
+        ]:  # beside the figures: what was printed at the start has scrolled away
             console().print(Text(f"WARNING: {message}", style="bold yellow"))
         if report.answer:
             console().print(report.answer, markup=False)
@@ -84,6 +101,14 @@ class Sweeping(SweepPlan):
         if played.reused:
             console().print(f"{played.reused} of the results are from earlier sweeps")
         console().print(f"report: {page}; in the same folder {JSON_FILE}, {CSV_FILE}")
+
+
+def _cut_short(report: SweepReport) -> Iterator[str]:
+    """Yield the settings whose figures the length of runs or the number of replications has limited, as the page does."""
+    if unsettled := listed(cell.label for cell in report.cells if cell.settled < len(cell.runs)):
+        yield f"no steady state in some runs of {unsettled}: their figures depend on time.duration_s"
+    if imprecise := listed(cell.label for cell in report.cells if cell.precise is False):
+        yield f"intervals of {imprecise} are wider than requested: --replications-max is {report.replications_max}"
 
 
 def _table(report: SweepReport) -> Table:

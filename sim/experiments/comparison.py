@@ -135,6 +135,7 @@ def _run_side(folder: Path) -> Side:
         command=begin.command,
         figures=measured.figures,
         currency=measured.currency,
+        warnings={note.key: note.text for note in report.notes if note.is_warning},
     )
     resolved = load_scenario(RunFolder(folder).scenario).resolved
     played = {name: value for name, value in resolved.items() if name not in _IGNORED_KEYS}
@@ -201,6 +202,8 @@ class Comparison:
     """Of two single runs: both values at the paths at which their scenarios differ; None: it has none."""
     notes: list[str] = field(default_factory=list)
     """Figures that were not compared, with the reason."""
+    warnings: list[str] = field(default_factory=list)
+    """Limits that changed the figures of a side, one for each side and key."""
 
     @property
     def regressions(self) -> list[Change]:
@@ -252,7 +255,20 @@ def compare(before: Path, after: Path, tolerance: float) -> Comparison:
             for path in _scenario_differences(first, second)
         },
         notes=list(dict.fromkeys(note for both in matched if (note := _revenue_note(*both)))),
+        warnings=[
+            *_warnings("before", [each for each, _ in matched]),
+            *_warnings("after", [each for _, each in matched]),
+        ],
     )
+
+
+def _warnings(name: str, settings: Sequence[Side]) -> Iterator[str]:
+    """Yield the first warning about each key in the runs of one side."""
+    runs = [run for side in settings for run in side.runs]
+    for key in dict.fromkeys(key for run in runs for key in run.warnings):
+        texts = [run.warnings[key] for run in runs if key in run.warnings]
+        which = f", in {len(texts):,} of {len(runs):,} runs, such as" if len(runs) > 1 else ""
+        yield f"{name}{which}: {texts[0]}"
 
 
 def _comparable(before: Side, after: Side) -> list[Measure]:

@@ -19,10 +19,10 @@ from sim.report.wording import count, listed, sentence, visible
 from sim.runs.run_folder import RunFolder
 
 _ORDER = (WORSE, BETTER, UNCLEAR, SAME)
-_HEADLINES = ("served_share", "waiting_mean_s", "waiting_p90_s", "reserve_p99_ms")
+_HEADLINES = ("served_share", "satisfied_share", "energy_share", "waiting_mean_s", "waiting_p90_s", "reserve_p99_ms")
 """The figures that are shown large, if there is one setting."""
-_HEADLINES_MAX = 3
-_BY_SETTING_MAX = 2
+_HEADLINES_MAX = 5
+_BY_SETTING_MAX = 4
 """The same with several settings: columns of a table."""
 _NAMED_MAX = 4
 _WIDTH, _HEIGHT, _MARGIN = 200, 18, 6.0

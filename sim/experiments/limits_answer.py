@@ -11,7 +11,12 @@ from sim.scenario.schema import Scenario
 
 _COUNTED = ("chargers", "nodes", "points", "vehicles")
 """First words of settings that are numbers of things: ``7 chargers``, but ``rate per h 7``."""
-_SERVED = re.compile(r"served_share *>= *([\d.]+) *%")
+_SHARE = re.compile(r"(\w+) *>= *([\d.]+) *%")
+_SHARE_WORDS = {
+    "served_share": "of the drivers charge",
+    "satisfied_share": "of the drivers leave with the energy they wanted",
+    "energy_share": "of the wanted energy is delivered",
+}
 
 
 def setting_name(path: str) -> str:
@@ -93,10 +98,12 @@ def _holds_whole(limit: str, margin: Interval) -> bool:
 
 
 def _what(limits: Sequence[str]) -> str:
-    served = _SERVED.fullmatch(limits[0].strip())
+    least = _SHARE.fullmatch(limits[0].strip())
     if len(limits) > 1:
         return "both limits hold" if len(limits) == 2 else f"all {len(limits)} limits hold"
-    return f"at least {served[1]} % of the drivers charge" if served else f"the limit {limits[0]} holds"
+    if least and least[1] in _SHARE_WORDS:
+        return f"at least {least[2]} % {_SHARE_WORDS[least[1]]}"
+    return f"the limit {limits[0]} holds"
 
 
 def _named(value: object, title: str) -> str:

@@ -15,6 +15,7 @@ from sim.measure.recording import Recording
 from sim.measure.vehicle_outcomes import SERVED
 from sim.report.run_files import RunFiles, read_run_files
 from sim.scenario.schema import Scenario
+from sim.scenario.vehicle_class import is_satisfied
 from sim.statistics.samples import Histogram, mser5
 
 SHARE, SECONDS, MILLISECONDS, PER_HOUR, KWH_PER_HOUR = "share", "s", "ms", "per_h", "kwh_per_h"
@@ -51,6 +52,14 @@ _ALL = (
     Measure("served_per_h", "vehicles that charged", PER_HOUR, 1, "Vehicles that charged, per hour."),
     Measure("served_share", "share that charged", SHARE, 1, "Share of the vehicles that charged."),
     Measure(
+        "satisfied_share",
+        "share satisfied",
+        SHARE,
+        1,
+        "Share of the vehicles that left with the energy that they wanted.",
+    ),
+    Measure("energy_share", "share of wanted energy", SHARE, 1, "Delivered, of the energy that all vehicles wanted."),
+    Measure(
         "waiting_mean_s",
         "mean waiting time",
         SECONDS,
@@ -84,9 +93,20 @@ _ALL = (
         "99th percentile, from the intended time.",
         (LATENCY, 0.99),
     ),
-    Measure("busy_share", "points busy", SHARE, 0, "Share of the points' time that was reserved or charging."),
     Measure(
-        "charging_share", "points charging", SHARE, 0, "Share of the points' time in which a vehicle was plugged in."
+        "busy_share",
+        "points busy",
+        SHARE,
+        0,
+        "Share of the points' time that was reserved, or in which a vehicle was plugged in.",
+    ),
+    Measure("charging_share", "points charging", SHARE, 0, "Share of the points' time in which a vehicle took energy."),
+    Measure(
+        "idle_share",
+        "points idle",
+        SHARE,
+        0,
+        "Share of the points' time in which a charged vehicle was still plugged in.",
     ),
     Measure("energy_kwh_per_h", "energy", KWH_PER_HOUR, 1, "Delivered energy per hour."),
     # No better side: a lower price is no regression, and comparisons that passed without this figure have to pass with it.
@@ -114,6 +134,8 @@ class VehicleRecord:
     ended_s: float
     waited_s: float | None
     """From the wished start to plugging in; None: it did not charge."""
+    wanted_wh: int = 0
+    energy_wh: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,7 +174,9 @@ def _read_vehicles(history: Path, start_ms: int) -> list[VehicleRecord]:
                 ended_s = (line["civil_ms"] - start_ms) / 1000
                 decided_s = (value.get("decided_ms", line["civil_ms"]) - start_ms) / 1000
                 waited_s = value.get("waited_s") if value["fate"] == SERVED else None
-                vehicles.append(VehicleRecord(decided_s, ended_s, waited_s))
+                vehicles.append(
+                    VehicleRecord(decided_s, ended_s, waited_s, value.get("wanted_wh", 0), value.get("energy_wh", 0))
+                )
     return vehicles
 
 
@@ -180,11 +204,40 @@ class Measured:
 
 
 def usual_warm_up(scenario: Scenario) -> WarmUp:
-    """Return the default: MSER-5 for runs that can have a steady state (constant arrival rate, no faults), else
-    none.
+    """Return the default: MSER-5 for runs that can have a steady state (constant arrival rate, nothing by the clock, no
+    faults), else none.
     """
     breaks = bool(scenario.faults) or bool(scenario.random_faults.model_dump(exclude_none=True, exclude_defaults=True))
-    return "mser5" if scenario.has_steady_arrivals and not breaks else "none"
+    return "mser5" if scenario.has_steady_arrivals and not breaks and not _follows_the_clock(scenario) else "none"
+
+
+def _follows_the_clock(scenario: Scenario) -> bool:
+    """Whether arrivals, departures or outages have times of the day, even if the run is within one such period."""
+    fleet, sites = scenario.fleet, scenario.network.sites
+    return (
+        isinstance(fleet.arrivals, dict)
+        or any(kind.ready_by is not None for kind in fleet.classes)
+        or any(site.arrivals is not None or isinstance(site.vehicles_per_h, dict) for site in sites)
+        or any(kind.out_of_service is not None for site in sites for kind in site.charger_kinds)
+    )
+
+
+_STEADY_MIN_S = 86_400
+_STEADY_MIN_STAYS = 40
+
+
+def is_terminating(scenario: Scenario) -> bool:
+    """Whether a run is too short to be about a steady state: less than a day, or than 40 of its longest stays.
+
+    Its empty chargers at the start are part of the question, as on a single evening.
+    """
+    stay_s = max(kind.stay_s.parameter_range()[1] for kind in scenario.fleet.classes)
+    return scenario.time.duration_s < max(_STEADY_MIN_S, _STEADY_MIN_STAYS * stay_s)
+
+
+def measured_span(records: Records, from_s: float) -> Interval:
+    """Return the civil time from the end of the warm-up to the end of arrivals."""
+    return records.start_ms + round(from_s * 1000), records.start_ms + round(_until_s(records) * 1000)
 
 
 def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
@@ -199,8 +252,10 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
     waits = [vehicle.waited_s for vehicle in vehicles if vehicle.waited_s is not None]
     counts, latency = _requests(records, from_s, until_s)
     asked, unanswered = sum(counts), counts[Outcome.UNAVAILABLE] + counts[Outcome.UNKNOWN]
-    span = (records.start_ms + round(from_s * 1000), records.start_ms + round(until_s * 1000))
-    busy, charging = _point_use(records, span)
+    satisfied = sum(each.waited_s is not None and is_satisfied(each.energy_wh, each.wanted_wh) for each in vehicles)
+    wanted_wh = sum(vehicle.wanted_wh for vehicle in vehicles)
+    span = measured_span(records, from_s)
+    busy, charging, idle = _point_use(records, span)
     energy_wh, revenue_minor = _sold(records, span)
     currency = _only_currency(records.databases)
     waiting = Histogram(waits)
@@ -208,6 +263,8 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         "offered_per_h": len(vehicles) / hours,
         "served_per_h": len(waits) / hours,
         "served_share": len(waits) / len(vehicles) if vehicles else None,
+        "satisfied_share": satisfied / len(vehicles) if vehicles else None,
+        "energy_share": sum(vehicle.energy_wh for vehicle in vehicles) / wanted_wh if wanted_wh else None,
         "waiting_mean_s": sum(waits) / len(waits) if waits else None,
         "waiting_p90_s": waiting.percentile(0.9),
         "granted_per_h": counts[Outcome.ACCEPTED] / hours,
@@ -217,6 +274,7 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         "reserve_p99_ms": latency.percentile(0.99),
         "busy_share": busy,
         "charging_share": charging,
+        "idle_share": idle,
         "energy_kwh_per_h": energy_wh / 1_000 / hours,
         REVENUE: None if currency is None else revenue_minor / hours,
     }
@@ -269,14 +327,15 @@ def _requests(records: Records, from_s: float, until_s: float) -> tuple[list[int
     return counts, latency
 
 
-def _point_use(records: Records, span: Interval) -> tuple[float | None, float | None]:
-    """Return the shares of the points' time in which they were busy and charging."""
-    use = use_by_point(records.databases, span)
+def _point_use(records: Records, span: Interval) -> Sequence[float | None]:
+    """Return the shares of the points' time in which they were busy, charging and idle."""
+    use = use_by_point(records.databases, span, records.recording.fates.full_ms)
     whole_ms = len(use) * (span[1] - span[0])
     if whole_ms <= 0:
-        return None, None
-    busy_ms, charging_ms = (sum(getattr(each, name) for each in use.values()) for name in ("busy_ms", "charging_ms"))
-    return busy_ms / whole_ms, charging_ms / whole_ms
+        return None, None, None
+    return [
+        sum(getattr(each, name) for each in use.values()) / whole_ms for name in ("busy_ms", "charging_ms", "idle_ms")
+    ]
 
 
 def _sold(records: Records, span: Interval) -> tuple[float, float]:

@@ -42,6 +42,8 @@ class RunRow:
     """Name of its file in ``results``, which has the distributions; empty in files of older versions."""
     currency: str | None = None
     """Currency of its revenue; None: it has no such figure."""
+    warnings: dict[str, str] = field(default_factory=dict)
+    """Limits that changed its figures: what happened, by the scenario's key."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,6 +119,8 @@ class SweepReport:
     """From which value on the limits hold, where one numeric setting varies; else empty."""
     warnings: list[str] = field(default_factory=list)
     """What to know before reading the figures, such as that a setting has no effect."""
+    assumptions: list[str] = field(default_factory=list)
+    """Defaults and terms that shaped the figures."""
 
     @property
     def runs(self) -> int:

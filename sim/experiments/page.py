@@ -30,17 +30,22 @@ SERIES_MAX = 6
 _TIMES = ("waiting_mean_s", "waiting_p90_s", "reserve_p99_ms")
 _CURVES = (
     "served_share",
+    "satisfied_share",
+    "energy_share",
     "granted_per_h",
     "refused_share",
     "unanswered_share",
     "busy_share",
     "charging_share",
+    "idle_share",
     "served_per_h",
 )
 _SALES = ("energy_kwh_per_h", REVENUE)
 _TABLE = (
     "offered_per_h",
     "served_share",
+    "satisfied_share",
+    "energy_share",
     "waiting_mean_s",
     "waiting_p90_s",
     "refused_share",

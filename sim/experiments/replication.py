@@ -15,10 +15,11 @@ from sim.experiments.grid import Cell
 from sim.experiments.measuring import REVENUE, WarmUp
 from sim.files import replace_file
 from sim.measure.run_metadata import MODEL
+from sim.report.model import Note
 from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram
 
-RESULT_SCHEMA = 5
+RESULT_SCHEMA = 6
 """Part of the cache key. Raise it when a measure changes its meaning or a sweep needs more of a result: old results are then computed again."""
 
 
@@ -97,6 +98,8 @@ class Result:
     """Currency of the revenue; None: there is no such figure."""
     later_energy_share: float | None = None
     """Share of the energy that was delivered after the end of arrivals; None in results of older versions."""
+    notes: list[Note] = field(default_factory=list)
+    """Limits and defaults that changed its figures."""
 
     @property
     def failed(self) -> bool:
@@ -113,7 +116,10 @@ class Result:
         members = {name: getattr(self, name) for name in _PLAIN}
         histograms = {name: each.to_json() for name, each in self.histograms.items()}
         members |= {"histograms": histograms, "margins": self.margins, "currency": self.currency}
-        return members | {"later_energy_share": self.later_energy_share}
+        return members | {
+            "later_energy_share": self.later_energy_share,
+            "notes": [note.model_dump() for note in self.notes],
+        }
 
     @classmethod
     def from_json(cls, data: dict[str, Any]) -> "Result":
@@ -128,6 +134,7 @@ class Result:
             margins=dict(data.get("margins", {})),
             currency=data.get("currency"),
             later_energy_share=data.get("later_energy_share"),
+            notes=[Note.model_validate(note) for note in data.get("notes", ())],
         )
 
 
@@ -135,7 +142,7 @@ _PLAIN = (
     "key", "seed", "verdict", "explanation", "trace_hash", "scenario_hash", "figures", "from_s", "settled", "cpu_s",
     "has_report",
 )  # fmt: skip
-assert {*_PLAIN, "histograms", "margins", "currency", "later_energy_share", "report"} == set(
+assert {*_PLAIN, "histograms", "margins", "currency", "later_energy_share", "notes", "report"} == set(
     Result.__dataclass_fields__
 )
 

@@ -25,7 +25,8 @@ from sim.experiments.schedule import (
     pooled_percentile,
 )
 from sim.measure.run_metadata import MODEL, VIRTUAL
-from sim.report.wording import count
+from sim.report.model import Note
+from sim.report.wording import count, duration
 from sim.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
 
 _LATER_ENERGY_MAX = 1 / 3
@@ -81,8 +82,36 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         cells=rows,
         answer=limits_answer(axes, rows),
         mode=VIRTUAL if options.has_nodes else MODEL,
-        warnings=[*_without_revenue(results), *_later_energy(results)],
+        warnings=[*_notes(schedule, is_warning=True), *_without_revenue(results), *_later_energy(results)],
+        assumptions=[*_warm_up(results), *_notes(schedule, is_warning=False)],
     )
+
+
+def _notes(schedule: Schedule, *, is_warning: bool) -> list[str]:
+    """Return the notes of the replications, one for each key: in which runs, and the text of the one most affected."""
+    by_key: dict[str, list[tuple[Note, Result, str]]] = {}
+    for state in schedule.cells:
+        for result in state.in_order:
+            for note in result.notes:
+                if note.is_warning == is_warning:
+                    by_key.setdefault(note.key, []).append((note, result, label_of(state.cell.settings)))
+    runs = sum(len(state.results) for state in schedule.cells)
+    texts = []
+    for found in by_key.values():
+        note, result, label = max(found, key=lambda each: each[0].vehicles or 0)
+        text = note.text.removesuffix(".")
+        if note.vehicles is not None or len(found) < runs:
+            which = ", ".join(filter(None, (label, f"seed {result.seed}")))
+            text = f"In {len(found):,} of {count(runs, 'run')}, such as that with {which}: {text}"
+        texts.append(text)
+    return texts
+
+
+def _warm_up(results: Sequence[Result]) -> list[str]:
+    """Return how much the warm-up has left out, if anything."""
+    mean_s = fmean(result.from_s for result in results) if results else 0.0
+    text = f"The first {duration(mean_s)} of a run, on average, are left out as warm-up; --warm-up none counts all vehicles"
+    return [text] if mean_s else []
 
 
 def _without_revenue(results: Sequence[Result]) -> list[str]:
@@ -149,6 +178,7 @@ def _run(result: Result, command: str, report: str | None) -> RunRow:
         figures=dict(result.figures),
         key=result.key,
         currency=result.currency,
+        warnings={note.key: note.text for note in result.notes if note.is_warning},
     )
 
 

@@ -15,7 +15,7 @@ from nodes.documents import Plain
 from sim.errors import BadSweep
 from sim.experiments.engines import engine_of
 from sim.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
-from sim.experiments.measuring import DEFAULT_MEASURES, OF_NODES, REVENUE, WarmUp, usual_warm_up
+from sim.experiments.measuring import DEFAULT_MEASURES, OF_NODES, REVENUE, WarmUp, is_terminating, usual_warm_up
 from sim.experiments.model import SweepReport
 from sim.experiments.page import write_sweep
 from sim.experiments.replication import Result, Results, Task, task_of
@@ -213,7 +213,8 @@ def _is_released(scenario: Scenario) -> bool:
 
 def _usual_warm_up(cells: Sequence[Cell]) -> WarmUp:
     """Return the warm-up rule for all cells, so that they are comparable: MSER-5, if all can have a steady state."""
-    found = {usual_warm_up(cell.loaded.scenario) for cell in cells}
+    scenarios = [cell.loaded.scenario for cell in cells]
+    found = {"none" if is_terminating(each) else usual_warm_up(each) for each in scenarios}
     return found.pop() if len(found) == 1 else "none"
 
 

@@ -21,12 +21,12 @@ import orjson
 from sim.audit import audit
 from sim.child_python import child_environment, module_command
 from sim.errors import ExperimentError, LaboratoryError
+from sim.experiments.margins import margins_of
 from sim.experiments.measuring import Measured, measure, records_of
 from sim.experiments.replication import Result, Task
 from sim.measure.recording import SharedReading
 from sim.report.build import report_of
 from sim.report.html import render
-from sim.report.model import Report
 from sim.report.run_files import read_run_files
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
@@ -67,17 +67,11 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
     # without nodes a run fails only by limits, which is a result like any other, and its report has nothing to explain
     if task.with_report or (task.has_nodes and report.verdict != "PASS"):
         page = render(report).encode()
-    found = measure(records_of(files), task.warm_up)
+    records = records_of(files)
+    found = measure(records, task.warm_up)
+    margins = margins_of(report, files, records, found.from_s)
     verdict: dict[str, Any] = {"verdict": report.verdict, "explanation": report.explanation, "trace_hash": trace_hash}
-    return _result(task, loaded, found, started_s, **verdict, margins=_margins(report), report=page)
-
-
-def _margins(report: Report) -> dict[str, float | None]:
-    """Return the margins of the strict limits, or of all if none is strict. Without nodes, limits without data don't
-    count.
-    """
-    limits = [limit for limit in report.slo if limit.strict] or report.slo
-    return {limit.limit: limit.margin for limit in limits if report.run.has_nodes or limit.margin is not None}
+    return _result(task, loaded, found, started_s, **verdict, margins=margins, notes=report.notes, report=page)
 
 
 def _result(task: Task, loaded: LoadedScenario, found: Measured, started_s: float, **members: Any) -> Result:
