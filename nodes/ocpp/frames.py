@@ -10,6 +10,8 @@ ID_CHARS_MAX = 36
 """Length of a message id."""
 _CONTAINERS_MAX = 200_000
 """Objects and arrays of a message; each takes up to 200 bytes of memory. 4 MiB of real readings have 175,000 at most."""
+_COMMAS_MAX = 250_000
+"""Bounds the other values. Real readings have one in 20 bytes."""
 _DEPTH_MAX = 64
 """OCPP's own messages have about 10 levels. The libraries that check and write JSON fail at 255."""
 _HEAD = re.compile(rb'\W{0,20}?\[\s{0,20}([234])\s{0,20},\s{0,20}"([ !#-\[\]-~]{1,%d})"' % ID_CHARS_MAX)
@@ -20,6 +22,8 @@ def read_frame(data: bytes) -> object:
     containers = data.count(b"{") + data.count(b"[")  # also those in texts, which is harmless for a bound
     if containers > _CONTAINERS_MAX:
         raise CallFailed(ErrorCode.FRAMEWORK_ERROR, f"more than {_CONTAINERS_MAX:,} objects and arrays")
+    if len(data) > _COMMAS_MAX and data.count(b",") > _COMMAS_MAX:
+        raise CallFailed(ErrorCode.FRAMEWORK_ERROR, f"more than {_COMMAS_MAX:,} values")
     try:
         frame = orjson.loads(data.rstrip(b"\0"))  # firmware in C may send the end of its string, too
     except orjson.JSONDecodeError as error:
