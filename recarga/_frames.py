@@ -11,6 +11,7 @@ from typing import Any, Literal, TypeAlias, overload
 
 from recarga._errors import Error
 from sim.report.row_tables import ROW_TABLES
+from sim.wording import numeral
 
 Library: TypeAlias = Literal["pandas", "polars", "plain"]
 Columns: TypeAlias = Mapping[str, list[Any]]
@@ -74,7 +75,7 @@ class Table(Sequence[dict[str, Any]]):
 
 
 def _shown(value: Any) -> str:
-    return "" if value is None else f"{value:.6g}" if isinstance(value, float) else str(value)
+    return "" if value is None else numeral(value, 6, grouped=False) if isinstance(value, float) else str(value)
 
 
 def read_frame(path: Path, library: Library | None = None) -> Any:

@@ -7,7 +7,7 @@ NOTHING = "\N{EN DASH}"
 """Shown in place of a missing figure."""
 
 
-def number(value: float, digits: int = 12, *, grouped: bool = True) -> str:
+def numeral(value: float, digits: int = 12, *, grouped: bool = True) -> str:
     """``1,000``, ``0.3``, ``0.00002``: rounded to significant ``digits``, but never before the point.
 
     The default shows a value as the user gave it. Not ``grouped``, it can be written in a scenario.
@@ -18,7 +18,24 @@ def number(value: float, digits: int = 12, *, grouped: bool = True) -> str:
 
 def percent(part: float, digits: int = 3) -> str:
     """``5 %``, ``0.02 %``, ``1,200 %``: a share with significant ``digits``."""
-    return f"{number(100 * part, digits)} %"
+    return f"{numeral(100 * part, digits)} %"
+
+
+def flow_text(value: object) -> str:
+    """``[a, b]``, ``{uniform: [0.3, 3]}``, ``true``: plain data on one line, as in a scenario file."""
+    match value:
+        case None:
+            return "null"
+        case bool():
+            return "true" if value else "false"
+        case float():
+            return numeral(value, grouped=False)
+        case list() | tuple():
+            return f"[{', '.join(map(flow_text, value))}]"
+        case dict():
+            return f"{{{', '.join(f'{name}: {flow_text(each)}' for name, each in value.items())}}}"
+        case _:
+            return str(value)
 
 
 def whole(number: float | None) -> str:
@@ -26,9 +43,9 @@ def whole(number: float | None) -> str:
     return NOTHING if number is None else f"{number:,.0f}"
 
 
-def count(number: int, noun: str) -> str:
-    """``1 point``, ``60 points``."""
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
+def count(number: int, noun: str, plural: str = "") -> str:
+    """``1 point``, ``60 points``. ``plural``: if it isn't the noun with an s."""
+    return f"{number:,} {noun if number == 1 else plural or f'{noun}s'}"
 
 
 def times(number: int) -> str:
@@ -55,7 +72,7 @@ def share(part: float, all_of: float) -> str:
 
 def figure(value: float | None) -> str:
     """``0.982``, ``17.4``, ``6,454``: three significant digits, or all of a whole number."""
-    return NOTHING if value is None else number(round(value, 9), 3)
+    return NOTHING if value is None else numeral(round(value, 9), 3)
 
 
 def margin(value: float | None) -> str:

@@ -14,6 +14,7 @@ from sim.audit.history import Operation
 from sim.audit.requests import Request
 from sim.audit.rows import ReservationRow, TripRow
 from sim.audit.verdicts import Findings
+from sim.wording import count
 
 CONFIRMED = frozenset({"CONFIRMED", "CANCELED"})
 """Statuses of a trip that was confirmed at some time."""
@@ -192,7 +193,7 @@ def _not_as_asked(operation: Operation, told: list[dict[str, Any]]) -> str | Non
     if not isinstance(asked, list) or not all(isinstance(wish, dict) for wish in asked):
         return None
     if len(asked) != len(told):
-        return f"{len(asked)} stops were requested, {len(told)} reserved"
+        return f"it has {count(len(told), 'stop')} instead of {len(asked)}"
     for at, (wish, stop) in enumerate(zip(asked, told, strict=True)):
         points = wish.get("points") or wish.get("any_of") or [wish.get("point_id")]
         if any(points) and stop.get("point_id") not in points:

@@ -30,6 +30,7 @@ from sim.audit.requests import Request, is_decision
 from sim.audit.rows import Event, Witness
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
+from sim.wording import count
 
 
 def check_preconditions(evidence: AuditInput, findings: Findings) -> None:
@@ -195,7 +196,7 @@ def check_linearizability(evidence: AuditInput, findings: Findings) -> None:
         unchecked += replay.unchecked
         check_real_time(evidence, log, existing, findings)
     if unchecked:
-        findings.notes.append(f"{unchecked} refusals depend on the clock: only their order was checked")
+        findings.notes.append(f"{count(unchecked, 'refusal')} depended on the clock: only the order was checked")
     check_preconditions(evidence, findings)
     check_authorization(evidence, findings)
     check_black_box(evidence, findings)

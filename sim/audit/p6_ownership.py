@@ -13,6 +13,7 @@ from sim.audit.rows import ReservationRow, SessionRow
 from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
+from sim.wording import count
 
 
 def check_ownership(evidence: AuditInput, findings: Findings) -> None:
@@ -113,9 +114,9 @@ def _check_views(evidence: AuditInput, findings: Findings) -> None:
         findings.checked += 1
         _check_view(evidence, view, findings)
     if past:
-        findings.notes.append(f"{past} views with versions of a moved node's old process were not checked")
+        findings.notes.append(f"not checked: {count(past, 'view')} with versions of a moved node's old process")
     if unchecked:
-        findings.notes.append(f"{unchecked} views after forged gossip were not checked")
+        findings.notes.append(f"not checked: {count(unchecked, 'view')} after forged gossip")
 
 
 def _first_lines(faults: Iterable[Fault]) -> dict[str, int]:

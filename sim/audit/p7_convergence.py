@@ -15,6 +15,7 @@ from sim.audit.point_model import PointLog
 from sim.audit.rows import Witness
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
+from sim.wording import count
 
 _MOMENT_MS = 5_000
 """Allowed delay of gossip without faults, and difference between clocks."""
@@ -113,7 +114,9 @@ def _check_order(evidence: AuditInput, findings: Findings) -> None:
     for (node, point_id), views in by_view.items():
         _check_one_view(evidence.logs.get(point_id), views, ends.get(node, []), forged, findings)
     if forged.count:
-        findings.notes.append(f"{forged.count} views may show forged gossip: later ones may have older versions")
+        findings.notes.append(
+            f"{count(forged.count, 'view')} may show forged gossip: later ones may have older versions"
+        )
 
 
 def _process_ends(evidence: AuditInput) -> dict[str, list[int]]:

@@ -11,6 +11,7 @@ from sim.audit.history import Operation
 from sim.audit.p6_ownership import owner_of
 from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
+from sim.wording import times
 
 _ROUND_S = 11.0
 """Time per other node in which all of them are pinged once (interval and jitter)."""
@@ -50,7 +51,7 @@ def _check_epochs(evidence: AuditInput, findings: Findings) -> None:
             continue
         findings.checked += 1
         if database.node.epoch < len(lines):
-            message = f"{node_id} was started {len(lines)} times, but is only at epoch {database.node.epoch}"
+            message = f"{node_id} was started {times(len(lines))}, but is only at epoch {database.node.epoch}"
             findings.violated("epoch-reused", None, message)
 
 

@@ -11,6 +11,7 @@ from sim.audit.point_model import PointLog
 from sim.audit.requests import reading_wh
 from sim.audit.rows import Event, SessionRow
 from sim.audit.verdicts import Findings
+from sim.wording import count
 
 _MS_PER_HOUR = 3_600_000
 _TOLERATED_PERCENT = 120
@@ -174,8 +175,8 @@ def _check_sum(evidence: AuditInput, findings: Findings) -> None:
         return
     different = [row for row in rows if row.cost_minor != told[row.id].told["cost_minor"]]
     message = (
-        f"{len(told)} acknowledged stops cost {acknowledged} in all; "
-        f"the {len(rows)} sessions in the tables cost {booked}"
+        f"{count(len(told), 'acknowledged stop')} cost {acknowledged} in all; "
+        f"the {count(len(rows), 'session')} in the tables cost {booked}"
     )
     operations = [told[row.id] for row in different] or [told[name] for name in told if name not in evidence.sessions]
     findings.violated("sum", None, message, operations=operations[:5], rows=different[:5])

@@ -7,6 +7,7 @@ from typing import Any
 from sim.audit.history import Operation
 from sim.audit.rows import AnswerRow, Event, PointRow, ReservationRow, Row, SessionRow, TripRow, Witness
 from sim.audit.verdicts import Violation
+from sim.wording import flow_text
 
 
 def civil(time_ms: int) -> str:
@@ -40,7 +41,7 @@ def members_text(data: dict[str, Any]) -> str:
 
 def _value(name: str, value: Any) -> str:
     is_date = name.endswith("_ms") and isinstance(value, int) and value > _DURATION_MS_MAX
-    return civil(value) if is_date else str(value)
+    return civil(value) if is_date else flow_text(value)
 
 
 _TABLES: dict[type, str] = {

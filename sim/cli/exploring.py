@@ -31,6 +31,7 @@ from sim.report.wording import count
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 from sim.scenario.schema import Scenario
+from sim.wording import flow_text
 
 _FAILED_SHOWN = 20
 _NOT_FAULTS = ("requests", "messages", "vehicles", "commits", "starts", "callbacks")
@@ -49,18 +50,18 @@ def summary(tally: Tally) -> list[str]:
     ]
     if agreed := tally.convergence_ms:
         lines.append(
-            f"{agreed['views']:,} views agreed with their owners after {agreed['p50'] / 1000:.1f} s (median), "
+            f"{count(agreed['views'], 'view')} agreed with their owners after {agreed['p50'] / 1000:.1f} s (median), "
             f"{agreed['p99'] / 1000:.1f} s (99 %), {agreed['max'] / 1000:.1f} s at the most"
         )
     if figures:
         messages = ", ".join(f"{figures[name]:,} {name}" for name in _OF_MESSAGES if figures[name])
         crashes = figures["crash"] + figures["crash_at_commit"] + figures["crash_at_answer"]
         lines.append(
-            f"{figures['vehicles']:,} vehicles, {figures['requests']:,} requests, {figures['commits']:,} commits, "
+            f"{count(figures['vehicles'], 'vehicle')}, {count(figures['requests'], 'request')}, {figures['commits']:,} commits, "
             f"{figures['messages']:,} messages" + (f" ({messages})" if messages else "")
         )
         lines.append(
-            f"{crashes:,} crashes, {figures['partition'] + figures['one_way']:,} partitions; {_others(figures)}"
+            f"{count(crashes, 'crash', 'crashes')}, {count(figures['partition'] + figures['one_way'], 'partition')}; {_others(figures)}"
         )
     return lines
 
@@ -68,7 +69,7 @@ def summary(tally: Tally) -> list[str]:
 def settings_line(data: Mapping[str, Any]) -> list[str]:
     """Return the settings of the virtual world that a shrunk scenario still needs."""
     virtual = data.get("virtual") or {}
-    needed = [f"{name} {virtual[name]}" if name in virtual else name for name in settings_of(dict(data))]
+    needed = [f"{name} {flow_text(virtual[name])}" if name in virtual else name for name in settings_of(dict(data))]
     return [f"  required settings: {', '.join(needed)}"] if needed else []
 
 
@@ -247,7 +248,7 @@ def shrunk_lines(kept: KeptRun, small: Shrunk) -> list[str]:
     sizes = ", ".join(f"{name} {before[name]:,.0f} -> {after[name]:,.0f}" for name in before)
     folder = small.run.folder
     return [
-        f"  shrunk in {small.tries} tries: {sizes}",
+        f"  shrunk in {count(small.tries, 'try', 'tries')}: {sizes}",
         *settings_line(small.run.data),
         f"  the smallest run is in {folder}; replay it: recarga replay {folder}",
         "",

@@ -18,6 +18,7 @@ from rich.progress import (
 )
 
 from sim.cli.terminal import console, say
+from sim.wording import count
 
 if TYPE_CHECKING:
     from sim.experiments.replication import Result, Task
@@ -119,13 +120,13 @@ def _text(progress: "RunProgress", speed: float | None) -> str:
     parts = [
         f"{hours}:{minutes:02d} h",
         *([] if speed is None else [f"{speed:,.0f}x"]),
-        f"{progress.departed}/{progress.vehicles} vehicles done",
-        f"{progress.requests} requests",
-        f"{progress.reserved} reserved",
-        f"{progress.refused} refused",
+        f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done",
+        count(progress.requests, "request"),
+        f"{progress.reserved:,} reserved",
+        f"{progress.refused:,} refused",
     ]
     if progress.unknown:
-        parts.append(f"{progress.unknown} unanswered")
+        parts.append(f"{progress.unknown:,} unanswered")
     return ", ".join(parts)
 
 
@@ -142,8 +143,6 @@ class ExplorationDisplay(Display):
         """Begin a phase of ``total`` steps, each a ``name``; 0: unknown number. ``title`` replaces the number in the first
         line.
         """
-        from sim.report.wording import count
-
         self._name, self._done, self._total = name, 0, total
         self._no_line_for_a_while()
         if self._bar is not None:
@@ -153,8 +152,6 @@ class ExplorationDisplay(Display):
 
     def step(self, text: str, **members: Any) -> None:
         """Count a step. ``members`` are added to the JSON."""
-        from sim.report.wording import count
-
         self._done += 1
         if self._bar is not None:
             self._bar.update(self._task, completed=self._done, text=text)
@@ -211,7 +208,7 @@ class SweepDisplay(Display):
             self._bar.update(self._task, total=self._schedule.wanted, completed=self._schedule.done, text=text)
         elif task is not None and self._is_line_due():
             self._no_line_for_a_while()
-            console().print(f"{self._schedule.done}/{self._schedule.wanted} replications, {text}")
+            console().print(f"{self._schedule.done}/{count(self._schedule.wanted, 'replication')}, {text}".rstrip(", "))
 
     def _say(self, task: "Task", result: "Result | None") -> None:
         left_s = self._left_s()

@@ -14,6 +14,7 @@ from sim.experiments.measuring import KWH_PER_HOUR, MILLISECONDS, MINOR_PER_HOUR
 from sim.experiments.model import CellRow, Interval
 from sim.report.figures.canvas import Scale, Size, element, figure_svg, joined, line, number, round_ticks, text
 from sim.report.wording import NOTHING, milliseconds, share
+from sim.wording import count, flow_text, numeral, percent
 
 _KEY_WIDTH, _KEY_HEIGHT = 36, 18
 
@@ -99,11 +100,11 @@ _RATES = {PER_HOUR: "per h", KWH_PER_HOUR: "kWh/h"}
 
 def _tenths(value: float) -> str:
     """Return ``12.3``; a value that would be 0.0 with one more digit, ``0.02``, so that it doesn't look like none."""
-    return f"{value:,.1f}" if value == 0 or abs(value) >= 0.05 else f"{value:.1g}"
+    return f"{value:,.1f}" if value == 0 or abs(value) >= 0.05 else numeral(value, 1)
 
 
 def _plain(value: float) -> str:
-    return f"{value:,.0f}" if abs(value) >= 100 else f"{value:.3g}"
+    return numeral(value, 3)
 
 
 def format_interval(measure: Measure, interval: Interval) -> str:
@@ -189,7 +190,7 @@ def _axis_places(axis: str, series: Sequence[Series]) -> dict[str, float]:
 
 
 def _key(cell: CellRow, axis: str) -> str:
-    return str(cell.settings[axis])
+    return flow_text(cell.settings[axis])
 
 
 def _axes(axis: str, places: dict[str, float], x: Scale, y: Scale, ticks: Sequence[tuple[float, str]]) -> Markup:
@@ -220,7 +221,7 @@ def _unit(measure: Measure, highest: float) -> tuple[float, str]:
 
 
 def _tick(measure: Measure, tick: float) -> str:
-    return f"{100 * tick:g} %" if measure.unit == SHARE else f"{tick:,g}"
+    return percent(tick) if measure.unit == SHARE else numeral(tick)
 
 
 def _curve(
@@ -238,7 +239,7 @@ def _curve(
     ]
     for cell, each, (left, top), high, low in zip(cells, intervals, values, highs, lows, strict=True):
         named = f"{one.name}, " if one.name else ""
-        tooltip = f"{named}{cell.label}: {format_interval(measure, each)} ({each.count} replications)"
+        tooltip = f"{named}{cell.label}: {format_interval(measure, each)} ({count(each.count, 'replication')})"
         parts.append(line(left, high, left, low, f"whisker series-{at}"))
         parts.append(marker(at, left, top))
         parts.append(element("circle", element("title", tooltip), cx=left, cy=top, r=10.0, class_="point-at"))

@@ -9,6 +9,7 @@ from sim.errors import ExperimentError
 from sim.experiments.engines import Engine
 from sim.experiments.replication import Result, Results, Task
 from sim.experiments.schedule import Schedule
+from sim.wording import count
 
 LOST_MAX = 20
 """Replications that may fail to run. If there are more, something is wrong with the sweep or the machine: the sweep
@@ -110,7 +111,7 @@ class SweepRunner:
         self._on_progress(task, None)
         lost = len(self._schedule.lost)
         if lost > LOST_MAX:
-            raise ExperimentError(f"{lost} replications could not be run; the last: {why}")
+            raise ExperimentError(f"{count(lost, 'replication')} could not be run; the last: {why}")
 
     def _clear_suspect(self, task: Task) -> None:
         if self._suspects and self._suspects[0] is task:

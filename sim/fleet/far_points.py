@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from sim.fleet.generated_points import Place
 from sim.scenario.schema import Area
+from sim.wording import count
 
 
 def far_points_warnings(area: Area, look_radius_m: float, places: Sequence[Place]) -> Iterator[str]:
@@ -20,6 +21,6 @@ def far_points_warnings(area: Area, look_radius_m: float, places: Sequence[Place
     distances = sorted(middle.distance_m(place) for place in places)
     radius_m = max(100, round(distances[len(distances) * 9 // 10], -2))
     yield (
-        f"{far} of {len(places)} points are out of reach of the drivers, who come to network.area; for the points' own "
+        f"{far:,} of {count(len(places), 'point')} {'is' if far == 1 else 'are'} out of reach of the drivers, who come to network.area; for the points' own "
         f"area, write area: {{lat: {middle.lat}, lon: {middle.lon}, radius_m: {radius_m:.0f}}}"
     )

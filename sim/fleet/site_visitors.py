@@ -10,6 +10,7 @@ from sim.fleet.generated_points import CitySite
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import Step, mean_arrivals
+from sim.wording import duration
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,6 +76,6 @@ def warnings_of(scenario: Scenario, city: City) -> Iterator[str]:
     for site in scenario.visited_sites:
         if site.vehicles_per_day is not None and site.arrivals is None and hours % 24:
             yield (
-                f"{site.name}: vehicles_per_day are spread evenly over 24 hours, and the run has {hours:g} hours; "
+                f"{site.name}: vehicles_per_day are spread evenly over 24 hours, and the run has {duration(hours * 3_600)}; "
                 "say with arrivals when they come, such as arrivals: {08:00-22:00: 1}"
             )

@@ -8,6 +8,7 @@ from typing import Any
 
 from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.staleness import Staleness
+from sim.wording import duration, numeral, percent
 
 _NAMES = {
     "broker_crash": "crash of the broker",
@@ -46,7 +47,7 @@ def details(kind: str, parameters: Mapping[str, Any]) -> str:
 
 
 def _share(parameters: Mapping[str, Any]) -> str:
-    return f"{100 * parameters['share']:.3g} %"
+    return percent(parameters["share"])
 
 
 def _of_messages(parameters: Mapping[str, Any]) -> str:
@@ -58,19 +59,19 @@ def _delayed(parameters: Mapping[str, Any]) -> str:
     """Return a delay's distribution in words."""
     ((kind, numbers), *_) = parameters["delay_ms"].items()
     if kind in {"uniform", "triangular"}:
-        return f"by {numbers[0]:,g} to {numbers[-1]:,g} ms"
+        return f"by {numeral(numbers[0], 3)} to {numeral(numbers[-1], 3)} ms"
     about = {"constant": "", "exponential": " on average", "lognormal": " in the median"}[kind]
-    return f"by {numbers[0] if kind == 'lognormal' else numbers:,g} ms{about}"
+    return f"by {numeral(numbers[0] if kind == 'lognormal' else numbers, 3)} ms{about}"
 
 
 def _jump(parameters: Mapping[str, Any]) -> str:
     by_s = parameters["by_s"]
-    return f"{abs(by_s):,g} s {'behind' if by_s < 0 else 'ahead'}"
+    return f"{numeral(abs(by_s), 3)} s {'behind' if by_s < 0 else 'ahead'}"
 
 
 def _drift(parameters: Mapping[str, Any]) -> str:
     ppm = parameters["ppm"]
-    return f"{abs(ppm):,g} ppm too {'slow' if ppm < 0 else 'fast'}"
+    return f"{numeral(abs(ppm), 3)} ppm too {'slow' if ppm < 0 else 'fast'}"
 
 
 _DETAILS: dict[str, Callable[[Mapping[str, Any]], str]] = {
@@ -80,17 +81,17 @@ _DETAILS: dict[str, Callable[[Mapping[str, Any]], str]] = {
     "delay": lambda given: f"{_of_messages(given)}, {_delayed(given)}",
     "duplicate": lambda given: f"{_share(given)} of {_of_messages(given)}",
     "reorder": lambda given: f"{_share(given)} of {_of_messages(given)}, held back {_delayed(given)}",
-    "disk_slow": lambda given: f"{given['factor']:,g} times as slow",
-    "restore": lambda given: f"used for {given['old_s']:,g} s",
+    "disk_slow": lambda given: f"{numeral(given['factor'], 3)} times as slow",
+    "restore": lambda given: f"used for {duration(given['old_s'])}",
     "move": lambda given: (
         f"to another machine, address {given['address']}; the old process "
-        f"{'is suspended' if given['paused'] else 'runs on'} while isolated, then reachable for {given['old_s']:,g} s"
+        f"{'is suspended' if given['paused'] else 'runs on'} while isolated, then reachable for {duration(given['old_s'])}"
     ),
     "clock_jump": _jump,
     "clock_drift": _drift,
     "gossip_loss": lambda given: f"{_share(given)} of the deliveries",
     "gossip_repeat": lambda given: f"an old message after {_share(given)} of the deliveries",
-    "gossip_forge": lambda given: f"about {given['per_s']:,g} a second",
+    "gossip_forge": lambda given: f"about {numeral(given['per_s'], 3)} a second",
 }
 
 

@@ -8,6 +8,7 @@ from sim.report.wording import count
 from sim.scenario.modes import ignored_without_nodes
 from sim.scenario.schema import Scenario
 from sim.scenario.week import mean_arrivals
+from sim.wording import numeral
 
 _LENGTHS_H = {"day": (6, 36), "week": (7 * 24, 8 * 24)}
 """What a run of so many hours is called, with the time after the last arrival."""
@@ -51,4 +52,4 @@ def random_day(run: Run) -> tuple[str, str] | None:
 
 
 def _mean(vehicles: float) -> str:
-    return f"{vehicles:,.0f}" if vehicles >= 10 else f"{vehicles:.2g}"
+    return numeral(vehicles, 2)

@@ -13,7 +13,7 @@ from sim.scenario.faults import LOCAL_KINDS
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Client, Scenario
 from sim.scenario.virtual import Virtual
-from sim.wording import listed, number
+from sim.wording import listed, numeral
 
 _ONLY_VIRTUAL = "happens in virtual runs only"
 _NO_REMOTE_FAULTS = "a remote run injects no faults: it has no control over the nodes"
@@ -224,9 +224,9 @@ def check_rate(loaded: LoadedScenario, rate: float) -> None:
     if abs(rate - scale) > 0.01 * scale:
         message = f"the nodes' time runs {_speed(rate)} as the clock, the scenario's {_speed(scale)}"
         raise DocumentError(
-            [loaded.problem(("time", "scale"), f"{message}; --set time.scale={number(rate, 4, grouped=False)}")]
+            [loaded.problem(("time", "scale"), f"{message}; --set time.scale={numeral(rate, 4, grouped=False)}")]
         )
 
 
 def _speed(rate: float) -> str:
-    return "as fast" if rate == 1 else f"{number(rate, 4)} times as fast"
+    return "as fast" if rate == 1 else f"{numeral(rate, 4)} times as fast"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from sim.wording import number, percent
+from sim.wording import count, flow_text, numeral, percent
 
 
 @pytest.mark.parametrize(
@@ -22,12 +22,21 @@ from sim.wording import number, percent
     ],
 )
 def test_a_number_has_no_exponent_and_no_noise(value: float, digits: int, words: str) -> None:
-    assert number(value, digits) == words
+    assert numeral(value, digits) == words
 
 
 def test_a_number_for_a_scenario_has_no_commas() -> None:
-    assert number(1e6, grouped=False) == "1000000"
+    assert numeral(1e6, grouped=False) == "1000000"
 
 
 def test_a_percentage_has_three_digits() -> None:
     assert [percent(each) for each in (0.05, 0.07, 0.9996, 12.0)] == ["5 %", "7 %", "100 %", "1,200 %"]
+
+
+def test_data_is_written_as_in_a_scenario_and_not_as_in_python() -> None:
+    data = {"groups": [["server1"], ["broker"]], "for_s": 3600.0, "share": 0.1 + 0.2, "paused": True, "hosts": None}
+    assert flow_text(data) == "{groups: [[server1], [broker]], for_s: 3600, share: 0.3, paused: true, hosts: null}"
+
+
+def test_one_is_singular() -> None:
+    assert [count(each, "try", "tries") for each in (1, 1_000)] == ["1 try", "1,000 tries"]

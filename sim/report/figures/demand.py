@@ -24,6 +24,7 @@ from sim.report.figures.canvas import (
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import duration
+from sim.wording import numeral
 
 _UNITS = ((1.0, "second"), (60.0, "minute"), (3_600.0, "hour"))
 
@@ -168,4 +169,4 @@ def _columns_to_point_at(report: Report, x: Scale, top: float, bottom: float) ->
 
 
 def _tick_words(tick: float) -> str:
-    return f"{tick:,.0f}" if tick == int(tick) else f"{tick:g}"
+    return numeral(tick)

@@ -10,6 +10,7 @@ from sim.report.figures.canvas import Scale, Size, element, fault_flags, figure_
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import count, duration, milliseconds, share
+from sim.wording import numeral
 
 SIZE = Size("panel", 340, wide=False)
 _HEIGHT, _TOP, _LEFT, _RIGHT, _FOOT = 312.0, 26.0, 46.0, 12.0, 40.0
@@ -91,6 +92,6 @@ def _floors(shown: Heatmap, x: Scale, y: Scale) -> Markup:
     parts: list[str] = [line(x.at_low, y.at_low, x.at_high, y.at_low, "axis")]
     for row, floor_ms in tens if len(tens) > 1 else dict([floors[0], *tens, floors[-1]]).items():
         parts.append(line(x.at_low - 4, y(row), x.at_high, y(row), "grid"))
-        words = f"{float(f'{floor_ms:.2g}'):,g}"  # rows are a fifth of a power of ten: 25, not 25.1
+        words = numeral(float(f"{floor_ms:.2g}"))  # rows are a fifth of a power of ten: 25, not 25.1
         parts.append(text(words, x.at_low - 7, y(row) + 4, "tick", "end"))
     return joined(parts)

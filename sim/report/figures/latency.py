@@ -22,6 +22,7 @@ from sim.report.figures.canvas import (
 )
 from sim.report.wording import milliseconds
 from sim.scenario.limits import FUNCTIONS, Figure, Number, parse_limit
+from sim.wording import numeral, percent
 
 _LATENCIES = frozenset({"latency_ms", "sent_latency_ms"})
 
@@ -102,7 +103,7 @@ def _axes(x: Scale, y: Scale) -> Markup:
     for tick in log_ticks(10**y.low, 10**y.high):
         place = y(log10(tick))
         parts.append(line(x.at_low, place, x.at_high, place, "grid"))
-        parts.append(text(f"{tick:,g}", _LEFT - 6, place + 4, "tick", "end"))
+        parts.append(text(numeral(tick), _LEFT - 6, place + 4, "tick", "end"))
     free_from = 0.0
     for nines in range(floor(x.high) + 1):
         percent = "0 %" if nines == 0 else f"{100 * (1 - 10.0**-nines):.{max(0, nines - 2)}f} %"
@@ -126,7 +127,7 @@ def _limit(mark: LimitMark, x: Scale, y: Scale) -> Markup:
     end = element(
         "circle", title, cx=x(nines), cy=place, r=3.5, class_="limit-end" if mark.holds else "limit-end broken"
     )
-    return joined([stroke, end, text(f"limit {mark.bound_ms:,g} ms", x.at_low + 4, place - 4, "limit-name")])
+    return joined([stroke, end, text(f"limit {numeral(mark.bound_ms)} ms", x.at_low + 4, place - 4, "limit-name")])
 
 
 def _places(latency: Latency, count: int, x: Scale, y: Scale) -> list[Place]:
@@ -145,7 +146,7 @@ def _dots(word: str, latency: Latency, places: Sequence[Place]) -> Markup:
     parts: list[str] = []
     for (part, value), (left, top) in zip(latency.curve, places, strict=True):
         slowest = part == 1
-        requests = "the slowest took" if slowest else f"{100 * part:.6g} % took at most"
+        requests = "the slowest took" if slowest else f"{percent(part, 6)} took at most"
         title = element("title", f"{word}: {requests} {milliseconds(value)} ms")
         class_, radius = (f"end fill-{word}", 2.5) if slowest else ("point-at", 6)
         parts.append(element("circle", title, cx=left, cy=top, r=radius, class_=class_))

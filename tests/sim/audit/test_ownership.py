@@ -106,7 +106,7 @@ def test_views_after_forged_gossip_are_not_checked(tmp_path: Path):
     view_of_a_version_to_come(script)
     promise = script.run.audit_in(tmp_path).promises["P6"]
     assert promise.verdict is Verdict.PASS
-    assert promise.note == "1 views after forged gossip were not checked"
+    assert promise.note == "not checked: 1 view after forged gossip"
     before = scripted_run().copy()
     view_of_a_version_to_come(before)
     before.run.add_line("nemesis", "gossip_forge", value={"state": "broken"})
