@@ -106,7 +106,7 @@ class MisbehavingClient(BackgroundClient):
         """Read the reservation, and the calendar in its window."""
         body = outcome.body
         reading = {"what": "reservation", "id": body["id"]}
-        yield from self._send("read", Request(self._point_id, ReadReservation(body["id"])), reading)
+        yield from self._send("read", Request(self._point_id, ReadReservation(body["id"], self._driver)), reading)
         span = {"from_ms": body["start_ms"], "until_ms": body["end_ms"], "limit": _WINDOWS_MAX}
         yield from self._send("read", Request(self._point_id, ReadCalendar(**span)), {"what": "calendar", **span})
 

@@ -53,6 +53,8 @@ class VirtualBroker:
         self.is_up = True
         self.loss_share = 0.0
         self.repeat_share = 0.0
+        self.on_message: Callable[[Message], None] = lambda _message: None
+        """Called with every message that is published, as a subscriber to all topics would get it."""
         self._is_hung = False
         self._hangs = 0
         self._network = network
@@ -102,6 +104,7 @@ class VirtualBroker:
 
     def publish(self, message: Message) -> None:
         """Retain a message if requested, and deliver it to all subscribers."""
+        self.on_message(message)
         if message.retain and message.payload:
             self._retained[message.topic] = message
         elif message.retain:

@@ -106,6 +106,8 @@ class SharedServices:
     """Called with a node's gauges when its process ends."""
     transactions: MakeTransactions | None
     """Replaces the nodes' concurrency control, for the strategy ``none``; None: the nodes' own."""
+    on_boot: Callable[[Node], None] = lambda _node: None
+    """Called with the node of each new process, before it starts."""
 
 
 class Host:
@@ -253,6 +255,7 @@ class Host:
             transactions=shared.transactions,
         )
         self.node, self._gauges = node, Gauges(node)
+        shared.on_boot(node)
         node.failed.add_done_callback(lambda _: self._on_node_failed(process), context=shared.network.context)
         for host in shared.hosts.values():
             if host is not self and host.id not in shared.unlisted:

@@ -81,6 +81,8 @@ class VirtualTarget:
         for host in hosts.values():
             accept_released_methods(type(host), Peer)
         self.repeat_share = repeat_share
+        self.on_answer: Callable[[str, Request | None, Answer], None] = lambda _node_id, _request, _answer: None
+        """Called with every response that arrives, its node and its request. Searches and reads of views have none."""
         self._hosts = hosts
         self._connections = connections
         self._chance = chance
@@ -97,7 +99,7 @@ class VirtualTarget:
         if request.key is not None and self.repeat_share and self._chance.of(label).random() < self.repeat_share:
             self._connections.on_copy(label)
             self._connections.send_copy(VEHICLES, host, f"{label} copy", serve)
-        return await self._send(node_id, label, serve, timeout_ms)
+        return await self._send(node_id, label, serve, timeout_ms, request)
 
     async def search_points(self, node_id: str, search: PointSearch, timeout_ms: int) -> Answer:
         """See ``Target.search_points``."""
@@ -110,14 +112,21 @@ class VirtualTarget:
         return await self._send(node_id, self._label(point_id), lambda: host.adapter.read_view(point_id), timeout_ms)
 
     async def _send(
-        self, node_id: str, label: str, serve: Callable[[], Coroutine[Any, Any, Answer]], timeout_ms: int
+        self,
+        node_id: str,
+        label: str,
+        serve: Callable[[], Coroutine[Any, Any, Answer]],
+        timeout_ms: int,
+        request: Request | None = None,
     ) -> Answer:
         try:
-            return await self._connections.call(VEHICLES, self._hosts[node_id], label, serve, timeout_ms / 1000)
+            answer = await self._connections.call(VEHICLES, self._hosts[node_id], label, serve, timeout_ms / 1000)
         except RefusedError as error:
             raise NotSentError(str(error)) from error
         except BrokenError as error:
             raise NoAnswerError(error.reason) from error
+        self.on_answer(node_id, request, answer)
+        return answer
 
     def _label(self, what: str) -> str:
         self._serial += 1

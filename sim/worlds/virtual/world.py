@@ -16,6 +16,7 @@ from sim.faults.plan import plan_faults
 from sim.fleet.city import City
 from sim.scenario.faults import Fault, Move
 from sim.scenario.schema import Scenario
+from sim.worlds.virtual._received import ReceivedLog
 from sim.worlds.virtual.broker import VirtualBroker
 from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.convergence import NotSettledError
@@ -86,6 +87,12 @@ class VirtualWorld:
         forger = Forger(self.broker, city, randomness, CLUSTER)
         self.fault_injector = FaultInjector(self.machines, self.network, self.broker, forger)
 
+    def record_received(self, log: ReceivedLog) -> None:
+        """Record all responses to the fleet, MQTT messages and event streams. Call it before ``start``."""
+        self.target.on_answer = log.on_answer
+        self.broker.on_message = log.on_message
+        self._shared.on_boot = log.watch
+
     async def start(self) -> None:
         """Start all nodes."""
         for host in self.hosts.values():
@@ -127,6 +134,12 @@ class VirtualWorld:
         """Return the membership list of every running node."""
         running = [host for host in self.hosts.values() if host.is_listening]
         return [(host.id, orjson.loads((await host.adapter.nodes()).body)["items"]) for host in running]
+
+    async def visit_as_stranger(self, log: ReceivedLog) -> None:
+        """Try to learn of other drivers at every running node."""
+        for host in self.hosts.values():
+            if host.is_listening and host.node is not None:
+                await host.spawn(log.visit_as_stranger(host.node, host.adapter))
 
     async def stop(self) -> None:
         """Shut all nodes down gracefully. Their databases are complete afterwards."""

@@ -17,7 +17,7 @@ from nodes.domain.trip import TRIP_EVENT_TYPES
 from nodes.records import JournalEvent
 from nodes.representation import availability_json, public_fault
 
-HIDDEN = {"driver_id", "id_tag", "trip_id", "trip_stop", "trip_points", "stops", "fingerprint"}
+HIDDEN = {"driver_id", "id_tag", "trip_id", "trip_stop", "trip_points", "stops", "fingerprint", "start_key"}
 """Fields that no reader gets."""
 KINDS = pytest.mark.parametrize("kind", [*EVENT_TYPES.values(), *TRIP_EVENT_TYPES.values()], ids=lambda kind: kind.type)
 SPEC = PointSpec("Centro", Location(), 22_000, None, 100, file_digest="<file_digest>")

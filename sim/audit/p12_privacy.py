@@ -1,0 +1,166 @@
+"""P12: nobody learns another driver's data.
+
+Everything that drivers, readers and the public feed received is searched as text, whatever its members are called. Who owns
+a name, a card or a trip is taken from the requests, the stations and the nodes' tables.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from string import ascii_letters, digits
+
+from sim.audit._received import FILE, Received, read_received
+from sim.audit.audit_input import AuditInput
+from sim.audit.history import Operation
+from sim.audit.verdicts import Findings
+
+_WORD_BYTES = (ascii_letters + digits + "-.").encode()
+_SPACES = bytes(byte if byte in _WORD_BYTES else ord(" ") for byte in range(256))
+"""Turns what separates words into spaces, so that ``driver-1`` is found in a sentence, but not in ``driver-12``."""
+_CHANNELS = {
+    b"response": "a response of {}",
+    b"live": "the event stream of {}",
+    b"replay": "the replayed event stream of {}",
+    b"mqtt": "an MQTT message on {}",
+}
+_EXCERPT_BYTES = 120
+"""Text that a violation quotes on each side of what was found."""
+
+
+@dataclass(slots=True)
+class _Secret:
+    """A name, a card's or app's identifier, or a trip's id."""
+
+    kind: str
+    text: str
+    owners: set[str] = field(default_factory=set)
+
+
+class _Secrets:
+    """All secrets of a run, indexed by their longest word, so that the cost of a search doesn't depend on their number."""
+
+    def __init__(self, evidence: AuditInput) -> None:
+        self.kinds: set[str] = set()
+        self._by_word: defaultdict[bytes, dict[str, _Secret]] = defaultdict(dict)
+        for kind, text, owner in set(_owned(evidence)):
+            if words := text.encode().translate(_SPACES).split():
+                self.kinds.add(kind)
+                longest = max(words, key=len)
+                for word in (longest, longest + b"."):  # at the end of a sentence
+                    self._by_word[word].setdefault(text, _Secret(kind, text)).owners.add(owner)
+        self._words = frozenset(self._by_word)
+
+    def among(self, words: list[bytes], text: bytes) -> list[_Secret]:
+        """Return the secrets in a text with these words."""
+        found = self._words.intersection(words)
+        secrets = (secret for word in sorted(found) for _, secret in sorted(self._by_word[word].items()))
+        return [secret for secret in secrets if secret.text.encode() in text] if found else []
+
+
+def _owned(evidence: AuditInput) -> Iterator[tuple[str, str, str]]:
+    """Yield kind, text and owner of every secret."""
+    names = {
+        row.driver_id for rows in (evidence.reservations, evidence.sessions, evidence.trips) for row in rows.values()
+    }
+    for operation in evidence.history.operations:
+        if (driver := operation.asked.get("driver_id")) is not None:
+            names.add(driver)
+            if operation.f == "trip" and operation.trip is not None:  # a crash may have lost its row
+                yield "trip", operation.trip, driver
+    for trip in evidence.trips.values():
+        yield "trip", trip.id, trip.driver_id
+    if (stations := evidence.stations) is not None:
+        names.update(stations.cards.values())
+        for card, driver in stations.cards.items():
+            yield "card", card, driver
+        # The others are identifiers of apps, or cards that nobody registered: of whoever used them, or pays.
+        shown = [(each.card, each.visitor) for each in stations.transactions]
+        used = {card.upper() for card, _ in shown}
+        billed = [(row.id_tag, row.driver_id) for row in evidence.sessions.values() if row.id_tag in used]
+        for tag, user in (*shown, *billed):
+            if tag and user is not None and tag.upper() not in stations.cards:
+                yield "card", tag.upper(), user
+    for name in names:
+        yield "name", name, name
+
+
+def check_privacy(evidence: AuditInput, findings: Findings) -> None:
+    """Check promise P12."""
+    path = evidence.history.path.with_name(FILE)
+    if not path.exists():
+        findings.notes.append(f"not tested: only virtual runs record what clients receive ({FILE})")
+        return
+    secrets, routes = _Secrets(evidence), _routes(evidence)
+    if not secrets.kinds:
+        findings.notes.append("there were no drivers")
+        return
+    searched: Counter[bytes] = Counter()
+    for received in read_received(path, is_whole=evidence.history.ended):
+        searched[received.channel] += 1
+        text = received.source + b" " + received.text
+        words = text.translate(_SPACES).split()
+        for secret in secrets.among(words, text):
+            if received.driver.decode(errors="replace") not in secret.owners:
+                owner = min(secret.owners)
+                what = f"the name {owner}" if secret.kind == "name" else f"{owner}'s {secret.kind} {secret.text}"
+                _report(evidence, findings, f"{secret.kind}-shown", received, what, owner, secret.text)
+        if routes and _is_about_one_point(received):
+            _check_route(evidence, findings, routes, received, words)
+    findings.checked += searched.total()
+    untested = [f"{kind}s, because nobody had one" for kind in ("card", "trip") if kind not in secrets.kinds]
+    untested += [f"the channel {each.decode()}, where nothing was received" for each in _CHANNELS if not searched[each]]
+    findings.notes += [f"not tested: {each}" for each in untested]
+
+
+_Routes = dict[bytes, dict[bytes, str]]
+"""For two points that were stops of one trip, in both orders: the driver of such a trip."""
+
+
+def _routes(evidence: AuditInput) -> _Routes:
+    stops: defaultdict[tuple[str, str], set[bytes]] = defaultdict(set)
+    for row in evidence.reservations.values():
+        if row.trip_id is not None:
+            stops[row.trip_id, row.driver_id].add(row.point_id.encode())
+    routes: _Routes = defaultdict(dict)
+    for (_, driver), points in stops.items():
+        for point in points:
+            routes[point].update(dict.fromkeys(points - {point}, driver))
+    return routes
+
+
+def _is_about_one_point(received: Received) -> bool:
+    """Whether it is an event, or a message of the public feed. Responses and messages between nodes may list many points."""
+    return received.channel in (b"live", b"replay") or received.source.startswith(b"pontos/")
+
+
+def _check_route(
+    evidence: AuditInput, findings: Findings, routes: _Routes, received: Received, words: list[bytes]
+) -> None:
+    """Report an event that names two stops of a trip: it tells the route, even without the trip's id."""
+    points = sorted(routes.keys() & words)
+    for one in points[:-1]:
+        for other in points:
+            if (driver := routes[one].get(other)) is not None and driver.encode() != received.driver:
+                what = f"two stops of a trip of {driver}, {one.decode()} and {other.decode()},"
+                _report(evidence, findings, "route-shown", received, what, driver, other.decode())
+                return
+
+
+def _report(
+    evidence: AuditInput, findings: Findings, check: str, received: Received, what: str, owner: str, found: str
+) -> None:
+    who = received.driver.decode(errors="replace") or "anybody"
+    where = _CHANNELS.get(received.channel, "{}").format(received.source.decode(errors="replace"))
+    at = max(0, received.text.find(found.encode()))
+    excerpt = received.text[max(0, at - _EXCERPT_BYTES) : at + len(found) + _EXCERPT_BYTES].decode(errors="replace")
+    message = f"{who} can read {what} in {where}, at {received.time_s.decode(errors='replace')} s: …{excerpt}…"
+    # Searching the history for each violation takes long, and only the first ones are listed.
+    is_listed = findings.violation_count == len(findings.violations)
+    findings.violated(check, None, message, operations=_first_request(evidence, owner) if is_listed else ())
+
+
+def _first_request(evidence: AuditInput, driver: str) -> list[Operation]:
+    """Return the driver's first successful request, by which the shrinker knows the vehicle."""
+    own = (each for each in evidence.history.operations if each.asked.get("driver_id") == driver and each.is_ok)
+    first = next(own, None)
+    return [] if first is None else [first]

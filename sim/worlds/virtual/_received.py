@@ -1,0 +1,131 @@
+"""Records what drivers, readers and subscribers of the broker receive, for the audit of P12.
+
+``sim.audit._received`` describes the file. Recording schedules nothing, so it doesn't change a run.
+
+A driver's bookings are all recorded. Everything else is nobody's, and most of it differs only in numbers: of such texts the
+first ``_ALIKE_MAX`` are kept. A name, card or trip that appears in one makes it differ in letters, so it is recorded.
+"""
+
+import gzip
+from collections import defaultdict, deque
+from collections.abc import Callable
+from pathlib import Path
+
+from nodes.actors.answers import POINT_COMMANDS
+from nodes.cluster.event_reader import read_events
+from nodes.cluster.event_stream import StreamItem
+from nodes.domain.ids import is_trip_id, point_of
+from nodes.node import Node
+from nodes.ports import Message
+from nodes.principal import Principal, Role
+from nodes.records import Answer, JournalEvent
+from nodes.request import BookingKind, ReadBookings, ReadReservation, ReadSession, ReadTrip, Request
+from sim.fleet.client import LONG_TIMEOUT_MS
+from sim.worlds.virtual.node_adapter import NodeAdapter
+
+_STRANGER = "stranger"
+"""A driver without bookings."""
+_TRIED_MAX = 5
+"""Reservations, sessions and trips of each node that the stranger asks for: the newest of each."""
+_ALIKE_MAX = 10
+_NUMERALS = b"0123456789abcdef"
+"""With those of hashes."""
+_LIVE_EVENTS_MAX = 100
+"""A process's stream is followed for so many events of reservations. Its gossip is costly, and the replay has all events."""
+_LINES_AT_ONCE = 256
+
+
+class ReceivedLog:
+    """Writes the file. Call ``close`` at the end."""
+
+    def __init__(self, path: Path, now_s: Callable[[], float]) -> None:
+        self._file = gzip.GzipFile(path, "wb", compresslevel=1, mtime=0)
+        self._now_s = now_s
+        self._lines: list[bytes] = []
+        self._alike: defaultdict[bytes, dict[bytes, int]] = defaultdict(dict)
+        """By channel: how often each text, without its numerals, was recorded."""
+
+    def on_answer(self, node_id: str, request: Request | None, answer: Answer) -> None:
+        """Record a response, unless it is the operator's. ``request`` None: a search, or a read of a view."""
+        action = None if request is None else request.action
+        driver_id = getattr(action, "driver_id", "")
+        if driver_id is None or isinstance(action, POINT_COMMANDS):  # only operators name no driver
+            return
+        is_booking = driver_id and (answer.status < 400 or b'"trip_id"' in answer.body)
+        add = self._add if is_booking else self._add_if_rare
+        add(b"response", node_id, driver_id, answer.body)
+
+    def on_message(self, message: Message) -> None:
+        """Record a message that the broker distributes."""
+        self._add_if_rare(b"mqtt", message.topic, "", message.payload)
+
+    def watch(self, node: Node) -> None:
+        """Record a node's event stream from now on."""
+        left = _LIVE_EVENTS_MAX
+
+        def on_item(item: StreamItem) -> None:
+            nonlocal left
+            self._add_if_rare(b"live", node.id, "", item.data)
+            if item.source is not None and hasattr(item.source.event, "reservation_id"):
+                left -= 1
+            if not left:
+                node.event_stream.on_item = None
+
+        node.event_stream.on_item = on_item
+
+    async def visit_as_stranger(self, node: Node, adapter: NodeAdapter) -> None:
+        """Replay a node's events from the journal's start, then ask for the bookings in them. Changes nothing."""
+
+        async def no_more() -> None:
+            return None
+
+        requests: defaultdict[type, deque[Request]] = defaultdict(lambda: deque(maxlen=_TRIED_MAX))
+        async for item in read_events(node.server, node.store, Principal(Role.DRIVER, _STRANGER), 0, no_more):
+            self._add_if_rare(b"replay", node.id, _STRANGER, item.data)
+            if item.source is not None and (request := _read_of(item.source)) is not None:
+                requests[type(request.action)].append(request)
+        for request in (each for newest in requests.values() for each in newest):
+            answer = await adapter.ask(request, LONG_TIMEOUT_MS, None)
+            # A refusal repeats the id that was asked for, which tells the stranger nothing.
+            is_echo = isinstance(request.action, ReadTrip) and answer.status >= 400
+            text = answer.body.replace(request.point_id.encode(), b"ID") if is_echo else answer.body
+            self._add(b"response", node.id, _STRANGER, text)
+        for kind in BookingKind:  # not by the adapter: FastAPI reads the parameters of lists in a thread
+            answer = await node.dispatcher.ask(Request(node.id, ReadBookings(kind, _TRIED_MAX, _STRANGER)))
+            self._add(b"response", node.id, _STRANGER, answer.body)
+
+    def close(self) -> None:
+        """Write what is left."""
+        self._flush()
+        self._file.close()
+
+    def _add_if_rare(self, channel: bytes, source: str, driver_id: str, text: bytes) -> None:
+        alike, letters = self._alike[channel], text.translate(None, _NUMERALS)
+        count = alike.get(letters, 0)
+        if count < _ALIKE_MAX:
+            alike[letters] = count + 1
+            self._add(channel, source, driver_id, text)
+
+    def _add(self, channel: bytes, source: str, driver_id: str, text: bytes) -> None:
+        line = b"%.3f\t%b\t%b\t%b\t%b" % (self._now_s(), channel, source.encode(), driver_id.encode(), text)
+        self._lines.append(line.replace(b"\n", b" "))
+        if len(self._lines) >= _LINES_AT_ONCE:
+            self._flush()
+
+    def _flush(self) -> None:
+        self._lines.append(b"")
+        self._file.write(b"\n".join(self._lines))
+        self._lines.clear()
+
+
+def _read_of(stamped: JournalEvent) -> Request | None:
+    """Return the stranger's request for the booking that an event creates. Trips' ids are counters, and easy to guess."""
+    event = stamped.event
+    if not hasattr(event, "driver_id"):
+        return None
+    if is_trip_id(stamped.point_id):
+        return Request(stamped.point_id, ReadTrip(stamped.point_id, _STRANGER))
+    if session_id := getattr(event, "session_id", None):
+        return Request(point_of(session_id), ReadSession(session_id, _STRANGER))
+    reservation_id = getattr(event, "reservation_id", None)
+    return reservation_id and Request(stamped.point_id, ReadReservation(reservation_id, _STRANGER))
