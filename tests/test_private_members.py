@@ -14,6 +14,7 @@ from simpy import Environment
 from simpy.events import NORMAL
 from starlette.types import Receive, Scope, Send
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
+from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
 from uvicorn.server import ServerState
 
 from sim.engine.loop import LightHandle, LightTimerHandle
@@ -69,6 +70,20 @@ def test_uvicorns_http_protocol_has_the_methods_that_are_overridden() -> None:
     }
     changed = changed_methods(HttpToolsProtocol, methods)
     assert not changed, f"{UVICORN}: HttpToolsProtocol has changed in {changed}, which BoundedHttp overrides"
+
+
+def test_uvicorns_websocket_protocol_has_the_methods_that_are_overridden() -> None:
+    methods = {
+        "handle_events": [],
+        "handle_text": ["event"],
+        "handle_bytes": ["event"],
+        "handle_cont": ["event"],
+        "handle_parser_exception": [],
+        "run_asgi": [],
+        "send": ["message"],
+    }
+    changed = changed_methods(WebSocketsSansIOProtocol, methods)
+    assert not changed, f"{UVICORN}: WebSocketsSansIOProtocol has changed in {changed}, see LimitedWebSocket"
 
 
 async def test_uvicorns_http_protocol_has_the_attributes_that_are_read() -> None:
