@@ -20,6 +20,6 @@ network:
     connectors: 2
     pause_s: {exponential: 300}
     energy_wh: {triangular: [1000, 3000, 12000]}
-    quirks: [rejects-stop, fails-stop, ignores-stop, stop-times-out, rejects-reservation, broken-json]
+    quirks: [hangs-up, no-stop, forgets-charge, rejects-stop, fails-stop, ignores-stop, stop-times-out, rejects-reservation, broken-json]
 fleet:
   vehicles: 4

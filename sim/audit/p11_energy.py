@@ -22,6 +22,9 @@ def check_energy(evidence: AuditInput, findings: Findings) -> None:
         if count:
             message = f"station {station} could not deliver {count} messages, although nothing was broken any more"
             findings.violated("undelivered", None, message)
+    for station, text in stations.unwarned:
+        message = f"station {station} sent invalid JSON or rejected a reservation, and got no warning: {text[:200]}"
+        findings.violated("no-warning", None, message)
     sessions = [row for row in evidence.sessions.values() if row.station_id is not None]
     billed, unexplained = _matched(stations, sessions)
     for transaction in stations.transactions:

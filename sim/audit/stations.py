@@ -62,6 +62,8 @@ class Stations(NamedTuple):
     undelivered: dict[str, int]
     """Messages about transactions that a station could not deliver by the end of the run."""
     transactions: list[Transaction]
+    unwarned: tuple[tuple[str, str], ...] = ()
+    """Station and text of unreadable messages and rejected reservations about which its node showed no warning."""
 
     def driver_of(self, transaction: Transaction) -> str | None:
         """Return who has to pay: the card's driver. An app's identifier is the node's; its driver has plugged in."""
@@ -80,6 +82,7 @@ def read_stations(folder: Path) -> Stations | None:
             found["cards"],
             {station["id"]: station["undelivered"] for station in stations},
             [_transaction(station, each) for station in stations for each in station["transactions"]],
+            tuple((station["id"], text) for station in stations for text in station.get("unwarned", ())),
         )
     except (OSError, ValueError, TypeError, KeyError) as error:
         raise AuditError(f"{path}: {type(error).__name__}: {error}") from error

@@ -12,6 +12,8 @@ from sim.scenario.quirks import Quirk
 if TYPE_CHECKING:
     from sim.charger.station import Station
 
+BROKEN_JSON = '"sampledValue":[,'
+"""What a message with the quirk ``broken-json`` contains."""
 _NO_TRANSACTION = -1
 """Id in the messages of a transaction whose start the central system has never accepted (1.6)."""
 _CONSTANT_IDS = {Quirk.ID_MAX: 2**63 - 1, Quirk.ID_MINUS_ONE: -1, Quirk.ID_ZERO: 0}
@@ -150,7 +152,7 @@ class FirmwareLink:
         """See ``Link.send``."""
         if self._begin is None or not text.startswith(self._begin):
             return self._link.send(text)
-        self._link.send(text.replace('"sampledValue":[', '"sampledValue":[,') if self._is_broken else text)
+        self._link.send(text.replace(BROKEN_JSON.removesuffix(","), BROKEN_JSON) if self._is_broken else text)
         return None if self._on_sent is None else self._on_sent()
 
     def close(self, code: int, reason: str) -> None:

@@ -1,11 +1,13 @@
-"""Bugs in the bills of charging stations: energy is lost, billed to somebody else, or has two sessions."""
+"""Bugs in the bills of charging stations: energy is lost, billed to somebody else, or has two sessions; and bugs
+that only show with the quirks of real firmware.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from itertools import count
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from sim.planted_bugs.planting import planted_bug
 
@@ -14,7 +16,11 @@ if TYPE_CHECKING:
     from nodes.domain.events import Event
     from nodes.domain.point import Point
     from nodes.domain.refusals import Refusal
+    from nodes.ocpp.connection import Connection
     from nodes.ocpp.messages import TransactionReport
+    from nodes.ocpp.schemas import CallFailed
+    from nodes.ocpp.station import StationActor
+    from nodes.ocpp.station_warnings import StationWarnings
     from nodes.records import Answer
     from nodes.store.journal import Journal, Reply
 
@@ -71,3 +77,35 @@ def station_answered_before_fsync(
     ``billed-less`` and ``not-billed``.
     """
     original(journal, 0, reply, answer)
+
+
+@planted_bug("nodes.ocpp.connection:Connection._end", "P11", budget_seeds=50, needs_stations=True)
+def stop_before_hang_up_dropped(original: Callable[..., None], connection: Connection, *, keeps_calls: bool) -> None:
+    """Calls that still wait when their connection ends are discarded (``hangs-up``). Reported as ``billed-less``."""
+    original(connection, keeps_calls=False)
+
+
+@planted_bug("nodes.ocpp.forgotten_charges:_is_forgotten", "P11", budget_seeds=50, needs_stations=True)
+def forgotten_charge_blocks_point(original: Callable[..., bool], doubt: Any) -> bool:
+    """A session whose station never reports its end (``no-stop``, ``forgets-charge``) lasts until its window is over.
+    Reported as ``point-blocked``.
+    """
+    return False
+
+
+@planted_bug("nodes.ocpp.remote_stops:_needs_stop", "P11", budget_seeds=50, needs_stations=True)
+def stop_sent_once(original: Callable[..., bool], stop: Any, status: str | None) -> bool:
+    """A remote stop that fails, is rejected or has no effect is never repeated. Reported as ``stop-not-repeated``."""
+    return not stop.attempts
+
+
+@planted_bug("nodes.ocpp.station_warnings:StationWarnings.warn", "P11", budget_seeds=50, needs_stations=True)
+def rejected_reservation_unnoticed(original: Callable[..., None], warnings: StationWarnings, text: str) -> None:
+    """A ``ReserveNow`` that the station rejects leaves no trace (``rejects-reservation``). Reported as ``no-warning``."""
+    if "ReserveNow" not in text:
+        original(warnings, text)
+
+
+@planted_bug("nodes.ocpp.station:StationActor.on_refused", "P11", budget_seeds=50, needs_stations=True)
+def unreadable_message_unnoticed(original: Callable[..., None], actor: StationActor, error: CallFailed) -> None:
+    """A message that is no JSON leaves no trace (``broken-json``). Reported as ``no-warning``."""

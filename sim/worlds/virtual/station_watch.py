@@ -5,10 +5,12 @@ that the point had then.
 """
 
 import asyncio
+from collections import deque
 from collections.abc import Mapping
 from dataclasses import dataclass
 
 from sim.charger.connector import Connector, Status
+from sim.charger.firmware import BROKEN_JSON
 from sim.charger.memory import Charge
 from sim.charger.station import Station
 from sim.fleet.city import CityStation
@@ -21,7 +23,12 @@ _FREE_LOOKS = 6
 """Three minutes, after which a connector without a car must be free at the node (docs/audit.md)."""
 _UNASKED_LOOKS = 20
 """Ten minutes, within which a node must ask again to stop a charge."""
+_WARNING_LOOKS = 4
+"""A warning may come two minutes before a late response, when the call has timed out."""
+_WARN_S = 1.0
+"""How long a node has for a warning. It needs no disk for that."""
 
+_Warning = tuple[str | None, int | None]
 _Version = tuple[int, int]
 
 
@@ -44,6 +51,8 @@ class StationWatch:
     ) -> None:
         self.notes: dict[str, Json] = {}
         """Members of ``stations.json``, by the station's key of a transaction."""
+        self.unwarned: list[str] = []
+        """Messages of the station that the operator has to learn of, and after which its warning stayed as it was."""
         self._station = station
         self._place = place
         self._hosts = hosts
@@ -51,6 +60,10 @@ class StationWatch:
         self._connection: StationConnection | None = None
         """At the last look; None: they could not talk."""
         self._periods: dict[int, _Period] = {}
+        self._warnings: deque[_Warning] = deque(maxlen=_WARNING_LOOKS)
+        """At the last looks over the present connection."""
+        self._rejection: str | None = None
+        """How the response begins that rejects the last ``ReserveNow``."""
 
     async def run(self) -> None:
         """Look until cancelled."""
@@ -59,10 +72,35 @@ class StationWatch:
             connection = self._connections.working(self._station)
             if connection is not self._connection:
                 self._periods.clear()
+                self._warnings.clear()
             self._connection = connection
             if connection is not None:
+                self._warnings.append(self._warning())
                 for connector in self._station.connectors.values():
                     self._look_at(connector)
+
+    def on_message(self, text: str) -> None:
+        """A message has arrived at the station or at its node."""
+        if '","ReserveNow",' in text:
+            self._rejection = f'[3,{text.split(",")[1]},{{"status":"Rejected"'
+        is_rejection = self._rejection is not None and text.startswith(self._rejection)
+        if (is_rejection or BROKEN_JSON in text) and len(self._warnings) == _WARNING_LOOKS and self._can_talk():
+            asyncio.get_running_loop().call_later(_WARN_S, self._expect_warning, text, self._warnings[0])
+
+    def _expect_warning(self, text: str, before: _Warning) -> None:
+        if self._can_talk() and self._warning() == before:
+            self.unwarned.append(text)
+
+    def _can_talk(self) -> bool:
+        """Whether the connection of the last look still works."""
+        return self._connection is not None and self._connections.working(self._station) is self._connection
+
+    def _warning(self) -> _Warning:
+        """Return the warning that the node shows about the station, and its time."""
+        node = self._hosts[self._place.node_id].node
+        assert node is not None
+        warnings = node.stations.actor(self._place.id).warnings
+        return warnings.last, warnings.last_ms
 
     def _look_at(self, connector: Connector) -> None:
         station, node = self._station, self._hosts[self._place.node_id].node

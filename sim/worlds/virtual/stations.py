@@ -53,7 +53,7 @@ class VirtualStations:
     """
 
     def __init__(self, scenario: Scenario, loop: VirtualLoop, network: Network, hosts: Mapping[str, Host]) -> None:
-        self.connections = StationConnections(network, hosts, self._tell)
+        self.connections = StationConnections(network, hosts, self._on_message)
         self._scenario = scenario
         self._settings = scenario.network.stations
         self._randomness = Randomness(scenario.seed)
@@ -63,7 +63,7 @@ class VirtualStations:
         self._stations: list[Station] = []
         self._drivers: dict[str, list[StationDriver]] = {}
         self._visits: list[StationDrivers] = []
-        self._watches: list[StationWatch] = []
+        self._watches: dict[str, StationWatch] = {}
         self._tasks: list[asyncio.Task[Any]] = []
         self._visiting: list[asyncio.Task[None]] = []
         self._is_healed = False
@@ -131,8 +131,8 @@ class VirtualStations:
             )
             rng = self._randomness.stream("station_faults", place.id)
             self._tasks.append(self._loop.create_task(self._disturb(station, rng)))
-            self._watches.append(StationWatch(station, place, self._hosts, self.connections))
-            self._tasks.append(self._loop.create_task(self._watches[-1].run()))
+            watch = self._watches[place.id] = StationWatch(station, place, self._hosts, self.connections)
+            self._tasks.append(self._loop.create_task(watch.run()))
 
     def _draw_quirks(self, place: CityStation, *, is_201: bool) -> tuple[Quirk, ...]:
         """Return the quirks of a station. Each has its own random stream, so that leaving one out changes no other."""
@@ -145,6 +145,11 @@ class VirtualStations:
         if quirks:
             self._tell(place.id, f"has the quirks {', '.join(quirks)}")
         return tuple(quirks)
+
+    def _on_message(self, station_id: str, line: str) -> None:
+        """A message has arrived. The line has its direction, a space, and its text."""
+        self._tell(station_id, line)
+        self._watches[station_id].on_message(line.partition(" ")[2])
 
     def _tell(self, station_id: str, text: str) -> None:
         self.log.append(f"{self._loop.time():.3f} s {station_id}: {text}")
@@ -186,11 +191,12 @@ class VirtualStations:
             "node": place.node_id,
             "protocol": station.dialect.version.value,
             "quirks": station.model.quirks,
+            "unwarned": self._watches[place.id].unwarned,
             "undelivered": len(station.memory.messages),
             "transactions": [
                 _transaction(charge, place.points[charge.connector_id - 1].id, visitors.get(charge.transaction))
                 | self._stop_of(station, charge)
-                | self._watches[number].notes.get(charge.transaction, {})
+                | self._watches[place.id].notes.get(charge.transaction, {})
                 for charge in station.charges
             ],
         }

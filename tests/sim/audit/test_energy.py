@@ -73,6 +73,7 @@ def test_without_stations_there_is_no_data(folder: Path) -> None:
         (lambda content: content["stations"][0]["transactions"].remove(longest(content)), "never-charged"),
         (lambda content: content["cards"].update({longest(content)["card"]: "somebody"}), "wrong-driver"),
         (lambda content: content["stations"][0].update(undelivered=2), "undelivered"),
+        (lambda content: content["stations"][0].update(unwarned=["[2,"]), "no-warning"),
     ],
 )
 def test_a_difference_is_reported(folder: Path, how: Callable[[dict[str, Any]], object], expected: str) -> None:
