@@ -68,7 +68,9 @@ def with_stop(session: Session, at_ms: int, stop_wh: int) -> Session:
         return _with_reading(session, stop_wh - start_wh, at_ms, stop_wh, None)
     if stop_wh < last_wh or stop_wh == start_wh:
         # The stop was not read, or it counts from 0: from the start, or from a reset. Either way the larger figure was delivered.
-        counts_from_0 = stop_wh < start_wh and stop_wh <= min(last_wh // 2, _charge_limit_wh(session, at_ms))
+        counts_from_0 = stop_wh < start_wh and stop_wh <= last_wh // 2
+        if counts_from_0 and stop_wh > _charge_limit_wh(session, at_ms):
+            return replace(session, implausible_wh=stop_wh, metered_ms=at_ms)
         energy_wh = max(session.energy_wh, stop_wh) if counts_from_0 else session.energy_wh
         return _with_reading(session, energy_wh, at_ms, stop_wh, last_wh)
     read = replace(with_register(session, at_ms, stop_wh), metered_ms=at_ms)

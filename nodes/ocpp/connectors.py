@@ -69,6 +69,15 @@ class Connectors:
         point_id = self.record.point_of(connector)
         return None if point_id is None else self._server.point(point_id)
 
+    def number_of(self, point_id: str) -> int | None:
+        """Return the connector that a point is."""
+        return next((each.connector for each in self.record.connectors if each.point_id == point_id), None)
+
+    def status_of(self, point_id: str) -> str | None:
+        """Return the state of a point's connector, if it has reported one."""
+        connector = self.number_of(point_id)
+        return None if connector is None else self.status.get(connector)
+
     async def report(self, report: StatusReport) -> list[Point]:
         """Keep a connector's state. Returns the points that it concerns."""
         if 0 < report.plug <= _PLUGS_MAX:

@@ -94,6 +94,8 @@ class TransactionReport:
     """None: the report doesn't say it."""
     has_first_reading: bool = False
     """Whether the station says that its earliest reading is that of the transaction's beginning."""
+    stop_wh: int | None = None
+    """Of an end: the reading that the station gives for it. The other readings are samples."""
 
 
 @statically_frozen

@@ -12,6 +12,8 @@ _REGISTER = "Energy.Active.Import.Register"
 _UNITS = {"Wh": Decimal(1), "kWh": Decimal(1000)}
 _OUTLET = "Outlet"
 _MOST_WH = 10**15
+_POWER_MAX = 15
+"""Of a sample's multiplier, a power of ten."""
 
 
 def registers(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[int, int], ...]:
@@ -53,7 +55,9 @@ def register_of(samples: list[Json]) -> int | None:
 def _wh(sample: Json) -> Decimal | None:
     unit = sample.get("unit") or sample.get("unitOfMeasure", {}).get("unit", "Wh")
     power = sample.get("unitOfMeasure", {}).get("multiplier", 0)
-    return None if unit not in _UNITS else _number(sample["value"], _UNITS[unit].scaleb(power))
+    if unit not in _UNITS or abs(power) > _POWER_MAX:
+        return None
+    return _number(sample["value"], _UNITS[unit].scaleb(power))
 
 
 def _number(value: object, factor: Decimal) -> Decimal | None:

@@ -1,17 +1,39 @@
-"""Finds the sessions of stations of OCPP 1.6 that never heard the id of their transaction."""
+"""Finds the charge of a start or stop of OCPP 1.6 whose transaction id says nothing: it is missing, made up or mangled."""
 
-from collections.abc import Callable
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
 from nodes.domain.point import Point
 from nodes.domain.session import Session
 from nodes.domain.station import canonical_tag
+from nodes.domain.station_meter import continues
+from nodes.domain.transaction_rules import NOT_RESERVED
 from nodes.ocpp.connectors import IN_USE, Connectors
 from nodes.ocpp.messages import TransactionReport
+from nodes.ocpp.pending import STANDBY_WH
 
 NO_IDS = ("-1", "0")
-"""What such stations send in its place."""
+"""What stations send that never heard the id of their transaction."""
 _CHARGE_WH = 100_000
-"""More than a car takes between two readings. Meters that count each charge from 0 seldom show more."""
+"""Meters that count each charge from 0 seldom show more."""
+_CLOCK_MS = 60_000
+"""How far two times of one station may contradict their order."""
+_REFUSED = "DeAuthorized"
+
+
+class _Evidence(NamedTuple):
+    """What speaks for a stop being that of a charge, the strongest first."""
+
+    register_fits: bool
+    card: int
+    """1: the same; -1: another; 0: the stop has none."""
+    has_same_id: bool
+    """As the charge's samples."""
+    register_is_equal: bool
+    refusal_agrees: bool
+    """A refused charge ends as ``DeAuthorized`` or without energy; others don't."""
+    end_is_due: bool
+    register_fits_the_time: bool
 
 
 def begun_again(connectors: Connectors, start: TransactionReport) -> str | None:
@@ -26,38 +48,113 @@ def begun_again(connectors: Connectors, start: TransactionReport) -> str | None:
     return session.transaction_id if is_same else None
 
 
-def ended_by(connectors: Connectors, stop: TransactionReport) -> tuple[Session, Point] | tuple[None, None]:
+def ended_by(
+    connectors: Connectors,
+    stop: TransactionReport,
+    closed: Sequence[Session] = (),
+    sample_ids: Mapping[str, str | None] | None = None,
+) -> tuple[Session, Point] | tuple[None, None]:
     """Return the session that a stop ends, or has ended before, if there is no doubt which it is.
 
-    It has the stop's card; without one, its connector is no longer in use; or the station has no other connector. Among
-    several, the connectors' states and then the registers decide.
+    ``closed``: recent sessions that are no longer in memory. ``sample_ids``: by session, the id that its samples had.
     """
-    running: list[tuple[Session, Point, bool]] = []
-    for each in connectors.record.connectors:
-        if (point := connectors.point(each.connector)) is None:
-            continue
-        if point.session is not None and point.session.is_open:
-            is_idle = connectors.status.get(each.connector, IN_USE[0]) not in IN_USE
-            fits = is_idle if stop.id_tag is None else canonical_tag(stop.id_tag) == point.session.id_tag
-            if fits or point is connectors.point(None):
-                running.append((point.session, point, is_idle))
-        elif (last := point.ended_session) is not None and last.station_id == connectors.id and _repeats(stop, last):
-            return last, point
-    tests: tuple[Callable[[Session, bool], bool], ...] = (
-        lambda _, is_idle: is_idle,
-        lambda session, _: 0 <= (_register_of(stop) or 0) - (session.meter_stop_wh or 0) <= _CHARGE_WH,
-    )
-    for test in tests:
-        running = [each for each in running if test(each[0], each[2])] or running
-    return running[0][:2] if len(running) == 1 else (None, None)
+    points = {point.id: point for point in connectors.points()}
+    in_memory = (each for point in points.values() for each in (point.session, *point.open_sessions.values()))
+    running = [each for each in in_memory if each is not None and each.station_id == connectors.id]
+    last = (point.ended_session for point in points.values())
+    over = [each for each in (*last, *closed) if each and each.station_id == connectors.id and not each.is_open]
+    session = _repeated(stop, over, running)
+    if session is None:
+        weighed = [(each, _evidence(connectors, stop, each, sample_ids or {})) for each in running]
+        session = _best(stop, [each for each in weighed if _suffices(connectors, stop, *each, over)])
+    if session is None:  # the same register at another time: a repetition by a station whose clock is ahead
+        session = next((each for each in over if each.meter_stop_wh == _register_of(stop)), None)
+    return (None, None) if session is None else (session, points[session.point_id])
 
 
-def _repeats(stop: TransactionReport, session: Session) -> bool:
-    """Whether a stop has closed that session. Low registers may be equal by chance, so the time has to be, too."""
+def _repeated(stop: TransactionReport, closed: Sequence[Session], running: Sequence[Session]) -> Session | None:
+    """Return the session that this stop has closed before. Low registers may be equal by chance, and the next charge of the
+    connector begins at the same register: then the time has to be equal, too.
+    """
     register_wh = _register_of(stop)
-    if session.is_open or register_wh is None or register_wh != session.meter_stop_wh:
-        return False
-    return register_wh > _CHARGE_WH or stop.at_ms == session.ended_ms
+    for session in closed:
+        if register_wh is None or register_wh != session.meter_stop_wh:
+            continue
+        is_followed = any(each.meter_start_wh == register_wh and _card(stop, each) >= 0 for each in running)
+        if stop.at_ms in (session.ended_ms, session.metered_ms) or (register_wh > _CHARGE_WH and not is_followed):
+            return session
+    return None
+
+
+def _evidence(
+    connectors: Connectors, stop: TransactionReport, session: Session, sample_ids: Mapping[str, str | None]
+) -> _Evidence:
+    register_wh, start_wh = _register_of(stop), session.meter_start_wh or 0
+    took_nothing = register_wh is not None and 0 <= register_wh - start_wh <= STANDBY_WH
+    return _Evidence(
+        register_fits=register_wh is not None and continues(session, stop.at_ms, register_wh, by_the_clock=False),
+        card=_card(stop, session),
+        has_same_id=sample_ids.get(session.id) == stop.transaction_id,
+        register_is_equal=register_wh == session.meter_stop_wh,
+        refusal_agrees=(session.reason == NOT_RESERVED) == (stop.reason == _REFUSED or took_nothing),
+        end_is_due=_is_due(connectors, stop, session),
+        register_fits_the_time=register_wh is not None
+        and continues(session, stop.at_ms, register_wh, by_the_clock=True),
+    )
+
+
+def _is_due(connectors: Connectors, stop: TransactionReport, session: Session) -> bool:
+    """Whether a charge's end is expected: its connector is no longer in use, or the node has ended it. One that the node found
+    to be over had ended by then.
+    """
+    if session.reason == "station":
+        return stop.at_ms <= (session.ended_ms or 0) + _CLOCK_MS
+    if session.reason not in (None, NOT_RESERVED):
+        return True
+    return connectors.status_of(session.point_id) not in (None, *IN_USE)
+
+
+def _suffices(
+    connectors: Connectors, stop: TransactionReport, session: Session, evidence: _Evidence, closed: Sequence[Session]
+) -> bool:
+    """Whether a stop may be that of a charge, if no other fits better."""
+    register_wh, start_wh = _register_of(stop) or 0, session.meter_start_wh or 0
+    is_unread = register_wh in (0, start_wh)
+    if stop.at_ms < session.started_ms - _CLOCK_MS and (register_wh <= start_wh or start_wh == 0):
+        return False  # it is older than the charge
+    is_only = session.reason is None and connectors.point(None) is not None
+    if evidence.card < 0:  # a card of the same group may stop a charge
+        is_of_other = stop.reason == _REFUSED or any(_card(stop, each) > 0 for each in closed)
+        if is_of_other and not (evidence.end_is_due and evidence.register_fits and stop.reason != _REFUSED):
+            return False
+        return is_only or (evidence.register_fits and (evidence.end_is_due or evidence.has_same_id))
+    if is_only or evidence.register_fits_the_time:
+        return True
+    if evidence.register_fits:
+        return evidence.card > 0 or evidence.end_is_due or evidence.has_same_id
+    return evidence.end_is_due and (is_unread or evidence.card > 0)
+
+
+def _best(stop: TransactionReport, fitting: Sequence[tuple[Session, _Evidence]]) -> Session | None:
+    """Return the charge with the strongest evidence. Among equals that have samples, that whose last one is nearest by far."""
+    strongest = max((evidence for _, evidence in fitting), default=None)
+    best = [session for session, evidence in fitting if evidence == strongest]
+    if len(best) < 2:
+        return next(iter(best), None)
+    if not all(each.energy_wh for each in best):
+        return None
+
+    def distance_wh(session: Session) -> int:
+        return abs((_register_of(stop) or 0) - (session.meter_stop_wh or 0))
+
+    nearest, second, *_ = sorted(best, key=distance_wh)
+    return nearest if 4 * distance_wh(nearest) < distance_wh(second) else None
+
+
+def _card(stop: TransactionReport, session: Session) -> int:
+    if not stop.id_tag:
+        return 0
+    return 1 if canonical_tag(stop.id_tag) == session.id_tag else -1
 
 
 def _register_of(report: TransactionReport) -> int | None:

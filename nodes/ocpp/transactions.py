@@ -4,7 +4,6 @@ A transaction is *pending*, and stored with its station, until its point and an 
 without one. Then it is a session. Either is on disk before the station is answered.
 """
 
-import logging
 from dataclasses import replace
 
 import orjson
@@ -14,8 +13,10 @@ from nodes.domain.commands import BeginTransaction, ReportTransaction
 from nodes.domain.decide import point_time_ms
 from nodes.domain.point import Point
 from nodes.domain.session import Session
-from nodes.domain.station import CardStatus, PendingTransaction, canonical_tag
+from nodes.domain.station import CardStatus, PendingTransaction, UnassignedCause, canonical_tag
 from nodes.domain.transaction_rules import NOT_RESERVED, gets_window, transaction_of
+from nodes.ocpp._matching import Match, Matcher, start_key
+from nodes.ocpp._unassigned import Unassigned
 from nodes.ocpp.authorization import Authorization
 from nodes.ocpp.connectors import Connectors
 from nodes.ocpp.messages import (
@@ -24,9 +25,7 @@ from nodes.ocpp.messages import (
     Phase,
     TransactionAnswer,
     TransactionReport,
-    number_for,
 )
-from nodes.ocpp.missing_ids import NO_IDS, begun_again, ended_by
 from nodes.ocpp.pending import STANDBY_WH, authorizes, counted_wh, is_whole, joined, needs_no_card, with_pending
 from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.station_warnings import StationWarnings
@@ -40,8 +39,6 @@ _NO_CARD = "NoAuthorization"
 """``id_tag`` of a session that needs no card. No card has it, because theirs are in upper case. None would mean that the card
 is still to be reported.
 """
-
-_log = logging.getLogger(__name__)
 
 
 class Transactions:
@@ -59,6 +56,8 @@ class Transactions:
     ) -> None:
         self.stopping: dict[str, str] = {}
         """By point, the last session that a card has stopped. It lasts until the cable is pulled."""
+        self.unassigned = Unassigned(connectors, registry, warnings)
+        self._matcher = Matcher(connectors, cards, server, store)
         self._id = connectors.id
         self._connectors = connectors
         self._cards = cards
@@ -68,51 +67,80 @@ class Transactions:
         self._store = store
         self._clock = clock
 
-    async def record(self, report: TransactionReport) -> TransactionAnswer:
-        """Record a report, whatever has been recorded of its transaction before. Raises ``TryLater`` and ``StoreError``."""
-        name = report.transaction_id or begun_again(self._connectors, report) or _new_transaction_id(self._id, report)
-        # 1. The session, if there is one: in memory while its end is awaited, or else in the store
-        session, point = self._in_memory(name)
-        if session is None and name in NO_IDS and report.seq_no is None:
-            session, point = ended_by(self._connectors, report)
-        if session is None and (stored := await self._store.find_transaction(self._id, name)) is not None:
-            point = self._server.point(stored.point_id)
-            session = None if point is None else transaction_of(point, self._id, name)
-            if session is None:  # it is closed: this is a repetition
-                await self._set_pending(name, None)
-                return TransactionAnswer(name, self._check(report, None), (stored.cost_minor, stored.currency))
-        # 2. What is pending. After a crash there may be both.
+    async def record(self, report: TransactionReport, *, may_begin: bool = True) -> TransactionAnswer:
+        """Record a report, whatever has been recorded of its transaction before. Raises ``TryLater`` and ``StoreError``.
+
+        Without ``may_begin`` it can only complete a session; anything else is kept as unassigned.
+        """
+        first, *others = await self._matcher.match(report)
+        answer = await self._record(first, may_begin)
+        for each in others:
+            await self._record(each, may_begin)
+        return answer
+
+    async def read_connector(self, report: TransactionReport) -> None:
+        """Record readings that name no transaction."""
+        await self.record(report, may_begin=False)
+
+    def id_at_station(self, session: Session) -> str | None:
+        """Return the id that the station itself uses for a session's transaction: it may not be the one that it was given."""
+        return self._matcher.id_at_station(session)
+
+    async def _record(self, match: Match, may_begin: bool) -> TransactionAnswer:
+        name, report, session = match.name, match.report, match.session
         before = next((each for each in self._connectors.record.pending if each.id == name), None)
         known = joined(before, name, report)
-        if session is not None and point is not None:
+        if session is None and (match.cause is not None or not may_begin):
+            cause = match.cause or UnassignedCause.NOT_ACCEPTED
+            self.unassigned.keep(name, _with_known(report, known), cause, match.former)
+            await self._server.flushed()
+            return TransactionAnswer(name, self._check(report, None) if may_begin else CardAnswer(CardStatus.INVALID))
+        if session is None:
+            return await self._record_new(match, known, is_pending=before is not None)
+        point = self._server.point(session.point_id)
+        if point is None or transaction_of(point, self._id, name) is not session:  # it is closed: this is a repetition
+            card = self._check(report, None)
+        elif may_begin:
             card = await self._go_on(point, session, known, report)
-        elif is_whole(known, report) and None in (known.id_tag, known.connector) and not counted_wh(known):
+        else:  # no card pays that didn't before
+            card = self._check(report, None)
+            await self._report(point, known, report.stop_wh)
+        if before is not None:  # after a crash there may be both
+            await self._set_pending(name, None)
+        return TransactionAnswer(name, card, (session.cost_minor, session.currency))
+
+    async def _record_new(self, match: Match, known: PendingTransaction, *, is_pending: bool) -> TransactionAnswer:
+        """Record a report of a transaction that has no session yet."""
+        name, report, session = match.name, match.report, None
+        await self._give_up_earlier(match)
+        if is_whole(known, report) and None in (known.id_tag, known.connector) and not counted_wh(known):
             card = self._check(report, None)  # a cable without a card, or a card without a cable
         elif (point := self._point_of(known)) is None:
             return await self._keep_without_point(known, report)
         else:
             card, pending = await self._begin(point, known, report)
             if pending is not None:
+                if counted_wh(pending) > STANDBY_WH:  # until a bill has it
+                    self.unassigned.keep(name, _with_known(report, known), UnassignedCause.NO_CHARGE, None)
                 await self._set_pending(name, pending)
                 return TransactionAnswer(name, card)
             session = transaction_of(point, self._id, name)
-        if before is not None:
+        if is_pending:
             await self._set_pending(name, None)
         return TransactionAnswer(name, card, None if session is None else (session.cost_minor, session.currency))
 
-    async def read_connector(self, report: TransactionReport) -> None:
-        """Record readings that name no transaction: they belong to the connector's, if any. But they overtake a backlog, in
-        which that may have ended.
+    async def _give_up_earlier(self, match: Match) -> None:
+        """Stop waiting for transactions that can't be told from a new one: a session with the same id ends at its last
+        reading. In OCPP 1.6, what was pending at the connector stays unassigned.
         """
-        point = self._connectors.point(report.connector)
-        session = None if point is None else point.session
-        if point is None or session is None or session.station_id != self._id or not report.readings:
-            return
-        if not self._cards.may_be_backlog(session.metered_ms or session.started_ms):
-            assert session.transaction_id is not None
-            await self._connectors.command(
-                point.id, ReportTransaction(self._id, session.transaction_id, report.readings)
-            )
+        former, report = match.former, match.report
+        if former is not None and former.is_open and former.transaction_id == match.name:
+            end = former.metered_ms or former.started_ms, "Other"
+            await self._connectors.command(former.point_id, ReportTransaction(self._id, match.name, (), *end))
+        if report.seq_no is None and report.phase is Phase.STARTED:
+            for each in self._connectors.record.pending:
+                if each.connector == report.connector and each.id != match.name:
+                    await self._set_pending(each.id, None)
 
     async def _begin(
         self, point: Point, known: PendingTransaction, report: TransactionReport
@@ -125,6 +153,7 @@ class Transactions:
         await self._end_earlier(point, known)
         await self._connectors.clear_fault(point)  # it charges
         wanted, card = await self._beginning(point, known, report)
+        wanted = replace(wanted, reuses_id=True)  # ``Matcher`` has found no session of it
         if is_free:
             wanted = replace(wanted, id_tag=_NO_CARD, is_permitted=True)
         is_late = point.session is not None and point.session.station_id == self._id  # a later transaction is known
@@ -143,7 +172,7 @@ class Transactions:
         if known.id_tag is None and not is_whole(known, report):
             known = replace(known, reason=None)  # the report with the card may still come: the session stays open
         if len(known.readings) > 1 or is_over:
-            await self._report(point, known)
+            await self._report(point, known, report.stop_wh)
         return card, None
 
     async def _go_on(
@@ -170,7 +199,7 @@ class Transactions:
         if was_nameless and session.is_open and (is_start or is_named) and known.ended_ms is None:
             known = replace(known, ended_ms=session.ended_ms, reason="Other")  # it had only waited for this
         if not is_start or len(known.readings) > 1 or known.ended_ms is not None:
-            await self._report(point, known)
+            await self._report(point, known, report.stop_wh)
         return card
 
     async def _beginning(
@@ -198,16 +227,20 @@ class Transactions:
             is_permitted=card is not None and card.status is CardStatus.ACCEPTED,
             group=() if record is None else self._registry.group_of(record),
             price=await self._price_at(point, min(known.began_ms, self._clock.now_ms())),
+            start_key=start_key(report),
         )
         return wanted, card
 
-    async def _report(self, point: Point, known: PendingTransaction) -> None:
+    async def _report(self, point: Point, known: PendingTransaction, stop_wh: int | None) -> None:
         """Record readings, and the end."""
-        command = ReportTransaction(self._id, known.id, known.readings, known.ended_ms, known.reason)
-        session = None if known.ended_ms is None else transaction_of(point, self._id, known.id)
-        before_wh = session.energy_wh if session is not None and session.is_open else None
+        session = transaction_of(point, self._id, known.id)
+        if session is None or not (known.readings or known.ended_ms):
+            return
+        before = replace(session) if session.is_open and known.ended_ms is not None else None
+        command = ReportTransaction(self._id, known.id, known.readings, known.ended_ms, known.reason, stop_wh)
         await self._connectors.command(point.id, command)
-        if session is not None and before_wh is not None and (doubt := _doubt(session, before_wh)) is not None:
+        self.unassigned.forget_billed(session)
+        if before is not None and (doubt := _doubt(session, before)) is not None:
             self._warnings.warn(f"session {session.id} is billed {session.energy_wh} Wh, but {doubt}")
         if known.ended_ms is not None:
             await self._connectors.apply_waiting_fault(point)
@@ -231,12 +264,11 @@ class Transactions:
     async def _keep_without_point(self, known: PendingTransaction, report: TransactionReport) -> TransactionAnswer:
         """Keep a transaction until its point is known, and refuse the card unless that is still to come."""
         is_to_come = known.connector is None and report.seq_no is not None and bool(self._connectors.record.connectors)
+        is_waiting = is_to_come and known.next_seq_no is not None and known.ended_ms is None
+        if not is_waiting or counted_wh(known) > STANDBY_WH:
+            self.unassigned.keep(known.id, _with_known(report, known), UnassignedCause.NO_POINT, None)
         await self._set_pending(known.id, known if is_to_come or known.ended_ms is None else None)
-        if is_to_come and known.next_seq_no is not None and known.ended_ms is None:
-            return TransactionAnswer(known.id, self._check(report, None))
-        _log.error("station %s: connector %s has no point; not billed: %s", self._id, known.connector, report)
-        self._warnings.keep(f"transaction {known.id} is not billed: no charging point is known for it")
-        return TransactionAnswer(known.id, CardAnswer(CardStatus.INVALID))
+        return TransactionAnswer(known.id, self._check(report, None) if is_waiting else CardAnswer(CardStatus.INVALID))
 
     async def _set_pending(self, name: str, pending: PendingTransaction | None) -> None:
         """Store or remove a pending transaction. Returns when that is durable."""
@@ -261,12 +293,10 @@ class Transactions:
         price = None if at_ms >= point.changed_ms else await self._store.find_price(point.id, at_ms)
         return price or (point.spec.price_per_kwh_minor, point.spec.currency)
 
-    def _in_memory(self, transaction_id: str) -> tuple[Session | None, Point | None]:
-        """Return a transaction's session and point, if they are in memory."""
-        for point in self._connectors.points():
-            if (session := transaction_of(point, self._id, transaction_id)) is not None:
-                return session, point
-        return None, None
+
+def _with_known(report: TransactionReport, known: PendingTransaction) -> TransactionReport:
+    """Return a report with what earlier ones have said of its transaction."""
+    return replace(report, connector=known.connector, id_tag=known.id_tag, readings=known.readings)
 
 
 def _blocked(card: CardAnswer | None) -> CardAnswer | None:
@@ -274,21 +304,18 @@ def _blocked(card: CardAnswer | None) -> CardAnswer | None:
     return replace(card, status=CardStatus.BLOCKED) if card is not None and card.status is CardStatus.ACCEPTED else card
 
 
-def _doubt(ended: Session, before_wh: int) -> str | None:
-    """Return why an operator should look at a bill. ``before_wh``: its energy before the closing reading."""
+def _doubt(ended: Session, before: Session) -> str | None:
+    """Return why an operator should look at a bill. ``before``: the session before its end."""
     if ended.meter_stop_wh is None:
         return "the station has sent no energy register. Let it sample Energy.Active.Import.Register"
     if ended.implausible_wh is not None:
         return "its last reading is implausible"
-    if ended.meter_peak_wh is not None or ended.energy_wh < before_wh - STANDBY_WH:
+    if ended.meter_peak_wh is not None:
         return "the meter's register went back"
+    if ended.meter_start_wh is not None and ended.meter_stop_wh - ended.meter_start_wh != ended.energy_wh:
+        return "the meter's register jumped"
+    if before.meter_start_wh == 0 and ended.meter_start_wh:
+        return "its start had no register, so that it is billed from the first sample"
+    if ended.energy_wh < before.energy_wh - STANDBY_WH:
+        return f"its samples had counted {before.energy_wh} Wh"
     return None
-
-
-def _new_transaction_id(station_id: str, report: TransactionReport) -> str:
-    """Return the id of a transaction of OCPP 1.6: a positive 32-bit integer.
-
-    It follows from what the station says, so that one that repeats it, because the answer was lost, gets the same id. The time
-    as the node understands it could differ: a time in the future counts as now.
-    """
-    return str(number_for(f"{station_id} {report.wording}"))

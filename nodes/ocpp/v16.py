@@ -146,12 +146,14 @@ def _status(payload: Json) -> StatusReport:
 def _stopped(payload: Json, now_ms: int) -> TransactionReport:
     at_ms = read_time(payload["timestamp"], now_ms)
     readings = registers(payload.get("transactionData", ()), now_ms)
+    stop = reading_at(at_ms, payload["meterStop"])
     return TransactionReport(
         Phase.ENDED,
         str(payload["transactionId"]),
         None,
         payload.get("idTag"),
         at_ms,
-        (*readings, *reading_at(at_ms, payload["meterStop"])),
+        (*readings, *stop),
         payload.get("reason", "Local"),  # which may be left out (1.6, 6.45)
+        stop_wh=stop[0][1] if stop else None,
     )

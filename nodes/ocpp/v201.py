@@ -99,9 +99,9 @@ class Dialect201(Dialect):
 
     def recorded(self, report: TransactionReport, answer: TransactionAnswer) -> Json:
         """See ``Dialect.recorded``."""
-        del report  # all events have the same response
         response: Json = {}
-        if answer.cost is not None:
+        # To a station, a cost of 0 says that charging is free (I03.FR.04)
+        if answer.cost is not None and (answer.cost[0] or report.phase is Phase.ENDED):
             amount, currency = answer.cost
             response["totalCost"] = amount / 10 ** minor_digits(currency)
         return response if answer.card is None else response | {"idTokenInfo": _token_info(answer.card)}
@@ -155,19 +155,32 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
     use = _CARD_USES.get(payload["triggerReason"])
     if token.get("type") == "NoAuthorization":
         token, use = {}, CardUse.NOT_NEEDED
-    samples = (sample for value in payload.get("meterValue", ()) for sample in value["sampledValue"])
+    values = payload.get("meterValue", ())
+    readings, first = registers(values, now_ms), registers(_in_context(values, "Transaction.Begin"), now_ms)
+    if first:  # a sample of the same moment may be on another scale
+        readings = (first[0], *(each for each in readings if each[0] > first[0][0] or each[1] > first[0][1]))
+    last = registers(_in_context(values, "Transaction.End"), now_ms) or registers(_in_context(values, None), now_ms)
     return TransactionReport(
         phase,
         info["transactionId"],
         payload.get("evse", {}).get("id"),
         token.get("idToken") or None,
         at_ms,
-        registers(payload.get("meterValue", ()), now_ms),
+        readings,
         reason,
         seq_no=payload["seqNo"],
         card_use=CardUse.REMOTE if use is CardUse.SHOWN and "remoteStartId" in info else use,
-        has_first_reading=any(sample.get("context") == "Transaction.Begin" for sample in samples),
+        has_first_reading=bool(first),
+        stop_wh=max(last)[1] if last and phase is Phase.ENDED else None,
     )
+
+
+def _in_context(meter_values: list[Json], context: str | None) -> list[Json]:
+    """Return meter values with only the samples of that context; None: those that name none."""
+    return [
+        value | {"sampledValue": [sample for sample in value["sampledValue"] if sample.get("context") == context]}
+        for value in meter_values
+    ]
 
 
 def _offer(evse: int, transaction_id: str, power_w: int) -> Call:

@@ -323,7 +323,8 @@ def _attached(state: PointState, event: Event) -> list[Anomaly]:
     if session is None:
         return _anomaly(event, "unknown", f"session {name} gets a transaction, but was never started", name)
     names = ("station_id", "transaction_id", "id_tag", "meter_start_wh", "started_ms", "driver_id")
-    changed = {each: event.data[each] for each in names} | {"start_key": event.data.get("start_key")}
+    changed = {each: event.data[each] for each in names}
+    changed["start_key"] = event.data.get("start_key")
     if session.meter_stop_wh is None:
         changed["meter_stop_wh"] = event.data["meter_start_wh"]
     state.sessions[name] = session._replace(**changed, epoch=event.epoch, seq=event.seq)

@@ -1,0 +1,391 @@
+"""Which charge a report belongs to, with firmware as it is: every watt-hour is billed once, or shown to the operator."""
+
+import asyncio
+import sqlite3
+from contextlib import closing
+from functools import wraps
+from inspect import Parameter, signature
+from pathlib import Path
+
+import pytest
+
+from nodes.domain.station import Card
+from nodes.ocpp.schemas import Version
+from nodes.ocpp.times import time_text
+from nodes.request import BookingKind, ReadBookings
+from sim.worlds.virtual.store import VirtualStore
+from tests.nodes.ocpp.virtual_site import POINT, SECOND, VERSIONS, play
+
+ODD_IDS = [-1, 0, 1, 4_711, 2**31, 2**63 - 1, -1_804_289_383]
+
+
+def story(test):
+    """Run a test in virtual time, with a ``Garage`` as its first argument."""
+
+    @wraps(test)
+    def run(tmp_path, **arguments):
+        async def main(place):
+            await place.operator.put_card(Card(id_tag="BIA1", driver_id="bia", created_ms=0))
+            await test(Garage(place, await place.box(arguments.get("version", Version.V1_6))), **arguments)
+
+        play(tmp_path, main)
+
+    others = list(signature(test).parameters.values())[1:]
+    run.__signature__ = signature(test).replace(
+        parameters=[Parameter("tmp_path", Parameter.POSITIONAL_OR_KEYWORD), *others]
+    )
+    return run
+
+
+class Garage:
+    """A station with two connectors. Ten minutes pass before each of its reports."""
+
+    def __init__(self, place, box):
+        self.place, self.box = place, box
+
+    async def later(self):
+        await asyncio.sleep(600)
+        return time_text(self.place.clock.now_ms())
+
+    async def one_connector(self):
+        await self.place.operator.put("CP1", None, {"1": POINT}, None)
+
+    async def start(self, card, register, connector=1):
+        await self.later()
+        status = await self.box.begin(card, register, connector=connector)
+        if status == "Accepted":
+            await self.box.shows("Charging", connector)
+        return self.box.transaction
+
+    async def sample(self, name, register, connector=1):
+        value = {"timestamp": await self.later(), "sampledValue": [{"value": str(register)}]}
+        named = {} if name is None else {"transactionId": name}
+        assert await self.box.call("MeterValues", connectorId=connector, meterValue=[value], **named) == {}
+
+    async def stop(self, name, register, **more):
+        payload = {"transactionId": name, "meterStop": register, "timestamp": await self.later()} | more
+        assert isinstance(await self.box.call("StopTransaction", **payload), dict)
+        return payload
+
+    async def bills(self, point=POINT):
+        """Return payer and energy of each session, the oldest first. One that isn't closed has a third member."""
+        store: VirtualStore = self.place.node.stations._store
+        found = await store.list_bookings(ReadBookings(BookingKind.SESSIONS, 99, point_id=point))
+        return [(each.driver_id, each.energy_wh, *["open"] * each.is_open) for each in reversed(found)]
+
+    def unassigned(self):
+        entries = self.place.node.stations.registry.stations["CP1"].unassigned
+        return [(each.cause.value, each.energy_wh) for each in entries]
+
+
+@pytest.mark.parametrize("name", ODD_IDS)
+@pytest.mark.parametrize("card", [{}, {"idTag": "ana1"}], ids=str)
+@pytest.mark.parametrize("first_wh", [0, 700_000])
+@story
+async def test_charges_with_an_id_that_the_station_makes_up_are_billed(garage, name, card, first_wh):
+    for start_wh, energy_wh in (first_wh, 8_000), (first_wh and first_wh + 8_000, 5_000):
+        await garage.start("ANA1", start_wh)
+        await garage.sample(name, start_wh + 2_000)
+        await garage.sample(name, start_wh + 4_000)
+        stop = await garage.stop(name, start_wh + energy_wh, **card)
+        await garage.box.call("StopTransaction", **stop)
+        await garage.sample(name, start_wh + energy_wh)
+    assert await garage.bills() == [("ana", 8_000), ("ana", 5_000)]
+    assert (garage.unassigned(), garage.place.warning()) == ([], None)
+    assert garage.place.node.stations.registry.stations["CP1"].pending == ()
+
+
+@pytest.mark.parametrize("names", [(2**63 - 1, 2**63 - 1), (1, 2), (-1, -1)], ids=str)
+@pytest.mark.parametrize("starts_wh", [(20_000, 900_000), (20_000, 21_000), (0, 0)], ids=str)
+@story
+async def test_two_charges_at_once_with_made_up_ids_and_no_cards_in_their_stops(garage, names, starts_wh):
+    await garage.start("ANA1", starts_wh[0])
+    await garage.start("BIA1", starts_wh[1], 2)
+    await garage.sample(names[0], starts_wh[0] + 6_000)
+    await garage.sample(names[1], starts_wh[1] + 1_000, 2)
+    await garage.stop(names[0], starts_wh[0] + 6_500)
+    await garage.stop(names[1], starts_wh[1] + 3_000)
+    assert (await garage.bills(), await garage.bills(SECOND)) == ([("ana", 6_500)], [("bia", 3_000)])
+
+
+@story
+async def test_a_stop_that_fits_two_charges_alike_ends_neither_and_is_kept(garage):
+    await garage.start("ANA1", 20_000)
+    await garage.start("BIA1", 20_500, 2)
+    await garage.stop(-1, 24_000)
+    assert (await garage.bills(), await garage.bills(SECOND)) == ([("ana", 0, "open")], [("bia", 0, "open")])
+    await garage.place.restart()
+    (entry,) = garage.place.node.stations.registry.stations["CP1"].unassigned
+    assert (entry.cause, entry.transaction_id, entry.last_wh, entry.stop_reason) == ("no-charge", "-1", 24_000, "Local")
+
+
+@pytest.mark.parametrize("reason", ["DeAuthorized", "Other"])
+@pytest.mark.parametrize("name", [-1, 0, 2**63 - 1])
+@pytest.mark.parametrize("starts_wh", [(20_000, 83_000), (20_000, 23_001), (20_000, 24_000), (0, 0)], ids=str)
+@story
+async def test_the_stop_of_a_refused_card_leaves_its_charge_at_the_other_connector(garage, starts_wh, name, reason):
+    running = await garage.start("ANA1", starts_wh[0])
+    await garage.sample(running, starts_wh[0] + 3_000)
+    await garage.start("ANA1", starts_wh[1], 2)
+    stop = await garage.stop(name, starts_wh[1], idTag="ANA1", reason=reason)
+    await garage.box.call("StopTransaction", **stop)
+    assert (await garage.bills(), await garage.bills(SECOND)) == ([("ana", 3_000, "open")], [("ana", 0)])
+    await garage.stop(name, starts_wh[0] + 7_000, idTag="ANA1")
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 7_000)], [])
+
+
+@pytest.mark.parametrize("other", ["has no point", "never started"])
+@story
+async def test_the_stop_of_a_charge_without_a_session_leaves_the_same_cards_charge(garage, other):
+    running = await garage.start("ANA1", 20_000)
+    await garage.sample(running, 23_000)
+    if other == "has no point":
+        await garage.start("ANA1", 24_000, 3)
+    await garage.stop(-1, 24_000 if other == "has no point" else 83_000, idTag="ANA1", reason="DeAuthorized")
+    assert await garage.bills() == [("ana", 3_000, "open")]
+    assert garage.unassigned() == [("no-point" if other == "has no point" else "no-charge", None)]
+
+
+@story
+async def test_the_stop_of_another_card_that_was_refused_ends_no_charge(garage):
+    await garage.one_connector()
+    await garage.start("ANA1", 20_000)
+    await garage.stop(-1, 21_000, idTag="STRANGER", reason="DeAuthorized")
+    assert await garage.bills() == [("ana", 0, "open")]
+
+
+@story
+async def test_a_station_that_keeps_one_id_for_both_connectors(garage):
+    await garage.start("ANA1", 20_000)
+    name = await garage.start("BIA1", 83_000, 2)
+    await garage.sample(name, 22_000)
+    await garage.sample(name, 84_000, 2)
+    await garage.stop(name, 23_000, idTag="ANA1")
+    await garage.stop(name, 85_000, idTag="BIA1")
+    assert (await garage.bills(), await garage.bills(SECOND)) == ([("ana", 3_000)], [("bia", 2_000)])
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize("late", ["reading", "second stop"])
+@story
+async def test_a_closed_bill_takes_nothing_of_the_next_charge(garage, late, restarts, version):
+    first = await garage.start("ANA1", 1_000)
+    await garage.later()
+    await garage.box.end(1_010)
+    second = await garage.start("BIA1", 1_010)
+    if restarts:
+        await garage.place.restart()
+        garage.box.connect()
+    await garage.later()
+    garage.box.transaction = first
+    await (garage.box.meter if late == "reading" else garage.box.end)(1_200)
+    assert await garage.bills() == [("ana", 10), ("bia", 190, "open")]
+    garage.box.transaction = second
+    await garage.box.end(1_300)
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 10), ("bia", 290)], [])
+
+
+@story
+async def test_a_station_that_never_takes_the_next_id_is_understood_by_the_card(garage):
+    first = await garage.start("ANA1", 1_000)
+    await garage.stop(first, 2_000, idTag="ANA1")
+    await garage.start("BIA1", 2_000)
+    await garage.sample(first, 3_000)
+    await garage.stop(first, 4_500, idTag="BIA1")
+    assert await garage.bills() == [("ana", 1_000), ("bia", 2_500)]
+
+
+@story
+async def test_a_second_stop_without_an_id_does_not_end_the_next_drivers_charge(garage):
+    await garage.one_connector()
+    await garage.start("ANA1", 1_000)
+    await garage.stop(-1, 2_000, idTag="ANA1")
+    await garage.start("BIA1", 2_000)
+    await garage.stop(-1, 3_000, idTag="ANA1")
+    await garage.stop(-1, 4_500, idTag="BIA1")
+    assert await garage.bills() == [("ana", 1_000), ("bia", 2_500)]
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("late", ["reading", "second stop"])
+@story
+async def test_energy_after_the_end_is_shown_and_not_billed(garage, late, version):
+    await garage.start("ANA1", 1_000)
+    await garage.box.end(2_000)
+    await garage.later()
+    for _ in range(2):
+        await (garage.box.meter if late == "reading" else garage.box.end)(2_700)
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 1_000)], [("after-end", 700)])
+    assert garage.place.warning().endswith("at connector 1 (700 Wh) is not billed: the charge that it names was over")
+
+
+@pytest.mark.parametrize("charges_between", [0, 2])
+@pytest.mark.parametrize("late_wh", [2_400, 2_500, 2_900])
+@story
+async def test_a_late_stop_bills_up_to_the_next_start_at_most(garage, late_wh, charges_between):
+    first = await garage.start("ANA1", 1_000)
+    await garage.sample(first, 2_000)
+    for number in range(charges_between):
+        await garage.stop(await garage.start("BIA1", 2_500 + 100 * number), 2_600 + 100 * number)
+    start_wh = 2_500 + 100 * charges_between
+    last = await garage.start("BIA1", start_wh)
+    await garage.sample(first, 2_800)
+    await garage.stop(first, late_wh)
+    await garage.stop(last, 5_000)
+    between = [("bia", 100)] * charges_between
+    assert await garage.bills() == [("ana", min(late_wh, 2_500) - 1_000), *between, ("bia", 5_000 - start_wh)]
+
+
+@story
+async def test_a_register_that_rises_without_a_charge_is_shown_until_a_bill_has_it(garage):
+    await garage.stop(await garage.start("ANA1", 1_000), 2_000)
+    await garage.sample(None, 2_050)
+    await garage.sample(None, 70_000, 0)
+    await garage.sample(None, 90_000, 0)
+    assert garage.unassigned() == []
+    await garage.sample(None, 3_000)
+    await garage.sample(None, 4_000)
+    assert garage.unassigned() == [("no-charge", 2_000)]
+    await garage.box.begin("BIA1", 2_000, ago_s=3_000)
+    await garage.box.end(4_000, ago_s=60)
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 1_000), ("bia", 2_000)], [])
+    assert garage.place.warning() is None
+
+
+@story
+async def test_a_charge_whose_start_was_lost_is_shown_until_its_stop_names_the_card(garage):
+    await garage.sample(4_711, 1_000)
+    await garage.sample(4_711, 3_000)
+    assert garage.unassigned() == [("no-charge", 2_000)]
+    await garage.stop(4_711, 3_500, idTag="ANA1")
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 2_500)], [])
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@story
+async def test_a_charge_at_a_connector_without_a_point_is_one_entry(garage, version):
+    await garage.start("ANA1", 1_000, 3)
+    await garage.later()
+    await garage.box.end(4_000)
+    await garage.box.end(4_000)
+    (entry,) = garage.place.node.stations.registry.stations["CP1"].unassigned
+    assert (entry.cause, entry.connector, entry.id_tag, entry.energy_wh) == ("no-point", 3, "ANA1", 3_000)
+
+
+@story
+async def test_of_too_many_entries_those_with_the_most_energy_stay(garage, caplog):
+    for number in range(205):
+        await garage.stop(await garage.start("ANA1", 10_000 * number, 3), 10_000 * number + 1_000 + number % 200)
+    assert len(garage.unassigned()) == 200
+    assert max(energy_wh for _, energy_wh in garage.unassigned()) == 1_199
+    assert caplog.text.count("no longer kept") == 5
+
+
+@pytest.mark.parametrize("start_wh", [0, 1_000])
+@story
+async def test_starts_with_the_same_hash_get_different_ids_and_their_repetitions_the_same(
+    garage, start_wh, monkeypatch
+):
+    monkeypatch.setattr(
+        "nodes.ocpp._matching.number_for", lambda text: int(text.split()[5]) + 1 if len(text.split()) > 5 else 1
+    )
+    starts = []
+    for number in range(3):
+        start = {
+            "connectorId": 1,
+            "idTag": "ANA1",
+            "meterStart": start_wh * (number + 1),
+            "timestamp": await garage.later(),
+        }
+        starts.append(start)
+        for _ in range(2):
+            assert (await garage.box.call("StartTransaction", **start))["transactionId"] == number + 1
+        await garage.stop(number + 1, start["meterStart"] + 700)
+    await garage.place.restart()
+    garage.box.connect()
+    assert [(await garage.box.call("StartTransaction", **each))["transactionId"] for each in starts] == [1, 2, 3]
+    assert await garage.bills() == [("ana", 700)] * 3
+
+
+def test_a_charge_that_began_before_the_upgrade_keeps_its_id(tmp_path):
+    with closing(sqlite3.connect(tmp_path / "server1.db")) as connection:
+        connection.executescript((Path(__file__).parents[1] / "store" / "schema_6.sql").read_text("utf-8"))
+        name, started_ms = connection.execute(
+            "select transaction_id, started_ms from session where ended_ms is null"
+        ).fetchone()
+
+    async def main(place):
+        box = await place.box()
+        start = {"connectorId": 1, "idTag": "TAG2", "meterStart": 7_000, "timestamp": time_text(started_ms)[:19] + "Z"}
+        garage = Garage(place, box)
+        await garage.stop(int(name), 10_000)
+        assert (await box.call("StartTransaction", **start))["transactionId"] == int(name)
+        assert await garage.bills("server1.centro-01") == [("ana", 6_000), ("rui", 3_000)]
+
+    play(tmp_path, main, started_ms + 1_900_000)
+
+
+async def event(garage, kind, number, samples, name="1", **more):
+    at = await garage.later()
+    values = [{"timestamp": at, "sampledValue": [sample]} for sample in samples]
+    payload = {"eventType": kind, "timestamp": at, "triggerReason": "ChargingStateChanged", "seqNo": number}
+    payload |= {"transactionInfo": {"transactionId": name}, "meterValue": values} | more
+    return await garage.box.call("TransactionEvent", **payload)
+
+
+def card(tag):
+    return {"evse": {"id": 1}, "idToken": {"idToken": tag, "type": "ISO14443"}}
+
+
+@pytest.mark.parametrize("version", [Version.V2_0_1])
+@pytest.mark.parametrize("was_ended", [True, False])
+@pytest.mark.parametrize("counts_from_0", [True, False])
+@pytest.mark.parametrize("card_comes_later", [True, False])
+@story
+async def test_an_id_that_a_station_uses_again_is_another_charge(
+    garage, version, was_ended, counts_from_0, card_comes_later
+):
+    for tag, start_wh in ("ANA1", 0 if counts_from_0 else 1_000), ("BIA1", 0 if counts_from_0 else 3_000):
+        await event(
+            garage, "Started", 0, [{"value": start_wh}], **({"evse": {"id": 1}} if card_comes_later else card(tag))
+        )
+        await event(garage, "Updated", 1, [{"value": start_wh}], **card(tag))
+        await event(garage, "Updated", 2, [{"value": start_wh + 2_000}])
+        if was_ended or tag == "BIA1":
+            await event(garage, "Ended", 3, [{"value": start_wh + 2_000}])
+    assert await garage.bills() == [("ana", 2_000), ("bia", 2_000)]
+
+
+@pytest.mark.parametrize("version", [Version.V2_0_1])
+@pytest.mark.parametrize(("start_wh", "samples_wh"), [(5_000, 0), (312_000, 0), (0, 5_000), (0, 312_000)])
+@story
+async def test_begin_and_end_decide_in_2_0_1(garage, version, start_wh, samples_wh):
+    def both(context, energy_wh):
+        return [
+            {"value": samples_wh + energy_wh, "context": "Sample.Periodic"},
+            {"value": start_wh + energy_wh, "context": context},
+        ]
+
+    await event(garage, "Started", 0, both("Transaction.Begin", 0), **card("ANA1"))
+    await event(garage, "Updated", 1, [{"value": samples_wh + 4_000}])
+    await event(garage, "Ended", 2, both("Transaction.End", 9_000))
+    assert await garage.bills() == [("ana", 9_000)]
+
+
+@pytest.mark.parametrize(("start_wh", "samples_wh"), [(5_000, 0), (0, 5_000), (0, 312_000)])
+@story
+async def test_the_samples_in_a_stop_do_not_override_it(garage, start_wh, samples_wh):
+    name = await garage.start("ANA1", start_wh)
+    at = await garage.later()
+    data = [{"timestamp": at, "sampledValue": [{"value": str(samples_wh + 9_000), "context": "Transaction.End"}]}]
+    await garage.stop(name, start_wh + 9_000, transactionData=data, timestamp=at)
+    assert await garage.bills() == [("ana", 9_000)]
+
+
+@pytest.mark.parametrize("version", [Version.V2_0_1])
+@story
+async def test_a_cost_of_0_is_sent_only_at_the_end_and_a_huge_multiplier_is_no_register(garage, version):
+    assert "totalCost" not in await event(garage, "Started", 0, [{"value": 1_000}], **card("ANA1"))
+    assert await event(garage, "Updated", 1, [{"value": 3, "unitOfMeasure": {"multiplier": 10**7}}]) == {}
+    assert await event(garage, "Ended", 2, [{"value": 1_000}]) == {"totalCost": 0}
