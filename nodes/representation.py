@@ -62,13 +62,14 @@ def _json_expression(member: Member, value: str) -> str:
     return dict_display(json_items(member.type, value)) if is_dataclass(member.type) else value
 
 
-def _json_with_witness(record: Any, variable: str) -> Callable[..., Json]:
+def _json_with_witness(record: Any, variable: str, *properties: str) -> Callable[..., Json]:
+    derived = {name: f"{variable}.{name}" for name in properties}
     witness = f"({variable}.epoch, {variable}.seq)"
-    return compiled(variable, dict_display(json_items(record, variable) | {"witness": witness}))
+    return compiled(variable, dict_display(json_items(record, variable) | derived | {"witness": witness}))
 
 
 _reservation_json: Callable[[Reservation], Json] = _json_with_witness(Reservation, "reservation")
-session_json: Callable[[Session], Json] = _json_with_witness(Session, "session")
+session_json: Callable[[Session], Json] = _json_with_witness(Session, "session", "stop_pending")
 """Return a charging session as JSON data."""
 spec_json: Callable[[PointSpec], Json] = compiled("spec", dict_display(json_items(PointSpec, "spec")))
 """Return a point's description as JSON data."""
@@ -135,6 +136,7 @@ def point_json(point: Point, now_ms: int) -> Json:
         "status": point.status(now_ms),
         "maintenance": point.maintenance,
         "fault": public_fault(point.fault),
+        "station_state": point.station_state,
         "next_free": {"start_ms": free.start_ms, "end_ms": point.calendar.next_start(free.start_ms)},
         "taken": _taken_json(point, now_ms),
         "session_id": None if point.session is None else point.session.id,

@@ -14,6 +14,7 @@ from nodes.domain.commands import (
     PlugIn,
     PrepareStop,
     ReportFault,
+    ReportStationState,
     Reserve,
     ReserveNow,
     StartReservation,
@@ -29,7 +30,7 @@ from nodes.records import Answer, CachedResponse, Witness
 from nodes.representation import affected_json, encode, json_bytes, point_json, windows_json
 from nodes.request import Action, Query, ReadCalendar, ReadReservation, ReadSession
 
-POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault)
+POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault, ReportStationState)
 """Commands whose response is the point itself."""
 
 _AFFECTED_MAX = 100

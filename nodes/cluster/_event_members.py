@@ -17,6 +17,7 @@ from nodes.domain.events import (
     SessionSettled,
     SessionStarted,
     SessionStopped,
+    StationStateChanged,
 )
 from nodes.domain.trip import TripAborted, TripBegun, TripCancelAsked, TripCancelEnded, TripConfirmed, TripSettled
 
@@ -28,6 +29,7 @@ _READING = ("session_id", "energy_wh", "cost_minor", "implausible_wh", "metered_
 PUBLIC: dict[type, tuple[str, ...]] = {
     PointCreated: ("spec",),
     PointChanged: ("spec", "maintenance", "fault"),
+    StationStateChanged: ("station_state",),
     ReservationReserved: (*_WINDOW, "open_ended"),
     ReservationPrepared: _WINDOW,
     ReservationConfirmed: ("reservation_id",),

@@ -15,6 +15,7 @@ from nodes.domain.events import (
     SessionSettled,
     SessionStarted,
     SessionStopped,
+    StationStateChanged,
 )
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
@@ -54,11 +55,19 @@ def apply(point: Point, event: Event, at_ms: int) -> Subject:
             return _prepared(point, event)
         case ReservationConfirmed():
             return _confirmed(point, event)
+        case PointCreated() | PointChanged() | StationStateChanged():
+            return _of_point(point, event, at_ms)
+
+
+def _of_point(point: Point, event: PointCreated | PointChanged | StationStateChanged, at_ms: int) -> Point:
+    match event:
         case PointCreated():
             point.spec, point.changed_ms = event.spec, at_ms
-            return point
         case PointChanged():
-            return _changed(point, event, at_ms)
+            _changed(point, event, at_ms)
+        case StationStateChanged():
+            point.station_state = event.station_state
+    return point
 
 
 def _changed(point: Point, event: PointChanged, at_ms: int) -> Point:

@@ -4,7 +4,7 @@ from typing import Annotated
 
 from nodes.domain.fields import Layout
 from nodes.domain.frozen import statically_frozen
-from nodes.domain.point import PointSpec
+from nodes.domain.point import PointSpec, StationState
 
 LATER = Layout(since=3)
 """Marks a field that was added later. While it is None, the fingerprint of a request is without it, because stored
@@ -202,6 +202,13 @@ class DropSession:
 
 
 @statically_frozen
+class ReportStationState:
+    """Record whether the point's charging station is ready for a car."""
+
+    station_state: StationState | None
+
+
+@statically_frozen
 class Tick:
     """Apply the next change that is due by time, such as a no-show or the end of a window."""
 
@@ -224,5 +231,6 @@ Command = (
     | BeginTransaction
     | ReportTransaction
     | DropSession
+    | ReportStationState
     | Tick
 )

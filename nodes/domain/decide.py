@@ -22,6 +22,7 @@ from nodes.domain.commands import (
     PlugIn,
     PrepareStop,
     ReportFault,
+    ReportStationState,
     ReportTransaction,
     Reserve,
     ReserveNow,
@@ -29,7 +30,14 @@ from nodes.domain.commands import (
     Stop,
     Tick,
 )
-from nodes.domain.events import Event, PointChanged, PointCreated, ReservationExtended, ReservationReleased
+from nodes.domain.events import (
+    Event,
+    PointChanged,
+    PointCreated,
+    ReservationExtended,
+    ReservationReleased,
+    StationStateChanged,
+)
 from nodes.domain.point import Point
 from nodes.domain.refusals import PointExists, PointInvalid, Refusal, UnknownPoint
 from nodes.domain.reservation import Reservation, ReservationStatus
@@ -71,6 +79,8 @@ def decide(point: Point, command: Command, now_ms: int) -> Decision:
             return trip_stop_rules.decide_stop(point, command, now_ms)
         case CreatePoint() | ChangePoint() | ReportFault() | ClearFault():
             return _by_operator(point, command, now_ms)
+        case ReportStationState():
+            return [] if command.station_state is point.station_state else [StationStateChanged(command.station_state)]
 
 
 def point_time_ms(point: Point, clock_ms: int) -> int:

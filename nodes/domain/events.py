@@ -5,7 +5,7 @@ added has a default, which it gets in older journals.
 from typing import ClassVar
 
 from nodes.domain.frozen import statically_frozen
-from nodes.domain.point import PointSpec
+from nodes.domain.point import PointSpec, StationState
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
 
@@ -26,6 +26,14 @@ class PointChanged:
     spec: PointSpec
     maintenance: bool
     fault: str | None
+
+
+@statically_frozen
+class StationStateChanged:
+    """The point's charging station went offline or came back, or its connector is no longer free, or free again."""
+
+    type: ClassVar[str] = "point.station_state"
+    station_state: StationState | None
 
 
 @statically_frozen
@@ -218,6 +226,7 @@ class SessionSettled:
 Event = (
     PointCreated
     | PointChanged
+    | StationStateChanged
     | ReservationReserved
     | ReservationPrepared
     | ReservationConfirmed
@@ -236,6 +245,7 @@ EVENT_TYPES: dict[str, type[Event]] = {
     for kind in (
         PointCreated,
         PointChanged,
+        StationStateChanged,
         ReservationReserved,
         ReservationPrepared,
         ReservationConfirmed,

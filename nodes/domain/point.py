@@ -96,6 +96,17 @@ class PointStatus(StrEnum):
     UNKNOWN = "UNKNOWN"
 
 
+class StationState(StrEnum):
+    """Why a point with a charging station isn't free, whatever is reserved. It doesn't prevent reservations."""
+
+    OFFLINE = "OFFLINE"
+    """The station isn't connected, or not accepted."""
+    UNAVAILABLE = "UNAVAILABLE"
+    """The station has switched the connector off, or itself."""
+    OCCUPIED = "OCCUPIED"
+    """A car is plugged in."""
+
+
 @dataclass(frozen=True, slots=True)
 class Location:
     """A point's coordinates (WGS 84, both or neither) and its address."""
@@ -176,6 +187,8 @@ class Point:
     """Sessions of stations that are over for this point, and whose end the station hasn't reported."""
     restored_ms: Annotated[Millis, IN_MEMORY] = 0
     """When the point was last put into service again: after maintenance, a fault, or a restart of its node."""
+    station_state: Annotated[StationState | None, Layout(since=7)] = None
+    """None: it has no charging station, or one that is ready for a car."""
 
     @property
     def out_of_service(self) -> PointStatus | None:
@@ -190,9 +203,11 @@ class Point:
             return out
         if self.session is not None:
             return PointStatus.CHARGING
+        if self.station_state not in (None, StationState.OCCUPIED):
+            return PointStatus.INOPERATIVE  # not UNKNOWN, which in gossip means that the point's node is leaving
         if self.calendar.conflict(now_ms, now_ms + 1) is not None:
             return PointStatus.RESERVED
-        return PointStatus.AVAILABLE
+        return PointStatus.AVAILABLE if self.station_state is None else PointStatus.BLOCKED
 
     def first(self) -> Reservation | None:
         """Return the reservation in force with the earliest window. Skips those in doubt, which time doesn't change."""

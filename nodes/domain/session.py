@@ -90,6 +90,11 @@ class Session:
         return self.station_id is not None and self.stop_reason is None
 
     @property
+    def stop_pending(self) -> bool:
+        """Whether it has ended at its point, and its station hasn't confirmed the stop: energy may still flow."""
+        return self.is_open and self.reason in ("driver", "window-over", "fault")
+
+    @property
     def has_closing_reading(self) -> bool:
         """Whether the session has ended, and its last reading is of its end or later."""
         return self.ended_ms is not None and self.metered_ms is not None and self.metered_ms >= self.ended_ms

@@ -8,8 +8,8 @@ from typing import Any
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import DropSession
-from nodes.domain.events import SessionMetered, SessionSettled, SessionStarted
-from nodes.domain.point import Point
+from nodes.domain.events import SessionMetered, SessionSettled, SessionStarted, StationStateChanged
+from nodes.domain.point import Point, StationState
 from nodes.domain.session import Session
 from nodes.domain.station import Registration, Station, canonical_tag
 from nodes.errors import NodeBusy, RequestError, StoreError
@@ -21,6 +21,7 @@ from nodes.ocpp.messages import ACCEPTING, Call, Dialect, status_in
 from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.schemas import CallFailed, Json, Version
 from nodes.ocpp.station import StationActor
+from nodes.ocpp.station_states import StationStates
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
 from nodes.ports import Clock, Store
@@ -39,7 +40,7 @@ class StationGateway:
     """Connects stations with the points of a node.
 
     What stations report becomes commands to points (``StationActor``), and so does what they leave unsaid
-    (``ForgottenCharges``). What happens to points becomes calls to stations (``Instructions``).
+    (``ForgottenCharges``, ``StationStates``). What happens to points becomes calls to stations (``Instructions``).
     """
 
     def __init__(
@@ -55,6 +56,8 @@ class StationGateway:
         self._check_history = check_history
         self.instructions = Instructions(self, server, clock)
         self._forgotten = ForgottenCharges(self, clock)
+        self._states = StationStates(self, server, clock, ask)
+        self.registry.on_point = self._states.update
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
         """Stations that have reported the states of their connectors to an earlier process of this node."""
@@ -63,7 +66,8 @@ class StationGateway:
         server.why_not_ready = self._why_not_ready
 
     def start(self) -> None:
-        """Give drivers who had started by app, when the node was stopped, the time to plug in."""
+        """Give stations the time to connect, and drivers who had started by app the time to plug in."""
+        self._states.start()
         for point_id in self.registry.connectors:
             point = self._server.point(point_id)
             if point is not None and point.session is not None and point.session.station_id is None:
@@ -95,6 +99,7 @@ class StationGateway:
         now_ms = actor.cards.connected_ms = self._clock.now_ms()
         self.registry.note(replace(station, protocol=version.value, last_seen_ms=now_ms))
         if station.registration is Registration.ACCEPTED:
+            self._states.update_station(station_id)
             self._clock.call_at_ms(now_ms + QUIET_MS, lambda: self._after_quiet(actor, connection))
         return connection
 
@@ -113,11 +118,15 @@ class StationGateway:
         """Ask for the states that the node lost in its restart: a station that connects again reports only what changes."""
         while 0 < (wait_ms := actor.status_ms + QUIET_MS - self._clock.now_ms()) <= QUIET_MS:
             await self._clock.sleep_s(wait_ms / 1000)  # it is reporting them, one by one
-        for each in station.connectors:
+        connectors = [each.connector for each in station.connectors]
+        was_unavailable = any(point.station_state is StationState.UNAVAILABLE for point in actor.connectors.points())
+        if was_unavailable and connection.version is Version.V1_6:
+            connectors.insert(0, 0)  # the whole station may be
+        for connector in connectors:
             if actor.has_booted or connection.ended.done():
                 return
-            is_missing = each.connector not in actor.status
-            if is_missing and await self.outcome(actor.id, actor.dialect.ask_status(each.connector)) is None:
+            is_missing = connector not in actor.status
+            if is_missing and await self.outcome(actor.id, actor.dialect.ask_status(connector)) is None:
                 return  # each call without a response delays the others
 
     def disconnected(self, station_id: str, connection: Connection) -> None:
@@ -128,6 +137,8 @@ class StationGateway:
             return
         if actor.connection is connection:
             actor.connection = None
+            if actor.record.registration is Registration.ACCEPTED:
+                self._states.on_disconnected(station_id)
         if not self._is_closed and actor.connection is None:  # afterwards nothing is written
             self.registry.note(replace(actor.record, last_seen_ms=self._clock.now_ms()))
 
@@ -159,6 +170,8 @@ class StationGateway:
         """Return why a start by app would not reach a car at a station that is connected, if it wouldn't."""
         if self._forgotten.is_doubted(point):
             return "the station hasn't reported the end of the last charge; try again in half a minute"
+        if point.station_state is StationState.UNAVAILABLE and point.out_of_service is None:
+            return "the station reports the connector as unavailable; choose another point"
         return None
 
     def _connector_of(self, point_id: str) -> tuple[StationActor, int, Point] | None:
@@ -190,6 +203,9 @@ class StationGateway:
 
     def on_boot(self, station: Station) -> None:
         """See ``StationHost.on_boot``."""
+        if self.actor(station.id).status.get(0) == "Unavailable":  # as it was for the restart
+            self.actor(station.id).status[0] = "Available"
+            self._states.update_station(station.id)
         for each in station.connectors:
             if (place := self._connector_of(each.point_id)) is not None and place[0].id == station.id:
                 self._forgotten.on_boot(*place)
@@ -201,7 +217,7 @@ class StationGateway:
             return
         for stamped in events:
             point_id, event = stamped.point_id, stamped.event
-            if point_id not in connectors or isinstance(event, SessionMetered):
+            if point_id not in connectors or isinstance(event, (SessionMetered, StationStateChanged)):
                 continue
             if isinstance(event, SessionStarted) and (place := self._connector_of(point_id)) is not None:
                 self._forgotten.on_started(*place)
@@ -239,6 +255,7 @@ class StationGateway:
         """See ``StationHost.on_status``."""
         if (place := self._connector_of(point_id)) is not None:
             self._forgotten.on_status(*place)
+        self._states.update(point_id)
         self.instructions.on_status(point_id)
 
     async def is_running(self, actor: StationActor, connector: int, session: Session) -> bool | None:

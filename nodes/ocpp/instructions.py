@@ -111,6 +111,8 @@ class Instructions:
         actor = self._gateway.actor(station_id)
         await self.stops.tell(actor, connector, point)  # first: a station starts nothing at a connector that charges
         told = self._told.setdefault(point_id, _Told())
+        if actor.connection is not None and actor.is_ready:
+            await self._take_back_reservation(actor, point, told)  # it would keep others from starting
         await self._tell_session(actor, connector, point, told)
         if actor.connection is None or not actor.is_ready:
             return
@@ -151,8 +153,8 @@ class Instructions:
             actor.warnings.warn(f"session {session.id}, started by app, has not begun: the station {why}")
             await self._gateway.drop(point, session)
 
-    async def _tell_reservation(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
-        """Let the station keep the connector for a reservation that begins soon, and take it back if it is cancelled."""
+    async def _take_back_reservation(self, actor: StationActor, point: Point, told: _Told) -> None:
+        """Free a connector that is kept for a reservation which is cancelled, or before which another driver charges."""
         wanted = self._soon(point, told)
         kept, has_old_card, told.has_old_card = told.reservation, told.has_old_card, False
         if kept is not None and (wanted is None or kept[0] != wanted.id or has_old_card):
@@ -160,6 +162,11 @@ class Instructions:
             is_used = point.session is not None and point.session.reservation_id == kept[0]
             if not is_used and self._clock.now_ms() < kept[2]:  # a station forgets what is used or over by itself
                 await self._gateway.call(actor.id, actor.dialect.cancel_reservation(kept[1]))
+
+    async def _tell_reservation(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
+        """Let the station keep the connector for a reservation that begins soon."""
+        await self._take_back_reservation(actor, point, told)
+        wanted = self._soon(point, told)
         if told.may_have_forgotten:
             told.reservation, told.may_have_forgotten = None, False
         if wanted is None or told.reservation is not None or told.refused == wanted.id:

@@ -35,6 +35,8 @@ class StationRegistry:
         """Station and connector of each point that has one."""
         self.closed: set[str] = set()
         """Points whose station may not charge."""
+        self.on_point: Callable[[str], None] = lambda _point_id: None
+        """Called with the id of a point whose station was changed or deleted by its operator."""
         self._journal = journal
         self._clock = clock
         self._by_driver: dict[str, str] = {}
@@ -87,9 +89,11 @@ class StationRegistry:
         before = self.stations.get(station.id)
         self.stations[station.id] = station
         self.connectors = {point: place for point, place in self.connectors.items() if place[0] != station.id}
-        if before is not None:
-            self.closed -= {each.point_id for each in before.connectors}
+        former = () if before is None else before.connectors
+        self.closed -= {each.point_id for each in former}
         self._index(station)
+        for each in (*former, *station.connectors):
+            self.on_point(each.point_id)
         await self._journal.flushed(self._journal.register(station))
         return station
 
@@ -102,6 +106,8 @@ class StationRegistry:
         self.connectors, self.closed = {}, set()  # a station that isn't accepted may share its points with another
         for each in self.stations.values():
             self._index(each)
+        for connector in station.connectors:
+            self.on_point(connector.point_id)
         await self._journal.flushed(self._journal.register(replace(station, is_deleted=True)))
 
     async def delete_card(self, card: Card) -> None:

@@ -17,8 +17,6 @@ from nodes.ports import Clock
 if TYPE_CHECKING:
     from nodes.ocpp.gateway import StationGateway
 
-_ENDED_HERE = ("driver", "window-over", "fault")
-"""Reasons of sessions that ended without their station, which has to be told."""
 _SETTLE_S = 5
 """How long a station takes to switch off. Energy that it reports later shows that it hasn't."""
 _PAUSES_S = (15, 30, 60, 120, 300)
@@ -115,8 +113,7 @@ def _still_charging(point: Point, station_id: str) -> Session | None:
     last = point.ended_session
     if last is None or last.station_id is None:  # a start by app that never began has followed it
         last = max(point.open_sessions.values(), key=lambda each: each.started_ms, default=None)
-    is_own = last is not None and last.station_id == station_id
-    return last if last is not None and is_own and last.is_open and last.reason in _ENDED_HERE else None
+    return last if last is not None and last.station_id == station_id and last.stop_pending else None
 
 
 def _may_flow(session: Session) -> str:

@@ -78,6 +78,9 @@ class StationHost(Protocol):
     def on_ready(self, station: Station) -> None:
         """The station has connected and may charge."""
 
+    def on_boot(self, station: Station) -> None:
+        """The station has booted, and may have forgotten its transactions."""
+
     def send_later(self, station_id: str, call: Call) -> None:
         """Send a call, after the response that is being made."""
 
@@ -295,6 +298,9 @@ class StationActor:
             self._registry.note(replace(known, last_seen_ms=now_ms))
         if station.registration is not Registration.ACCEPTED:
             self.knows = station.registration
+        else:
+            self.knows = None  # so that it is told everything again, as on a new connection
+            self._host.on_boot(station)
         interval_s = HEARTBEAT_S if station.registration is Registration.ACCEPTED else PENDING_S
         return dialect.booted(station.registration, now_ms, interval_s)
 

@@ -66,7 +66,7 @@ class PointIndex:
         now_ms = self._clock.now_ms()
         found: list[Json] = []
         candidates = self._by_id(filters, after) if filters.near is None else self._places.nearest(filters.near, after)
-        for point_id in candidates if filters.free is None else self._free(candidates, filters.free):
+        for point_id in candidates if filters.free is None else self._free(candidates, filters.free, now_ms):
             item = self._match(point_id, filters, now_ms)
             if item is not None:
                 if filters.near is not None:
@@ -101,11 +101,14 @@ class PointIndex:
             "witness": view.witness,
         }
 
-    def _free(self, point_ids: Iterator[str], window: Window) -> Iterator[str]:
+    def _free(self, point_ids: Iterator[str], window: Window, now_ms: int) -> Iterator[str]:
         """Yield the points that are in service and free then. It is the first filter, because it rejects the most."""
         start_ms, end_ms = window.start_ms, window.end_ms
+        is_soon = start_ms < now_ms + _STATION_STATE_HOLDS_MS
         for point_id in point_ids:
             known = self._known[point_id]
+            if is_soon and (known.data if isinstance(known, PointView) else known).station_state is not None:
+                continue
             if isinstance(known, PointView):
                 if known.busy is not None:
                     for busy_from_ms, busy_until_ms in known.busy:
@@ -191,6 +194,8 @@ class PointIndex:
             self._places.put(point_id, location.lat, location.lon)
 
 
+_STATION_STATE_HOLDS_MS = 900_000
+"""A point whose station is offline, unavailable or occupied is not expected to be free within that time."""
 _LAST = "\x7f"
 """Sorts after every character of an id."""
 _GONE = (NodeState.DEAD, NodeState.FORKED, NodeState.LEFT)

@@ -19,6 +19,7 @@ from nodes.domain.events import (
     SessionSettled,
     SessionStarted,
     SessionStopped,
+    StationStateChanged,
 )
 from nodes.domain.point import Point, PointSpec
 from nodes.domain.reservation import Reservation, ReservationStatus
@@ -166,6 +167,11 @@ def _point_changed(stamped: JournalEvent, event: PointChanged) -> Rows:
     return [(POINT_CHANGED, row | {"changed_ms": stamped.at_ms})]
 
 
+def _station_state(stamped: JournalEvent, event: StationStateChanged) -> Rows:
+    state = None if event.station_state is None else event.station_state.value
+    return [(event.type, {"row_id": stamped.point_id, "station_state": state})]
+
+
 def _reserved(stamped: JournalEvent, event: ReservationReserved) -> Rows:
     return [("reservation.reserved", _reserved_row(stamped, event))]
 
@@ -291,6 +297,7 @@ def _of(stamped: JournalEvent) -> Row:
 _ROWS: dict[type[Event], Callable[[JournalEvent, Any], Rows]] = {
     PointCreated: _point_created,
     PointChanged: _point_changed,
+    StationStateChanged: _station_state,
     ReservationReserved: _reserved,
     ReservationPrepared: _prepared,
     ReservationConfirmed: _confirmed,

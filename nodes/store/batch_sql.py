@@ -73,6 +73,7 @@ def changes() -> list[Change]:
         update_of("trip.settled", TRIPS, "settled"),
         update_of("trip.cancelling", TRIPS, "status", "cancel_asked", "outcomes"),
         update_of("trip.version", TRIPS, "epoch", "seq"),
+        update_of("point.station_state", POINTS, "station_state"),
         update_of("point.version", POINTS, "epoch", "seq", "updated_ms"),
         update_of("node", NODE, "ver"),
         _replace("station", STATIONS),

@@ -33,6 +33,7 @@ _PRICE = {"price_per_kwh_minor": _WHOLE, "currency": _TEXT}
 MEMBERS: dict[str, dict[str, tuple[type, ...]]] = {
     "point.created": {"spec": (dict,)},
     "point.changed": {"spec": (dict,), "maintenance": (bool,), "fault": _TEXT_OR_NONE},
+    "point.station_state": {"station_state": _TEXT_OR_NONE},
     "reservation.reserved": {
         "reservation_id": _TEXT,
         "driver_id": _TEXT,

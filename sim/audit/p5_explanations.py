@@ -154,7 +154,11 @@ def _possible_statuses(state: PointState) -> list[str]:
         return ["INOPERATIVE"]
     if state.running:
         return ["CHARGING"]
-    return ["AVAILABLE", "RESERVED"] if len(state.in_force) else ["AVAILABLE"]
+    station_state = None if state.point is None else state.point.station_state
+    if station_state in ("OFFLINE", "UNAVAILABLE"):
+        return ["INOPERATIVE"]
+    unreserved = "AVAILABLE" if station_state is None else "BLOCKED"
+    return [unreserved, "RESERVED"] if len(state.in_force) else [unreserved]
 
 
 def _window_taken(state: PointState, operation: Operation) -> Objection:

@@ -122,7 +122,7 @@ class PointState:
     def describe(self, event: Event) -> None:
         """Set the description from an event."""
         was_out = self.out_of_service
-        self.point = point_row(event)
+        self.point = point_row(event)._replace(station_state=None if self.point is None else self.point.station_state)
         if was_out and not self.out_of_service:
             self.restored_ms = event.at_ms
         terms = event.data["spec"]["terms"]
@@ -200,6 +200,13 @@ def _point_changed(state: PointState, event: Event) -> list[Anomaly]:
     found = _anomaly(event, "unknown", f"{state.id} is changed before it was created") if state.point is None else []
     state.describe(event)
     return found
+
+
+def _station_state(state: PointState, event: Event) -> list[Anomaly]:
+    if state.point is None:
+        return _anomaly(event, "unknown", f"{state.id} has a station before it was created")
+    state.point = state.point._replace(station_state=event.data["station_state"])
+    return []
 
 
 def _reserved(state: PointState, event: Event) -> list[Anomaly]:
@@ -441,6 +448,7 @@ def _end(
 _APPLY: dict[str, Callable[[PointState, Event], list[Anomaly]]] = {
     "point.created": _point_created,
     "point.changed": _point_changed,
+    "point.station_state": _station_state,
     "reservation.reserved": _reserved,
     "reservation.prepared": _reserved,
     "reservation.confirmed": _confirmed,

@@ -47,6 +47,8 @@ class PointRow(NamedTuple):
     epoch: int
     seq: int
     time_zone: str | None = None
+    station_state: str | None = None
+    """Not of the ``spec``: it has an event of its own."""
 
 
 class ReservationRow(NamedTuple):

@@ -18,7 +18,7 @@ from nodes.api.schemas.fields import (
 )
 from nodes.cluster.membership.reason import ReasonCode
 from nodes.domain.fields import Member
-from nodes.domain.point import Location, PointSpec, PointStatus, Terms
+from nodes.domain.point import Location, PointSpec, PointStatus, StationState, Terms
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip, TripStatus
@@ -73,6 +73,10 @@ class PointAnswer(ModelOf[_OfPoint, PointSpec, response_field]):
     status: PointStatus
     maintenance: bool
     fault: str | None
+    station_state: StationState | None = Field(
+        default=None,
+        description="why the point's charging station is not ready for a car; null: it is, or there is none. Reservations are taken all the same",
+    )
     next_free: NextFree
     taken: Taken | None = Field(default=None, description="null: neither in use nor reserved now")
     session_id: SessionId | None
@@ -150,6 +154,10 @@ class ReservationPage(HeldPageAnswer):
 class SessionAnswer(ModelOf[AnswerModel, Session, response_field]):
     """A charging session."""
 
+    stop_pending: bool = Field(
+        default=False,
+        description="it has ended, but its station hasn't confirmed the stop: energy may still flow, and is billed",
+    )
     witness: Witness
 
 

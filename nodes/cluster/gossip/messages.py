@@ -104,6 +104,7 @@ class Availability(ModelOf[_OfPoint, PointSpec, _gossip_field], TypedAs[PointSpe
     status: PointStatus = Field(strict=False)
     maintenance: bool
     fault: Annotated[str, Field(max_length=500)] | None
+    station_state: Annotated[str, Field(max_length=40)] | None = None
     next_free: Span
     taken: Taken | None = None
     session_id: Annotated[str, Field(max_length=200)] | None
@@ -319,6 +320,7 @@ def lasting(data: Availability) -> tuple[object, ...]:
         data.price_per_kwh_minor,
         data.maintenance,
         data.fault,
+        data.station_state,
         data.session_id,
         data.updated_ms,
         data.terms,

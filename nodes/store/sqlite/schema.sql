@@ -32,6 +32,7 @@ CREATE TABLE charging_point (
   epoch BIGINT NOT NULL,
   seq BIGINT NOT NULL,
   time_zone VARCHAR,
+  station_state VARCHAR,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

@@ -8,6 +8,7 @@ from nodes.domain.events import EVENT_TYPES, Event
 WRITTEN = {
     "point.created": "spec",
     "point.changed": "spec maintenance fault",
+    "point.station_state": "station_state",
     "reservation.reserved": "reservation_id driver_id start_ms end_ms price_per_kwh_minor currency created_ms",
     "reservation.prepared": (
         "reservation_id driver_id start_ms end_ms price_per_kwh_minor currency created_ms trip_id trip_stop trip_points"

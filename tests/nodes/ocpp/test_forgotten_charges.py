@@ -119,3 +119,20 @@ def test_the_same_driver_is_not_told_that_a_forgotten_session_has_started(tmp_pa
         assert box.last_tag() == "ANA1"
 
     play(tmp_path, story)
+
+
+@both_versions
+@pytest.mark.parametrize("resumes", [True, False])
+def test_a_boot_ends_the_session_unless_the_station_resumes_it(tmp_path: Path, version: Version, resumes: bool) -> None:
+    """The car is still plugged in either way."""
+
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, version)
+        box.replies["GetTransactionStatus"] = {"ongoingIndicator": resumes, "messagesInQueue": False}
+        await box.boot()
+        if resumes or not box.is_16:
+            await box.shows("Charging")
+        await sleep(35)
+        assert (await place.session(session_id))["status"] == ("ACTIVE" if resumes else "COMPLETED")
+
+    play(tmp_path, story)

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.domain.commands import Cancel, ChangePoint, PlugIn, ReserveNow, Stop
+from nodes.domain.commands import Cancel, ChangePoint, PlugIn, Reserve, ReserveNow, Stop
 from nodes.ocpp.schemas import Version
 from tests.nodes.ocpp.virtual_site import VERSIONS, VirtualSite, charging, play
 
@@ -129,5 +129,25 @@ def test_refused_calls_leave_a_warning(tmp_path: Path, version: Version) -> None
         assert place.warning() == "CancelReservation has failed: the station answered Rejected"
         await place.ask(ChangePoint(maintenance=True))
         assert place.warning() == "ChangeAvailability has failed: the station answered Rejected"
+
+    play(tmp_path, story)
+
+
+def test_a_connector_is_freed_for_a_driver_who_charges_before_a_reservation(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, now_ms = await place.box(), place.clock.now_ms()
+        await place.ask(Reserve("ana", now_ms + 800_000, now_ms + 3_600_000))
+        await place.ask(PlugIn("rui"))
+        assert [action for action, _ in box.calls] == ["ReserveNow", "CancelReservation", box.start_action]
+
+    play(tmp_path, story)
+
+
+def test_a_station_that_boots_hears_of_a_start_again(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await place.box()
+        await place.ask(PlugIn("ana"))
+        await box.boot()
+        assert len(box.heard(box.start_action)) == 2
 
     play(tmp_path, story)

@@ -19,6 +19,7 @@ from nodes.domain.commands import (
     Command,
     CreatePoint,
     DropSession,
+    ReportStationState,
     ReportTransaction,
     Reserve,
     Tick,
@@ -72,7 +73,16 @@ async def owner(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Owner
 async def test_every_kind_of_request_is_covered() -> None:
     """A new command must be added here, too, unless it only concerns a node's own stations."""
     there_are = set(get_args(Command)) | set(get_args(Query)) | set(get_args(TripAction))
-    assert set(KINDS) == there_are - {Tick, FindPoints, Ping, CallApi, BeginTransaction, ReportTransaction, DropSession}
+    assert set(KINDS) == there_are - {
+        Tick,
+        FindPoints,
+        Ping,
+        CallApi,
+        BeginTransaction,
+        ReportTransaction,
+        DropSession,
+        ReportStationState,
+    }
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.__name__)
