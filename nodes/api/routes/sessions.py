@@ -19,7 +19,8 @@ from nodes.principal import Role
 from nodes.request import BookingKind, ReadSession
 
 _FOR_CHARGERS = """id point_id reservation_id status started_ms ended_ms energy_wh implausible_wh cost_minor price_per_kwh_minor
-currency max_power_w max_energy_wh metered_ms reason stop_reason meter_start_wh meter_stop_wh witness""".split()  # noqa: SIM905 - shorter than one line for each
+currency max_power_w max_energy_wh metered_ms reason stop_reason stop_pending meter_start_wh meter_stop_wh
+witness""".split()  # noqa: SIM905 - shorter than one line for each
 """The members of a session that a charger reads. It can ask for any session, and their ids are public."""
 _ANONYMOUS = {"driver_id": "", "id_tag": None, "station_id": None, "transaction_id": None}
 """Members that the schema of a session requires."""
