@@ -7,6 +7,7 @@ import os
 import sys
 from collections.abc import Iterable
 from importlib import import_module
+from typing import Annotated
 
 import typer
 
@@ -127,12 +128,28 @@ def _application(names: Iterable[str]) -> typer.Typer:
 
 def _empty_application() -> typer.Typer:
     return typer.Typer(
-        callback=_no_options,  # without a callback, typer makes a single subcommand the command itself
+        callback=_options,  # without a callback, typer makes a single subcommand the command itself
         no_args_is_help=True,
         add_completion=False,
         pretty_exceptions_enable=False,
         help="A network of EV-charging servers, and the laboratory that tests it under load.",
     )
+
+
+def _print_version(is_wanted: bool) -> None:
+    if is_wanted:
+        from sim.cli.validate import version
+
+        version()
+        raise typer.Exit
+
+
+def _options(
+    _: Annotated[
+        bool, typer.Option("--version", "-V", callback=_print_version, is_eager=True, help="Print the version.")
+    ] = False,
+) -> None:
+    pass
 
 
 def _no_options() -> None:
