@@ -11,6 +11,8 @@ from nodes.documents.validation import Model, check
 
 MAX_BYTES = 32 * 1024 * 1024  # 20,000 OCPI locations with every optional field
 JSON_SUFFIXES = (".json", ".geojson")
+WORKBOOK_BEGINNINGS = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
+"""A ZIP archive (.xlsx, .ods), and a compound file (.xls, and all workbooks with a password)."""
 _CHARS_TO_DETECT = 4  # UTF-16 without a byte-order mark is recognised by its zeros
 
 
@@ -118,6 +120,8 @@ def parse_document(content: bytes | str, name: str) -> Document:
 
 
 def _decoded(content: bytes, name: str) -> str:
+    if content.startswith(WORKBOOK_BEGINNINGS):
+        fail(name, "expected YAML or JSON, found an Excel workbook or a ZIP archive; recarga show tells what it holds")
     encoding = json.detect_encoding(content) if len(content) >= _CHARS_TO_DETECT else "utf-8"
     if encoding.startswith("utf-16"):
         try:

@@ -37,6 +37,7 @@ _TOTAL = re.compile(
     r"|average|mean|mittelwert|durchschnitt|m[eé]dia|moyenne)\b",
     re.IGNORECASE,
 )
+_VALUE = re.compile(r"[-+\d\s.,:;|/]*\d[-+\d\s.,:;|/]*")
 _OFFSET = re.compile(r"(?:GMT|UTC)?([-+])(\d{2}):?(\d{2})?")
 _MONTHS = (
     "january",
@@ -113,6 +114,11 @@ def _is_ambiguous(text: str, mark: str) -> bool:
     return len(fraction) == 3 and fraction.isdigit() and 1 <= len(whole) <= 3 and not whole.startswith("0")
 
 
+def is_value(text: str) -> bool:
+    """Whether a cell holds a number, date or time; or several of them, if the separator was another one."""
+    return _VALUE.fullmatch(text) is not None
+
+
 def is_total(text: str) -> bool:
     """Whether a cell names a row that sums up others: ``Total``, ``Summe:``, ``Average``."""
     return _TOTAL.match(text) is not None
@@ -125,7 +131,7 @@ def moment(text: str, zone: tzinfo | None = None, order: DateOrder | None = None
     ``zone`` is that of times which don't name their own; ``order`` the column's, from ``date_order``. Raises ``ValueError``
     for other texts, for times without a zone, and for dates with two meanings.
     """
-    time = _read(text, order)
+    time = written_time(text, order)
     if time.tzinfo is not None:
         return time
     if zone is None:
@@ -133,8 +139,8 @@ def moment(text: str, zone: tzinfo | None = None, order: DateOrder | None = None
     return time.replace(tzinfo=zone)
 
 
-def _read(text: str, order: DateOrder | None) -> datetime:
-    """Return the time, without a zone if the text has none."""
+def written_time(text: str, order: DateOrder | None = None) -> datetime:
+    """Return the time as ``moment`` reads it, but without a zone if the text has none."""
     try:
         return datetime.fromisoformat(text)
     except ValueError:
@@ -181,9 +187,12 @@ def _with_clock(text: str, parts: re.Match[str], year: int, month: int, day: int
             raise ValueError(f"expected an hour from 1 to 12 before AM or PM, found {found(text)}")
         hour = hour % 12 + (12 if parts["half"] in "pP" else 0)
     zone = time_zone(parts["zone"]) if parts["zone"] else None
+    minute, second = int(parts["minute"] or 0), int(parts["second"] or 0)
     try:
-        return datetime(year, month, day, hour, int(parts["minute"] or 0), int(parts["second"] or 0), tzinfo=zone)
-    except ValueError as error:
+        if (hour, minute, second) == (24, 0, 0):
+            return datetime(year, month, day, tzinfo=zone) + timedelta(days=1)
+        return datetime(year, month, day, hour, minute, second, tzinfo=zone)
+    except (ValueError, OverflowError) as error:
         raise ValueError(f"expected a time, found {found(text)}: {error}") from error
 
 

@@ -1,18 +1,21 @@
 """JSON lists of flat objects, read as tables: a row for each object, a column for each key."""
 
 import json
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from typing import Any
 
 from nodes.documents.document import Document, parse_document
 from nodes.documents.parsing import MAX_DEPTH, fail, json_flaw
 from nodes.documents.problems import DocumentError, Path, Problem, dotted, one_line
-from nodes.documents.tables import Row, Table, encoding_of, parse_table, read_content
+from nodes.documents.tables import Row, Table, column_name, encoding_of, parse_table, read_content
+from nodes.documents.workbooks import is_workbook, parse_workbook
 
-_LIST_KEYS = ("_items", "sessions", "data", "items", "results")
+_LIST_KEYS = ("_items", "sessions", "data", "items", "results", "result", "cdrs", "transactions")
+_KEY_OF_SINGLE = "start_date_time"
+"""OCPI's CDRs and Sessions have it, which servers also send one at a time."""
 _LOCATED_BYTES = 4 * 1024 * 1024  # finding the positions of all values takes about a second
 
 
@@ -23,25 +26,57 @@ class JsonTable(Table):
     at: Path = ()
     """Where the list of objects is."""
     objects: list[dict[str, Any]] = field(default_factory=list)
+    is_single: bool = False
+    """Whether the only object is at ``at``, without a list."""
+    nested: tuple[Path, ...] = ()
+    """Of the last columns: where their values are in an object."""
+
+    def with_nested(self, names: Iterable[str]) -> "JsonTable":
+        """Return the table with a column for each name such as ``location.evses.0.uid`` that leads to a value in some object."""
+        paths = {
+            name: tuple(int(key) if key.isdecimal() else key for key in name.split("."))
+            for name in names
+            if "." in name and name not in self.header
+        }
+        there = {name: path for name, path in paths.items() if any(_cell(_at(item, path)) for item in self.objects)}
+        return replace(self, header=[*self.header, *there], nested=(*self.nested, *there.values()))
 
     def rows(self) -> Iterator[Row]:
         """Yield a row for each object: scalars as text; null, lists and mappings as empty cells."""
+        keys = self.header[: len(self.header) - len(self.nested)]
         for number, item in enumerate(self.objects, 1):
-            yield Row(number, [_cell(item.get(key)) for key in self.header])
+            yield Row(number, [_cell(item.get(key)) for key in keys] + [_cell(_at(item, path)) for path in self.nested])
+
+    def place(self, line: int) -> str:
+        """See ``Table.place``."""
+        return f"entry {line}"
 
     def problem(self, line: int, column: int | str | None, message: str) -> Problem:
         """Return a problem with the position of an object's value. The line 0 is the list."""
-        key = self.header[column] if isinstance(column, int) else column
-        path: Path = (*self.at, line - 1) if line else self.at
+        name = self.header[column] if isinstance(column, int) else column
+        item: Path = (*self.at, line - 1) if line and not self.is_single else self.at
+        path, text = item, dotted(item)
+        if name:
+            nested = dict(zip(reversed(self.header), reversed(self.nested), strict=False))
+            path = (*item, *nested.get(name, (name,)))
+            text = f"{text}.{column_name(name)}" if item else column_name(name)
         if len(self._content) <= _LOCATED_BYTES:
             with suppress(DocumentError):  # such as NaN, which isn't JSON
-                return _document(self._content, self.path).problem((*path, key) if key else path, message)
-        return Problem(self.path, 1, 1, dotted((*path, key) if key else path), one_line(message))
+                return replace(_document(self._content, self.path).problem(path, message), path=text)
+        return Problem(self.path, 1, 1, text, one_line(message))
 
 
-def read_records(path: str) -> Table:
-    """Read a CSV or TSV file, or a JSON list of objects, plain or gzip. Raises ``DocumentError``."""
+def read_records(
+    path: str, sheet: str | None = None, fits: Callable[[Table], bool] = bool, sheet_key: str = "sheet"
+) -> Table:
+    """Read a CSV or TSV file or a JSON list of objects, plain or gzip; or a sheet of a workbook, as ``parse_workbook``
+    chooses it. Raises ``DocumentError``.
+    """
     content = read_content(path)
+    if is_workbook(content):
+        return parse_workbook(content, path, sheet, fits, sheet_key)
+    if sheet is not None:
+        fail(path, f"{sheet_key}: the file is no workbook, and has no sheets")
     return parse_json_table(content, path) if is_json(content) else parse_table(content, path)
 
 
@@ -63,15 +98,34 @@ def parse_json_table(content: bytes, name: str) -> Table:
     except RecursionError:
         fail(name, f"expected at most {MAX_DEPTH} levels of nesting")
     at: Path = ()
-    if isinstance(data, dict):
-        key = next((key for key in _LIST_KEYS if isinstance(data.get(key), list)), None)
+    if isinstance(data, dict) and not _is_single(data):
+        key = next((key for key in _LIST_KEYS if isinstance(data.get(key), list) or _is_single(data.get(key))), None)
         if key is None:
             fail(name, f"expected a list of objects, or a mapping with one as {' or '.join(_LIST_KEYS)}")
         at, data = (key,), data[key]
+    is_single = _is_single(data)
+    if is_single:
+        data = [data]
     if not isinstance(data, list) or not all(isinstance(item, dict) for item in data):
         fail(name, "expected a list of objects", path=at)
     header = list(dict.fromkeys(key for item in data for key in item))
-    return JsonTable(name, header, 0, "", "utf-8", text.encode(), at, data)
+    return JsonTable(name, header, 0, "", "utf-8", text.encode(), at, data, is_single)
+
+
+def _is_single(data: object) -> bool:
+    return isinstance(data, dict) and _KEY_OF_SINGLE in data
+
+
+def _at(value: Any, path: Path) -> object:
+    """Return the value at a path; None if there is none."""
+    for step in path:
+        if isinstance(value, dict):
+            value = value.get(step)
+        elif isinstance(value, list) and isinstance(step, int) and step < len(value):
+            value = value[step]
+        else:
+            return None
+    return value
 
 
 def _cell(value: object) -> str:

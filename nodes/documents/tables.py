@@ -9,14 +9,14 @@ import re
 import unicodedata
 import zlib
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from itertools import islice
 from pathlib import Path as FilePath
-from typing import NamedTuple, NoReturn
+from typing import NamedTuple, NoReturn, Self
 
-from nodes.documents.problems import DocumentError, Problem, dotted, one_line
+from nodes.documents.problems import WHOLE_DOCUMENT, DocumentError, Problem, one_line
 from nodes.documents.table_cells import (
     DateOrder,
     DateOrderUnknownError,
@@ -24,6 +24,7 @@ from nodes.documents.table_cells import (
     TimeZoneUnknownError,
     date_order,
     decimal_mark,
+    is_value,
     moment,
     number,
     time_zone,
@@ -37,6 +38,7 @@ __all__ = [
     "Row",
     "Table",
     "TimeZoneUnknownError",
+    "column_name",
     "date_order",
     "decimal_mark",
     "encoding_of",
@@ -54,14 +56,13 @@ _SEPARATORS = ",;\t|"
 _SAMPLE_CHARS = 100_000  # enough for title rows, the header and some hundred rows
 _CHUNK_BYTES = 1024 * 1024
 _ROWS_COMPARED = 1_000
+_NAME_CHARS_MAX = 60
 _OTHER_CODE_PAGE = re.compile(
     rb"[\x80-\x9f\xa1-\xff]{3}"  # Cyrillic, Greek or Asian words
     rb"|[A-Za-z][\xa1-\xa9\xab-\xb4\xb8\xb9\xbb-\xbf][a-z\xe0-\xff]"  # a sign within a word: a letter of Central Europe
     rb"|[\xc3\xc5][\x80-\xbf][a-z]"  # a letter in UTF-8; another part of the file isn't
 )
 """What is hardly ever text in Windows-1252."""
-_VALUE = re.compile(r"[-+\d\s.,:;|/]*\d[-+\d\s.,:;|/]*")
-"""A number, date or time, or several of them, if the separator was another one."""
 _NOT_TEXT = {
     b"PK\x03\x04": "an Excel workbook or a ZIP archive; save the sheet as CSV",
     b"\xd0\xcf\x11\xe0": "an old Excel workbook; save the sheet as CSV",
@@ -87,16 +88,27 @@ class Table:
     separator: str
     encoding: str
     _content: bytes
+    warnings: tuple[str, ...] = field(default=(), kw_only=True)
+    """What of the file isn't in the table, such as other sheets."""
+    broken: dict[int, Problem] | None = field(default=None, kw_only=True, compare=False)
+    """See ``without_broken_rows``."""
+
+    def without_broken_rows(self) -> Self:
+        """Return a table whose ``rows()`` leaves out what isn't valid CSV, and collects that in ``broken``, by line."""
+        return replace(self, broken={})
 
     def rows(self) -> Iterator[Row]:
         """Yield the rows below the header, without empty ones and repeated headers. Raises ``DocumentError``."""
         width = len(self.header)
-        for line, cells in _parse(self.path, self._text(), self.separator):
+        for line, cells in _parse(self.path, self._text(), self.separator, self.broken):
             if line <= self.header_line or cells == self.header or not any(cells):
                 continue
             if len(cells) > width and any(cells[width:]):
                 message = f"the row has {len(cells)} cells, the header {width}; a cell with {self.separator!r} in it needs quotes"
-                raise self.error(line, None, message)
+                if self.broken is None:
+                    raise self.error(line, None, message)
+                self.broken[line] = self.problem(line, None, message)
+                continue
             yield Row(line, cells[:width] + [""] * (width - len(cells)))
 
     def column(self, index: int) -> Iterator[str]:
@@ -130,12 +142,16 @@ class Table:
             return None
         return marks.pop()
 
+    def place(self, line: int) -> str:
+        """Return a row's place as warnings name it: ``line 3``."""
+        return f"line {line}"
+
     def problem(self, line: int, column: int | str | None, message: str) -> Problem:
         """Return a problem with its place. ``column``: an index, or the name of a column that there isn't."""
         if isinstance(column, int):
             name = "".join(self.header[column : column + 1]) or f"column {column + 1}"
-            return Problem(self.path, line, column + 1, dotted((name,)), one_line(message))
-        return Problem(self.path, line, 1, dotted(() if column is None else (column,)), one_line(message))
+            return Problem(self.path, line, column + 1, column_name(name), one_line(message))
+        return Problem(self.path, line, 1, column_name(column or WHOLE_DOCUMENT), one_line(message))
 
     def error(self, line: int, column: int | str | None, message: str) -> DocumentError:
         """Return an error with that single problem."""
@@ -143,6 +159,12 @@ class Table:
 
     def _text(self) -> io.TextIOWrapper:
         return io.TextIOWrapper(io.BytesIO(self._content), encoding=self.encoding, newline="")
+
+
+def column_name(name: str) -> str:
+    """Return a column's name for a message: as it is written, but on one line, printable and short."""
+    text = "".join(char if char.isprintable() else "?" for char in one_line(name))
+    return text if len(text) <= _NAME_CHARS_MAX else f"{text[:_NAME_CHARS_MAX]}…"
 
 
 def simplified(name: str) -> str:
@@ -258,21 +280,41 @@ def _header(rows: list[Row]) -> Row | None:
     usual = lengths.most_common(1)[0][0] if lengths else 0
     for row in rows:
         filled = [cell for cell in row.cells if cell]
-        if len(row.cells) >= usual < 2 * len(filled) and len(filled) > 1 and not any(map(_VALUE.fullmatch, filled)):
+        if len(row.cells) >= usual < 2 * len(filled) and len(filled) > 1 and not any(map(is_value, filled)):
             return row
     return None
 
 
-def _parse(name: str, text: io.TextIOBase, separator: str) -> Iterator[Row]:
-    """Yield all rows, empty ones included. Raises ``DocumentError`` with the line where a broken row begins."""
-    reader = csv.reader(text, delimiter=separator, skipinitialspace=True, strict=True)
+def _parse(name: str, text: Iterable[str], separator: str, broken: dict[int, Problem] | None = None) -> Iterator[Row]:
+    """Yield all rows, empty ones included.
+
+    Raises ``DocumentError`` with the line where a broken row begins; or adds it to ``broken``, and goes on in the next line.
+    """
+    lines = iter(text)
+    of_row: list[str] = []
+    again: list[str] = []  # what an open quotation mark has taken into a broken row, the last line first
+
+    def next_line() -> str:
+        of_row.append(again.pop() if again else next(lines, ""))
+        return of_row[-1]
+
     line = 1
-    try:
-        for cells in reader:
-            yield Row(line, [cell.strip() for cell in cells])
-            line = reader.line_num + 1
-    except csv.Error as error:
-        _fail(name, f"no CSV: {error}; mostly a quotation mark isn't closed", line)
+    while True:
+        try:
+            for cells in csv.reader(iter(next_line, ""), delimiter=separator, skipinitialspace=True, strict=True):
+                yield Row(line, [cell.strip() for cell in cells])
+                line += len(of_row)
+                of_row.clear()
+        except csv.Error as error:
+            message = f"no CSV: {error}; mostly a quotation mark isn't closed"
+            if broken is None:
+                _fail(name, message, line)
+            broken[line] = Problem(name, line, 1, WHOLE_DOCUMENT, message)
+            again += reversed(of_row[1:])
+            of_row.clear()
+            line += 1
+        else:
+            return
 
 
 def _fail(name: str, message: str, line: int = 1) -> NoReturn:

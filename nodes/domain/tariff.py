@@ -1,6 +1,8 @@
 """Cost and energy in whole numbers: watt-hours, watts, and the currency's minor unit (cents, centavos)."""
 
 CURRENCY_PATTERN = r"^[A-Z]{3}$"
+NO_CURRENCY = "XXX"
+"""ISO 4217's code for none: of a simulated point whose price nobody has given."""
 _NO_MINOR_UNIT = frozenset("BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF".split())  # noqa: SIM905 - one line
 _THREE_DIGITS = frozenset("BHD IQD JOD KWD LYD OMR TND".split())  # noqa: SIM905
 

@@ -8,6 +8,8 @@ from nodes.points.places import Near
 
 _NAMED_MAX = 5
 """Points or tariffs that a note names."""
+UNUSABLE = "entries that can't be used are left out"
+"""The note about faults in a public register, which its user can't correct."""
 
 
 class Notes:
@@ -25,10 +27,11 @@ class Notes:
         return [f"{note} ({named(about)})" for note, about in self._about.items()]
 
 
-def named(names: Iterable[str]) -> str:
-    """Return the first names and the number of the others."""
+def named(names: Iterable[str], count: int | None = None) -> str:
+    """Return the first names and the number of the others. ``count``: of all, if ``names`` are only some."""
     every = list(names)
-    return ", ".join(every[:_NAMED_MAX]) + (f" and {len(every) - _NAMED_MAX:,} more" if every[_NAMED_MAX:] else "")
+    others = (count or len(every)) - _NAMED_MAX
+    return ", ".join(every[:_NAMED_MAX]) + (f" and {others:,} more" if others > 0 else "")
 
 
 def _now() -> datetime:
@@ -48,6 +51,8 @@ class Context:
     """Only points in this circle are read."""
     currency: str = "BRL"
     """Currency of prices that name none."""
+    is_currency_given: bool = False
+    """Whether ``currency`` is from the file's defaults."""
 
     def is_near(self, lat: object, lon: object) -> bool:
         """Whether a place is in the circle. One without valid coordinates is, so that it is reported."""

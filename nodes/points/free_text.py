@@ -135,6 +135,21 @@ _PER_KWH = re.compile(
 _FREE = re.compile(r"(FREE|GRATUITE?|GR[AÁ]TIS|GRATUIT[AO]|KOSTENLOS|KOSTENFREI|NO|0([.,]0+)?)\b(?!.*[1-9])")
 
 
+_DOLLARS = ("USD", "CAD", "AUD", "NZD", "SGD", "HKD", "TWD", "MXN", "ARS", "CLP", "COP", "UYU", "DOP", "BRL")
+"""Currencies that are written with ``$``."""
+_BEFORE_DOLLAR = {
+    "US": "USD", "C": "CAD", "CA": "CAD", "CAN": "CAD", "A": "AUD", "AU": "AUD", "NZ": "NZD", "S": "SGD", "HK": "HKD",
+    "NT": "TWD", "MX": "MXN", "MEX": "MXN",
+}  # fmt: skip
+
+
+def dollar_in(text: str) -> str | None:
+    """Return the currency that ``$`` means in a text, by letters before it (``CA$``) or a code (``$0.39 CAD``); else None."""
+    words = re.findall(r"([A-Z]+)(\$?)", text.upper())
+    named = (_BEFORE_DOLLAR.get(word, word) if sign else word for word, sign in words)
+    return next((code for code in named if code in _DOLLARS), None)
+
+
 def price_in(text: str) -> Price | None:
     """Return the price per kWh that a text names: ``0,39 €/kWh``, ``$0.45 per kWh``, ``free``.
 

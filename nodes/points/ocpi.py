@@ -71,6 +71,8 @@ def evses_of(document: Document, problems: list[Problem], notes: Notes | None = 
                 problems.append(document.problem(at, f"expected an EVSE, found {found(evse)}"))
             elif evse.get("status") not in NOT_IN_SERVICE:
                 in_service.append((at, evse))
+            elif notes is not None:
+                notes.add("EVSEs that are planned or removed are left out", str(evse.get("uid") or evse.get("evse_id")))
         for at, evse in in_service:
             yield Evse(at, evse, location_at, location, len(in_service) == 1)
 

@@ -43,6 +43,7 @@ def read_open_charge_map(document: Document, context: Context) -> Iterator[Draft
         place = _get(given, "AddressInfo")
         name = str(_get(given, "ID") or _get(given, "UUID"))
         if _whole(_get(given, "StatusTypeID")) in _GONE_IDS:
+            context.notes.add("stations that are planned, removed or listed twice are left out", name)
             continue
         if not isinstance(place, dict) or amount_in(_get(place, "Latitude")) is None:
             context.notes.add("stations without coordinates are left out", name)
@@ -54,8 +55,10 @@ def read_open_charge_map(document: Document, context: Context) -> Iterator[Draft
         town = " ".join(str(text) for key in ("Postcode", "Town") if (text := _get(place, key)))
         address = ", ".join(str(text) for text in (_get(place, "AddressLine1"), town) if text)
         lat, lon = amount_in(_get(place, "Latitude")), amount_in(_get(place, "Longitude"))
-        price = price_in(str(_get(given, "UsageCost") or ""))
-        station = Station(at, name, _get(place, "Title"), lat, lon, plugs, address=address, price=price)
+        cost = str(_get(given, "UsageCost") or "")
+        station = Station(
+            at, name, _get(place, "Title"), lat, lon, plugs, address=address, price=price_in(cost), price_text=cost
+        )
         yield from drafts_of(document, station, context)
 
 

@@ -81,7 +81,8 @@ def _station(at: Path, name: str, tags: dict[str, Plain], place: tuple[Plain, Pl
     street = " ".join(str(tags[key]) for key in ("addr:street", "addr:housenumber") if key in tags)
     town = " ".join(str(tags[key]) for key in ("addr:postcode", "addr:city") if key in tags)
     called = next((tags[key] for key in ("name", "brand", "network", "operator") if tags.get(key)), name)
-    price = price_in(str(tags.get("charge") or tags.get("charge:conditional") or ""))
+    charge = str(tags.get("charge") or tags.get("charge:conditional") or "")
+    price = price_in(charge)
     if price is None and tags.get("fee") == "no":
         price = Price(Decimal(0), None)
     capacity = _count(tags.get("capacity"))
@@ -93,6 +94,7 @@ def _station(at: Path, name: str, tags: dict[str, Plain], place: tuple[Plain, Pl
         plugs or [Plug(None, power_in(str(tags.get("charging_station:output", ""))), capacity or 1)],
         address=", ".join(text for text in (street, town) if text),
         price=price,
+        price_text=charge,
     )
 
 

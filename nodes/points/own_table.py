@@ -3,7 +3,6 @@
 import re
 from collections.abc import Iterator
 from contextlib import suppress
-from pathlib import Path as FilePath
 
 from nodes.documents import Path, Plain, Problem
 from nodes.documents.problems import found
@@ -13,11 +12,10 @@ from nodes.domain.fields import MAX_POWER_W
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
 from nodes.domain.tariff import minor_digits
-from nodes.points.columns import Column
+from nodes.points.columns import SYMBOLS, Column
 from nodes.points.context import Context
 from nodes.points.draft import Draft, exact
 from nodes.points.free_text import Price, combo_at, connectors_in, degrees_mark, power_in, price_in, read_amount
-from nodes.points.source import DEFAULTS_ADVICE
 from nodes.points.stations import MAX_PER_STATION, Plug, Station, drafts_of
 from nodes.points.table_document import TableDocument
 
@@ -61,7 +59,9 @@ def read_own_table(
     seen: dict[str, int] = {}
     for row in table.rows():
         if reader.is_total(row):
-            context.notes.add("rows without a place and a connector, such as totals, are left out", f"line {row.line}")
+            context.notes.add(
+                "rows without a place and a connector, such as totals, are left out", table.place(row.line)
+            )
             continue
         station = reader.station(row)
         if "id" not in columns:  # several points of a site mostly have its name
@@ -98,6 +98,7 @@ class _Reader:
         self._table: Table = document.table
         self._columns = columns
         self._problems = problems
+        self._needs_connector = "connector" not in defaults
         place = columns.get("latitude")
         of_degrees = None if place is None else degrees_mark(self._table, place.index)
         self._marks = {"latitude": of_degrees, "longitude": of_degrees} | {
@@ -109,12 +110,21 @@ class _Reader:
         self._unit_w = (power and power.unit_w) or self._unit()
         self._has_default_currency = "currency" in defaults
         self._usual_currency = None if self._has_default_currency else self._only_currency()
+        self._about_prices = ""
+        """The name of their column, and one of its cells with ``$``: both may say the currency of other cells."""
+        if (price := columns.get("price")) is not None:
+            with_dollar = (text for text in self._table.column(price.index) if "$" in text and self._usual_currency)
+            self._about_prices = f"{self._table.header[price.index]} {next(with_dollar, '')}"
 
     def is_total(self, row: Row) -> bool:
-        """Whether a row sums up others: it has no place, no connector, and no name but one such as 'Total'."""
-        if any(self._text(row, name) for name in ("latitude", "longitude", "coordinates", "connector")):
+        """Whether a row sums up others or holds units: it has no connector, and no name but one such as 'Total'."""
+        if self._text(row, "connector"):
             return False
-        return not (self._text(row, "id") or self._text(row, "name")) or any(map(is_total, row.cells))
+        name = self._text(row, "id") or self._text(row, "name")
+        place = "".join(self._text(row, each) for each in ("latitude", "longitude", "coordinates"))
+        if re.search(r"\d", place):  # a spreadsheet sums up degrees, too
+            return self._needs_connector and is_total(name)
+        return not simplified(name) or any(map(is_total, row.cells))
 
     def station(self, row: Row) -> Station:
         self._faulty = set[str]()
@@ -137,6 +147,7 @@ class _Reader:
             is_public=False,
             faulty=self._faulty,
             origins=self._origins(row),
+            price_text=f"{self._text(row, 'price')} {self._text(row, 'currency')} {self._about_prices}",
         )
 
     def _origins(self, row: Row) -> dict[str, Path]:
@@ -227,13 +238,13 @@ class _Reader:
     def _currency(self, row: Row) -> str | None:
         """Return the currency of a row's price: its own, the column's, or the only one that other rows name."""
         price = self._columns.get("price")
-        return self._text(row, "currency").upper() or (price and price.currency) or self._usual_currency
+        return _code(self._text(row, "currency")) or (price and price.currency) or self._usual_currency
 
     def _only_currency(self) -> str | None:
         """Return the currency that rows name; None if there is none, or several."""
         named = set[str]()
         if (column := self._columns.get("currency")) is not None:
-            named.update(text.upper() for text in self._table.column(column.index))
+            named.update(map(_code, self._table.column(column.index)))
         if (column := self._columns.get("price")) is not None:
             prices = (_written_price(text) for text in self._table.column(column.index) if not _AMOUNT.fullmatch(text))
             named.update(price.currency for price in prices if price is not None and price.currency)
@@ -255,11 +266,12 @@ class _Reader:
         else:
             self._fault(row, "price", f"expected a price per kWh such as 0.39, found {found(text)}")
             return None
-        if not (price.currency or currency or self._has_default_currency):
-            advice = DEFAULTS_ADVICE.format(file=FilePath(self._table.path).name, key="currency")
-            message = f"the currency of prices isn't given, and assumed to be {self._default_currency}; add a column currency, or {advice}"
-            self._notes.add(message, self._text(row, "id") or self._text(row, "name"))
         return price
+
+
+def _code(text: str) -> str:
+    """Return the code of the currency in a cell, which may hold its sign."""
+    return SYMBOLS.get(text.upper(), text.upper())
 
 
 def _written_price(text: str) -> Price | None:

@@ -13,8 +13,9 @@ from nodes.documents import Document, DocumentError, Plain, Problem, check
 from nodes.documents.problems import found, suggestion
 from nodes.documents.validation import split_field
 from nodes.domain.point import Connector, PointSpec
-from nodes.points.context import Context, named
-from nodes.points.draft import USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
+from nodes.domain.tariff import NO_CURRENCY
+from nodes.points.context import UNUSABLE, Context, named
+from nodes.points.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
 from nodes.points.geojson import FEATURES_KEY, read_geojson
 from nodes.points.native import POINTS_KEY, EntryModel, read_native
 from nodes.points.ocpi import LOCATION_KEYS, is_location, read_ocpi
@@ -86,7 +87,8 @@ def points_of(document: Document) -> list[PointEntry]:
 def _read(source: Source, context: Context) -> PointsFile:
     document, problems = source.document, list[Problem]()
     defaults = defaults_of(document, problems) | source.defaults(problems)
-    context = replace(context, near=source.near, currency=str(defaults.get("currency", "BRL")))
+    currency = str(defaults.get("currency", context.currency)).upper()
+    context = replace(context, near=source.near, currency=currency, is_currency_given="currency" in defaults)
     kind, found_drafts = _drafts(source, defaults, problems, context)
     drafts, count = [], 0
     for draft in found_drafts:
@@ -103,21 +105,23 @@ def _read(source: Source, context: Context) -> PointsFile:
     for draft in drafts:
         draft.fill(defaults)
     drafts = [draft for draft in _without_repeats(drafts, context) if _complete(draft, lacking, context)]
-    entries = [_entry(draft, problems) for draft in drafts]
+    drafts = _without_few_lacking(drafts, lacking, context)
+    entries = _entries(drafts, problems, context)
     problems += _lacking_problems(lacking)
     problems += _duplicates(drafts)
     if problems:
         raise DocumentError(problems)
-    found_entries = [entry for entry in entries if entry is not None]
     unusual = (
-        power_warning({entry.slug: entry.spec.max_power_w for entry in found_entries}),
-        _connector_warning(found_entries),
-        _price_warning(found_entries),
+        power_warning({entry.slug: entry.spec.max_power_w for entry in entries}),
+        _connector_warning(entries),
+        _price_warning(entries),
     )
-    warnings = [*context.notes.texts(), *(warning for warning in unusual if warning)]
-    return PointsFile(found_entries, kind, warnings, source.column_names(), source.ignored_columns())
+    of_table = document.table.warnings if isinstance(document, TableDocument) else ()
+    warnings = [*of_table, *context.notes.texts(), *(warning for warning in unusual if warning)]
+    return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns())
 
 
+_RARE_SHARE = 0.1
 _ASSUMED = {
     "max_power_w": "the power isn't given, and assumed by the connector",
     "price_per_kwh_minor": "the price isn't given, and assumed to be 0",
@@ -155,13 +159,72 @@ def _complete(draft: Draft, lacking: dict[str, list[Draft]], context: Context) -
         elif draft.usual is not None:
             lacking.setdefault(key, []).append(draft)
             draft.faulty.add(key)
+    if context.assumes and draft.fields.get("price_per_kwh_minor") == 0:
+        draft.fields.setdefault("currency", NO_CURRENCY)
     return True
+
+
+def _without_few_lacking(drafts: list[Draft], lacking: dict[str, list[Draft]], context: Context) -> list[Draft]:
+    """Leave out the entries of a public register that lack what nearly all others have, and take them out of ``lacking``.
+
+    What many lack is for the user to add.
+    """
+    left_out = set[int]()
+    for key, those in list(lacking.items()):
+        entries = len({draft.at for draft in those})  # a station may have many points
+        is_rare = len(those) < len(drafts) and entries <= max(1, len(drafts) * _RARE_SHARE)
+        if is_rare and those[0].is_public:
+            for draft in lacking.pop(key):
+                context.notes.add(
+                    f"points without {key} are left out; defaults can give it", str(draft.fields.get("id"))
+                )
+                left_out.add(id(draft))
+    return [draft for draft in drafts if id(draft) not in left_out]
+
+
+def _entries(drafts: list[Draft], problems: list[Problem], context: Context) -> list[PointEntry]:
+    """Return the entries of the valid drafts, and add the problems of the others.
+
+    Faults in a public register only leave their entries out, unless none remains. Those of the user's defaults never do.
+    """
+    entries, unusable = [], list[Problem]()
+    for draft in drafts:
+        own = list[Problem]()
+        entry = _entry(draft, own)
+        if own and draft.is_public and not any(problem.path.startswith(DEFAULTS_KEY) for problem in own):
+            context.notes.add(UNUSABLE, f"line {own[0].line}: {own[0].message}")
+            unusable += own
+            continue
+        problems += own
+        if entry is not None:
+            entries.append(entry)
+            _note_currency(draft, entry, context)
+    if not entries:
+        problems += unusable
+    return entries
+
+
+def _note_currency(draft: Draft, entry: PointEntry, context: Context) -> None:
+    """Add a note if a price has the default currency. In Brazil, which it is for, only for tables and registers."""
+    spec = entry.spec
+    if "currency" in draft.fields or not spec.price_per_kwh_minor:
+        return
+    lat, lon = spec.location.lat, spec.location.lon
+    is_in_brazil = lat is not None and lon is not None and -34 < lat < 6 and -74 < lon < -32
+    if draft.usual is not None:
+        advice = DEFAULTS_ADVICE.format(file=FilePath(draft.document.path).name, key="currency")
+        advice = advice if draft.is_public else f"add a column currency, or {advice}"
+    elif is_in_brazil:
+        return
+    else:
+        advice = "add currency to defaults"
+    context.notes.add(f"the currency of prices isn't given, and assumed to be {spec.currency}; {advice}", entry.slug)
 
 
 def _lacking_problems(lacking: dict[str, list[Draft]]) -> Iterable[Problem]:
     """Yield one problem for each field that entries of a register lack, however many those are."""
     for name, drafts in lacking.items():
-        names = named(str(draft.fields.get("id")) for draft in drafts)
+        names = named(str(draft.fields.get("id", "no id")) for draft in drafts)
         document = drafts[0].document
         advice = DEFAULTS_ADVICE.format(file=FilePath(document.path).name, key=name)
         yield document.problem(drafts[0].at, f"{name} is missing ({names}); {advice}")

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from nodes.documents.tables import DecimalMark, Row, Table
 from nodes.domain.point import Connector
-from nodes.points.context import Context
+from nodes.points.context import UNUSABLE, Context
 from nodes.points.draft import Draft
 from nodes.points.free_text import MOST_KW, amount_in, connectors_in, degrees_mark, power_in, price_in, without_fraction
 from nodes.points.stations import Plug, Station, drafts_of
@@ -69,14 +69,17 @@ def read_register(document: TableDocument, register: Register, context: Context)
     for row in document.table.rows():
         cells.row = row
         station = register.read(cells)
+        place = document.table.place(row.line)
         if station is None:
-            continue
-        if not station.plugs:
-            context.notes.add("rows without a connector that points can have are left out", f"line {row.line}")
+            context.notes.add("rows of stations that are out of service or for other fuels are left out", place)
+        elif not station.plugs:
+            context.notes.add("rows without a connector that points can have are left out", place)
         elif not station.lat or not station.lon:
-            context.notes.add("rows without coordinates are left out", f"line {row.line}")
+            context.notes.add("rows without coordinates are left out", place)
         else:
             yield from drafts_of(document, station, context)
+    for line, problem in sorted((document.table.broken or {}).items()):
+        context.notes.add(UNUSABLE, f"{document.table.place(line)}: {problem.message.partition(';')[0]}")
 
 
 _FRENCH_SOCKETS = {
@@ -105,6 +108,7 @@ def _french(cells: Cells) -> Station:
         address=cells.text("adresse_station"),
         price=price_in("free" if is_free else cells.text("tarification")),
         currency="EUR",
+        price_text=cells.text("tarification"),
     )
 
 
@@ -159,8 +163,9 @@ def _american(cells: Cells) -> Station | None:
     for column, usual_w in _LEVEL_W.items():
         count = cells.number(column)
         known = next((each for each in (_AMERICAN_AC if usual_w else _AMERICAN_DC) if each[0] in types), None)
-        if count and known is not None:
+        if count is not None and count >= 1 and known is not None:
             plugs.append(Plug(known[1], power_in(cells.text(known[2])) or usual_w, int(count)))
+    currency = "CAD" if cells.text("Country") == "CA" else "USD"
     street, town = cells.text("Street Address"), cells.text("City")
     state = " ".join(filter(None, (cells.text("State"), cells.text("ZIP"))))
     return Station(
@@ -172,7 +177,8 @@ def _american(cells: Cells) -> Station | None:
         plugs,
         address=", ".join(filter(None, (street, town, state))),
         price=price_in(cells.text("EV Pricing")),
-        currency="CAD" if cells.text("Country") == "CA" else "USD",
+        currency=currency,
+        price_text=f"{cells.text('EV Pricing')} {currency}",
     )
 
 

@@ -9,7 +9,8 @@ from pydantic import BaseModel, ConfigDict, Field
 
 from nodes.documents import Document, DocumentError, Plain, Problem, read_document
 from nodes.documents.table_json import read_records
-from nodes.documents.tables import read_table
+from nodes.documents.tables import Table, read_table
+from nodes.documents.workbooks import is_workbook
 from nodes.points.columns import Column, columns_of, fields_of
 from nodes.points.draft import defaults_of
 from nodes.points.ocpi import is_location
@@ -21,6 +22,8 @@ FILE_KEY = "file"
 DEFAULTS_ADVICE = "give it in another points file: {{file: {file}, defaults: {{{key}: …}}}}"
 NEAR_ADVICE = "take a part of it by another one: {{file: {file}, near: {{lat: …, lon: …, radius_m: 5000}}}}"
 _TABLE_SUFFIXES = (".csv", ".tsv", ".tab", ".csv.gz", ".tsv.gz")
+_WORKBOOK_SUFFIXES = (".xlsx", ".xlsm", ".xlsb", ".xls", ".ods")
+_SHEET_KEY = "the key sheet of a points file that names this one"
 _DOCUMENT_SUFFIXES = (".json", ".geojson", ".yaml", ".yml")
 
 _PLACES = ({"latitude", "longitude"}, {"coordinates"})
@@ -49,6 +52,8 @@ class SourceModel(_Strict):
 
     file: Annotated[str, Field(min_length=1)]
     """Relative to this one."""
+    sheet: Annotated[str, Field(min_length=1)] | None = None
+    """Of a workbook with several tables of points."""
     defaults: dict[str, object] = {}
     near: NearModel | None = None
     columns: dict[Option, str] = {}
@@ -98,7 +103,8 @@ def open_points_file(path: str | os.PathLike[str]) -> Source:
     if not isinstance(root, dict) or FILE_KEY not in root or "points" in root:
         return Source(document)
     given = document.validate(SourceModel)
-    named = _open(str(FilePath(path).parent / given.file))
+    name = str(FilePath(path).parent / given.file)
+    named = _open(name) if given.sheet is None else TableDocument(read_records(name, given.sheet))
     if isinstance(named.data, dict) and FILE_KEY in named.data and "points" not in named.data:
         raise document.error((FILE_KEY,), "expected a file with points, found one that names another file")
     if given.columns and not isinstance(named, TableDocument):
@@ -113,21 +119,23 @@ def open_points_file(path: str | os.PathLike[str]) -> Source:
 def _table(document: TableDocument, adds: Document | None, near: Near | None, columns: dict[str, str]) -> Source:
     register = None if columns else register_of(document.table)
     if register is not None:
-        return Source(document, adds, near, register=register)
+        return Source(TableDocument(document.table.without_broken_rows(), adds), adds, near, register=register)
     return Source(document, adds, near, columns_of(document.table, columns))
 
 
 def files_of(path: str | os.PathLike[str]) -> list[str]:
     """Return the points file and the file that it names, if there is one."""
     name = os.fspath(path)
-    root = None if name.lower().endswith(_TABLE_SUFFIXES) else _open(name).data
+    root = None if name.lower().endswith(_TABLE_SUFFIXES + _WORKBOOK_SUFFIXES) else _open(name).data
     inner = root.get(FILE_KEY) if isinstance(root, dict) and "points" not in root else None
     return [name, str(FilePath(name).parent / inner)] if isinstance(inner, str) else [name]
 
 
 def _open(name: str) -> Document:
     """Return the document, or the table if the name says so, or the content is a list of rows or neither YAML nor JSON."""
-    if name.lower().endswith(_TABLE_SUFFIXES):
+    if _is_workbook(name):
+        return TableDocument(read_records(name, None, has_places, _SHEET_KEY))
+    if name.lower().endswith(_TABLE_SUFFIXES + _WORKBOOK_SUFFIXES):  # some programs call their CSV .xls
         return TableDocument(read_table(name))
     must_be_document = name.lower().endswith(_DOCUMENT_SUFFIXES)
     document = None
@@ -144,6 +152,19 @@ def _open(name: str) -> Document:
         return TableDocument(read_table(name))
     except DocumentError:
         return document or read_document(name)
+
+
+def _is_workbook(name: str) -> bool:
+    try:
+        with FilePath(name).open("rb") as file:
+            return is_workbook(file.read(8))
+    except (OSError, ValueError):  # the other readers say why
+        return False
+
+
+def has_places(table: Table) -> bool:
+    """Whether a table has columns with coordinates, or is a public register."""
+    return any(fields_of(table.header) >= place for place in _PLACES) or register_of(table) is not None
 
 
 def _are_rows(data: Plain) -> bool:

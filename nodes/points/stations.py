@@ -3,13 +3,14 @@
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from decimal import ROUND_HALF_UP
 
 from nodes.documents import Document, Path, Plain
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
 from nodes.domain.point import Connector
 from nodes.points.context import Context
 from nodes.points.draft import Draft, rounded_minor_units
-from nodes.points.free_text import Price, without_fraction
+from nodes.points.free_text import Price, dollar_in, without_fraction
 
 MAX_PER_STATION = 1_000
 """Most charging points of a station: the largest have some hundred."""
@@ -66,6 +67,8 @@ class Station:
     """Fields of a point that have a problem already."""
     origins: dict[str, Path] = field(default_factory=dict)
     """Where values were read, by their names here; others are at ``at``."""
+    price_text: str = ""
+    """All that the file says of the price and its currency, to tell which dollar ``$`` is."""
 
 
 def drafts_of(document: Document, station: Station, context: Context) -> Iterator[Draft]:
@@ -98,14 +101,28 @@ def _draft(document: Document, station: Station, plug: Plug, number: int, contex
         draft.give("time_zone", station.time_zone, station.at)
         draft.drop_unknown_time_zone()
     currency = (station.price and station.price.currency) or station.currency
+    if currency == "USD" and station.price is not None and "$" in station.price_text:
+        currency = _dollar(draft, station.price, station.price_text, context)
     if station.price is not None:
         _give_price(draft, station, currency or context.currency, context)
     if currency and station.price is not None:
         draft.give("currency", currency, station.origins.get("currency", station.at))
-    draft.usual = {"currency": currency or context.currency}
+    draft.usual = {"currency": currency} if currency else {}
     draft.is_public = station.is_public
     draft.faulty |= station.faulty
     return draft
+
+
+def _dollar(draft: Draft, price: Price, text: str, context: Context) -> str:
+    """Return the currency of a price with ``$``: as its text or the defaults say, or else USD, with a note."""
+    currency = dollar_in(text) or (dollar_in(context.currency) if context.is_currency_given else None)
+    if currency is None:
+        note = "$ is taken for USD; name the currency, such as USD or CAD, in a column currency or in defaults"
+        context.notes.add(note, str(draft.fields.get("id")))
+    elif currency != "USD":
+        cents = (price.amount * 100).to_integral_value(ROUND_HALF_UP)
+        draft.former |= {"currency": "USD", "price_per_kwh_minor": int(cents)}
+    return currency or "USD"
 
 
 def _give_price(draft: Draft, station: Station, currency: str, context: Context) -> None:

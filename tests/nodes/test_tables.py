@@ -74,7 +74,7 @@ def test_columns_are_found_by_any_of_several_names(tmp_path: Path) -> None:
 
 def test_a_problem_names_line_and_column(tmp_path: Path) -> None:
     read = table(tmp_path, PLAIN)
-    assert str(read.problem(3, 2, "too weak")) == f"{tmp_path}/t.csv:3:3: ['Power (kW)']: too weak"
+    assert str(read.problem(3, 2, "too weak")) == f"{tmp_path}/t.csv:3:3: Power (kW): too weak"
     assert str(read.error(1, "price", "no such column")) == f"{tmp_path}/t.csv:1:1: price: no such column"
 
 

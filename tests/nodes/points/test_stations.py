@@ -184,7 +184,7 @@ def test_an_assumed_currency_is_named(folder: Path) -> None:
     assert warning.startswith(
         "the currency of prices isn't given, and assumed to be BRL; add a column currency, or give it"
     )
-    assert warning.endswith("{file: p.csv, defaults: {currency: …}} (Königsplatz)")
+    assert warning.endswith("{file: p.csv, defaults: {currency: …}} (konigsplatz)")
     file = read(folder, "{file: p.csv, defaults: {currency: EUR}}", "p.yaml")
     assert (summaries(file), file.warnings) == ([("konigsplatz", 22_000, T2, 45, "EUR")], [])
 
@@ -192,7 +192,7 @@ def test_an_assumed_currency_is_named(folder: Path) -> None:
 def test_a_data_frame_saved_as_json_is_a_table(folder: Path) -> None:
     """With null for missing values, and columns of any name."""
     row = {"name": "A", "lat": 48.1, "lng": 11.5, "kW": 22.0, "plug": "Type 2", "price": None}
-    assert summaries(read(folder, [row], "p.json")) == [("a", 22_000, T2, 0, "BRL")]
+    assert summaries(read(folder, [row], "p.json")) == [("a", 22_000, T2, 0, "XXX")]
 
 
 # Files that name another.
@@ -307,8 +307,8 @@ def test_a_node_needs_the_prices_that_a_register_lacks(folder: Path) -> None:
     ("station", "points"),
     [
         (openstreetmap(socket__type2="2", socket__type2__output="22 kW", charge="0.39 EUR/kWh"), [("node-5", 22_000, T2, 39, "EUR"), ("node-5-2", 22_000, T2, 39, "EUR")]),
-        (openstreetmap("way", [[[9, 48], [9.2, 48], [9.2, 48.2], [9, 48]]], socket__type2_combo="yes", fee="no", capacity="1"), [("way-5", 150_000, CCS2, 0, "BRL")]),
-        (openstreetmap(socket__type2="1", socket__type2_combo="1", socket__type2_combo__output="50", capacity="1"), [("node-5", 50_000, CCS2, 0, "BRL")]),
+        (openstreetmap("way", [[[9, 48], [9.2, 48], [9.2, 48.2], [9, 48]]], socket__type2_combo="yes", fee="no", capacity="1"), [("way-5", 150_000, CCS2, 0, "XXX")]),
+        (openstreetmap(socket__type2="1", socket__type2_combo="1", socket__type2_combo__output="50", capacity="1"), [("node-5", 50_000, CCS2, 0, "XXX")]),
         (openstreetmap(socket__schuko="2"), []),
         (openstreetmap(), []),
     ],

@@ -113,7 +113,7 @@ def test_the_hash_depends_on_the_values_only(tmp_path: Path) -> None:
 
 def test_a_power_in_kilowatts_is_valid_with_a_warning(tmp_path: Path) -> None:
     points = "{id: a, name: A, location: {lat: 1, lon: 2}, max_power_w: 22, connector: CHADEMO, price_per_kwh_minor: 1}"
-    write(tmp_path, f"points: [{points}]\n", "points.yaml")
+    write(tmp_path, f"defaults: {{currency: EUR}}\npoints: [{points}]\n", "points.yaml")
     text = (
         SMALLEST
         + "network: {kinds: [{}, {max_power_w: 50}], nodes: 1, area: {lat: 1, lon: 2}, points_files: {server1: points.yaml}}\n"
