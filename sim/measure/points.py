@@ -4,6 +4,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import astuple, dataclass, field
 
+from nodes.domain.tariff import NO_CURRENCY
 from sim.measure.columns import ELSEWHERE, Operations, Tally
 from sim.measure.databases import NodeDatabase, PointRecord
 from sim.measure.intervals import Interval, clipped, covering_grid, length, on_grid, overlaps, union
@@ -134,7 +135,7 @@ class PointFigures:
     sessions: int
     energy_wh: int
     revenue_minor: dict[str, int]
-    """By currency, in its minor unit."""
+    """By currency, in its minor unit; empty if the point has no price."""
     busy_share: float
     """Share of the run's time in which it was reserved or a vehicle was plugged in."""
     charging_share: float
@@ -193,7 +194,8 @@ def point_figures(
 
 
 def _revenue(point: PointRecord, revenue_minor: Mapping[str, Counter[str]]) -> dict[str, int]:
-    return {point.currency: 0} | dict(revenue_minor.get(point.id, {}))
+    amounts = {point.currency: 0} | dict(revenue_minor.get(point.id, {}))
+    return {currency: amount for currency, amount in amounts.items() if currency != NO_CURRENCY}
 
 
 def _nobodys_point(name: str, asked: Demand) -> PointFigures:

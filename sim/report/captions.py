@@ -255,4 +255,6 @@ def agreed_words(report: Report) -> str:
 
 def nodes_caption(energy_wh: int, revenue_minor: dict[str, int]) -> str:
     """Title the charging by node."""
-    return _title("Energy and revenue by node", energy(energy_wh), *([money(revenue_minor)] if revenue_minor else []))
+    if not revenue_minor:
+        return _title("Energy by node", energy(energy_wh))
+    return _title("Energy and revenue by node", energy(energy_wh), money(revenue_minor))

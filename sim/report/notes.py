@@ -3,9 +3,12 @@
 from sim.report.default_notes import default_notes
 from sim.report.mode_notes import mode_notes
 from sim.report.model import Note
+from sim.report.price_notes import price_notes
 from sim.report.run_files import RunFiles
 
 
 def notes_of(files: RunFiles) -> list[Note]:
     """Return the notes about a run, warnings first."""
-    return sorted([*mode_notes(files), *default_notes(files)], key=lambda note: not note.is_warning)
+    return sorted(
+        [*mode_notes(files), *default_notes(files), *price_notes(files)], key=lambda note: not note.is_warning
+    )

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any, Literal, TypeAlias
 
 from nodes.domain.ids import owner_of
+from nodes.domain.tariff import NO_CURRENCY
 from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import LaboratoryError, ReportError
 from sim.history import FUNCTIONS, Json, read_history, select_history
@@ -171,6 +172,7 @@ def _vehicles(folder: RunFolder) -> Iterator[Row]:
             continue
         value = line["value"]
         point, started_ms, charges = charging.pop(vehicle, None) or (None, None, 0)
+        currency = None if point is None else currencies.get(point)
         yield (
             vehicle,
             line.get("class"),
@@ -188,8 +190,7 @@ def _vehicles(folder: RunFolder) -> Iterator[Row]:
             charges,
             value.get("wanted_wh"),
             value.get("energy_wh"),
-            value.get("cost_minor"),
-            None if point is None else currencies.get(point),
+            *((None, None) if currency == NO_CURRENCY else (value.get("cost_minor"), currency)),
             int(value["fate"] == SERVED and is_satisfied(value["energy_wh"], value.get("wanted_wh", 0))),
             None if point is None else value.get("idle_s", 0.0),
             " ".join(value.get("limited_by", ())) or None,
@@ -213,6 +214,8 @@ def _sessions(folder: RunFolder) -> Iterator[Row]:
         number = driver.removeprefix(_DRIVER).removesuffix(suffix)
         vehicle = int(number) if driver.startswith(_DRIVER) and number.isdecimal() else None
         duration_s = None if ended_ms is None else (ended_ms - started_ms) / 1000
+        if NO_CURRENCY in bill:
+            bill[1:] = None, None, None  # all but the energy
         yield session, vehicle, driver, point, owner_of(point), started_ms, ended_ms, duration_s, *bill, status, reason
 
 
