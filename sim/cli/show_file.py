@@ -2,18 +2,26 @@
 
 import re
 import sys
+from itertools import islice
 from json import loads
 from pathlib import Path
-from typing import Any, Literal, TypeAlias
+from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
 import typer
 
 from sim.cli.terminal import console, say
 
+if TYPE_CHECKING:
+    from nodes.documents.tables import Table
+
 _Kind: TypeAlias = Literal["scenario", "points", "sessions"]
-_SCENARIO_KEYS = {"name", "time", "fleet", "network", "extends"}
+_SCENARIO_KEYS = {"time", "fleet", "network", "extends"}
+_POINTS_KEYS = {"points", "defaults", "file", "features", "evses", "locations", "coordinates"}
 _OF_POINTS = r"lat|breit|coord|power|puissance|leistung|connect|price"
 """What names of columns contain in files of charging points."""
+_OF_ENERGY = re.compile(r"(?i)^(?!.*(/|per|pri[cx]|preis|pre[cç]|tarif|cost)).*(wh\b|[eé]nerg|consum|verbr)")
+_WITH_TIME = re.compile(r"\d:\d\d")
+_ROWS_COMPARED = 20
 _ROWS = 10
 """Rows of a file that are shown to people."""
 
@@ -37,50 +45,83 @@ def _kind_of(path: Path) -> _Kind:
     """Recognise a file by its keys or columns."""
     from nodes.documents.table_json import is_json
     from nodes.documents.tables import encoding_of, read_content
+    from nodes.documents.workbooks import is_workbook
 
     content = read_content(str(path))
+    if is_workbook(content):
+        return _kind_of_workbook(path)
     text = content.decode(encoding_of(content, str(path))) if content else ""
-    if not is_json(content):
-        keys = set(re.findall(r"(?m)^['\"]?(\w+)['\"]?\s*:", text))
-        if keys & {"points", "defaults", "file"}:
-            return "points"
-        if not text.strip() or path.suffix.lower() in (".yaml", ".yml") or keys & _SCENARIO_KEYS:
-            return "scenario"
-        return _kind_of_table(path)
-    try:
-        data = loads(text)
-    except ValueError:
-        keys = set(re.findall(r"\"(\w+)\"\s*:", text[:10_000]))
-    else:
-        keys = set(data) if isinstance(data, dict) else set()
+    keys = _json_keys(text) if is_json(content) else set(re.findall(r"(?m)^['\"]?(\w+)['\"]?\s*:", text))
+    if keys & _POINTS_KEYS and not keys & _SCENARIO_KEYS:
+        return "points"
     if "_items" in keys:
         return "sessions"
-    return "scenario" if keys & _SCENARIO_KEYS and not keys & {"points", "features"} else _kind_of_table(path)
+    is_yaml = not text.strip() or path.suffix.lower() in (".yaml", ".yml")
+    is_named = "name" in keys and not keys & {"data", "start_date_time"}
+    if keys & _SCENARIO_KEYS or is_named or (is_yaml and not is_json(content)):
+        return "scenario"
+    return _kind_of_table(path)
+
+
+def _json_keys(text: str) -> set[str]:
+    """Return the keys of a mapping; of damaged JSON, those at its beginning."""
+    try:
+        data = loads(text)
+    except (ValueError, RecursionError):
+        return set(re.findall(r"\"(\w+)\"\s*:", text[:10_000]))
+    return set(data) if isinstance(data, dict) else set()
+
+
+def _kind_of_workbook(path: Path) -> _Kind:
+    """Recognise a workbook by all its sheets; sessions come first. Raises ``DocumentError``."""
+    from nodes.documents.tables import read_content
+    from nodes.documents.workbooks import tables_in
+    from nodes.points.source import has_places
+    from sim.fleet.session_columns import has_sessions
+    from sim.scenario.schema import ReplayColumns
+
+    tables = tables_in(read_content(str(path)), str(path))
+    if any(has_sessions(table, ReplayColumns()) for table in tables):
+        return "sessions"
+    likely = [table for table in tables if has_places(table)] or tables
+    return "points" if any(_kind_of_rows(table) == "points" for table in likely) else "sessions"
 
 
 def _kind_of_table(path: Path) -> _Kind:
-    """Recognise rows: as sessions if there are columns for them or nothing else fits, or else as charging points."""
     from nodes.documents import DocumentError
-    from nodes.documents.table_json import JsonTable, read_records
-    from sim.fleet.session_columns import has_arrivals, take_columns
-    from sim.scenario.schema import ReplayColumns
+    from nodes.documents.table_json import read_records
 
     try:
         table = read_records(str(path))
-    except DocumentError:  # such as a FeatureCollection
+    except DocumentError:  # such as the elements of OpenStreetMap
         return "points"
-    try:
-        take_columns(table, ReplayColumns())
-    except DocumentError:
-        if has_arrivals(table):
-            return "sessions"
-        is_of_points = any(re.search(_OF_POINTS, name.lower()) for name in table.header)
-        return "points" if is_of_points or isinstance(table, JsonTable) else "sessions"
-    return "sessions"
+    return _kind_of_rows(table.without_broken_rows())
+
+
+def _kind_of_rows(table: "Table") -> _Kind:
+    """Recognise rows by their columns. Where those have unknown names, sessions are told by times and energy."""
+    from nodes.documents.table_json import JsonTable
+    from nodes.points.columns import fields_of
+    from nodes.points.registers import register_of
+    from nodes.points.source import has_places
+    from sim.fleet.session_columns import has_arrivals, has_sessions
+    from sim.scenario.schema import ReplayColumns
+
+    if has_sessions(table, ReplayColumns()):
+        return "sessions"
+    if register_of(table) is not None or {"evses", "AddressInfo", "addressInfo"} & set(table.header):
+        return "points"
+    first_rows = islice(table.rows(), _ROWS_COMPARED)
+    has_times = has_arrivals(table) or any(_WITH_TIME.search(cell) for row in first_rows for cell in row.cells)
+    describes_points = has_places(table) or {"power", "connector"} <= fields_of(table.header)
+    if has_times and (not describes_points or any(map(_OF_ENERGY.match, table.header))):
+        return "sessions"
+    is_of_points = describes_points or any(re.search(_OF_POINTS, name.lower()) for name in table.header)
+    return "points" if is_of_points or isinstance(table, JsonTable) else "sessions"
 
 
 def _show_points(path: Path, *, json: bool) -> None:
-    from rich.table import Table
+    from rich.table import Table as Grid
 
     from nodes.points import read_points_file
     from nodes.representation import spec_json
@@ -101,7 +142,7 @@ def _show_points(path: Path, *, json: bool) -> None:
     if file.ignored_columns:
         console().print(f"ignored columns: {', '.join(file.ignored_columns)}")
     keys = ("id", "name", "max_power_w", "connector", "price_per_kwh_minor", "currency")
-    rows = Table(*keys, box=None)
+    rows = Grid(*keys, box=None)
     for point in points[:_ROWS]:
         rows.add_row(*(str(point[key]) for key in keys))
     console().print(rows)

@@ -50,6 +50,8 @@ def show_sessions(path: Path, changes: Sequence[str], *, json: bool) -> None:
             ignored_columns=_ignored_columns(file),
             invalid_rows=file.invalid,
             repeated_rows=file.repeated,
+            other_rows=file.others,
+            outside_rows=file.outside,
             problems=[str(problem) for problem in file.problems],
             warnings=file.warnings,
         )
@@ -113,6 +115,8 @@ def _print(file: SessionFile, settings: dict[str, Plain]) -> None:
     stations = count(len({session.station for session in sessions}), "station")
     left_out = f"; {count(file.invalid, 'row')} can't be replayed" if file.invalid else ""
     console().print(f"{file.table.path}: {count(len(sessions), 'session')} at {stations}{left_out}")
+    if file.outside:
+        console().print(f"ignored: {count(file.outside, 'row')} outside of fleet.replay.from and to")
     if file.repeated:
         console().print(f"ignored: {count(file.repeated, 'row')} that repeat a session")
     if file.others:
@@ -128,6 +132,9 @@ def _print(file: SessionFile, settings: dict[str, Plain]) -> None:
         energy = f"{session.energy_wh / 1000:.3f}"
         rows.add_row(str(session.arrival), str(session.departure), energy, session.station, session.connector)
     console().print("", rows, sep="\n")
+    console().print(
+        "\nPrices aren't read from sessions: for revenue, set network.kinds with a price, and network.currency."
+    )
     console().print("\nA scenario that replays the busiest day:\n")
     without_invalid: dict[str, Plain] = {"invalid_rows": "skip"} if file.invalid else {}
     write_yaml(_busiest_day(sessions, settings | without_invalid), sys.stdout)
@@ -136,7 +143,7 @@ def _print(file: SessionFile, settings: dict[str, Plain]) -> None:
 def _busiest_day(sessions: Sequence[RecordedSession], settings: dict[str, Plain]) -> dict[str, Any]:
     """Return a scenario of the day with the most arrivals."""
     days = Counter(session.arrival.date() for session in sessions)
-    day = days.most_common(1)[0][0]
+    day = max(days, key=lambda day: (day.year > 1970, days[day]))  # scenarios can't begin earlier
     of_day = [session for session in sessions if session.arrival.date() == day]
     start = datetime.combine(day, datetime.min.time(), of_day[0].arrival.tzinfo)
     end = start + timedelta(days=1)

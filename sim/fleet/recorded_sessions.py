@@ -9,10 +9,12 @@ from pathlib import Path
 from nodes.documents import DocumentError
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Terms
+from nodes.domain.tariff import NO_CURRENCY
+from nodes.points.context import named
 from sim.fleet.city import City
 from sim.fleet.plan import Plan
 from sim.fleet.session_file import RecordedSession, read_session_file
-from sim.scenario.schema import Network, PointKind, Replay, Time
+from sim.scenario.schema import Network, Replay, Time
 
 __all__ = ["RecordedSession", "check_replay", "network_for", "read_sessions", "replay_plans", "stations_of"]
 
@@ -31,10 +33,17 @@ def read_sessions(replay: Replay, warnings: list[str] | None = None) -> list[Rec
         first, *others = file.problems
         advice = f"{first.message}; fleet.replay.invalid_rows: skip leaves out such rows, here {file.invalid}"
         raise DocumentError([replace(first, message=advice), *others])
+    if not file.sessions and file.problems and not file.outside:
+        raise DocumentError(file.problems)
     if not file.sessions:
         raise _error(path, 1, "arrival", "no session arrives between fleet.replay.from and to")
     if warnings is not None:
         warnings += (f"{replay.path}: {warning}" for warning in file.warnings)
+        if file.invalid:
+            first = file.problems[0]
+            lines = named((f"line {problem.line}" for problem in file.problems), file.invalid)
+            rows = f"{file.invalid:,} of {file.invalid + len(file.sessions):,} rows can't be replayed and are left out"
+            warnings.append(f"{replay.path}: {rows} ({lines}); the first: {first.path}: {first.message}")
     _check_slugs(path, file.sessions)
     sessions = sorted(file.sessions, key=lambda row: (row.arrival.timestamp(), row.station))
     return sessions if replay.format == "acn" else _with_connectors(sessions)
@@ -50,13 +59,16 @@ def _with_connectors(sessions: list[RecordedSession]) -> list[RecordedSession]:
     """Give sessions that overlap at one station a connector each, if the file doesn't name it: the first has no number."""
     free_at: dict[str, list[datetime]] = {}
     """By point's name: when each of its connectors is free again."""
+    names = {slug_from(name) for name in stations_of(sessions)}
     numbered = []
     for session in sessions:
         connectors = free_at.setdefault(point_name(session), [])
         number = next((at for at, free in enumerate(connectors) if free <= session.arrival), len(connectors))
         connectors[number : number + 1] = [session.departure]
-        connector = f"{session.connector} {number + 1}".strip()
-        numbered.append(replace(session, connector=connector) if number else session)
+        other = replace(session, connector=f"{session.connector} {number + 1}".strip()) if number else session
+        if number and slug_from(point_name(other)) in names:
+            other = replace(other, connector=f"{other.connector}b")  # the file has "Yard 2" beside "Yard"
+        numbered.append(other)
     return numbered
 
 
@@ -66,15 +78,20 @@ def point_name(session: RecordedSession) -> str:
 
 
 def network_for(sessions: list[RecordedSession], replay: Replay, network: Network) -> Network:
-    """Return the network with points that can repeat the sessions: their power and terms, where the scenario sets none."""
+    """Return the network with points that can repeat the sessions: their power and terms, where the scenario sets none.
+
+    Points get no price but the scenario's.
+    """
+    network = _without_default_prices(network)
     if replay.format == "acn":  # as scenarios were written for
         return network
     stays_s = [(session.departure - session.arrival).total_seconds() for session in sessions]
     changes: dict[str, object] = {}
-    if "kinds" not in network.model_fields_set:
+    if not all("max_power_w" in kind.model_fields_set for kind in network.kinds):
         most_w = max(session.energy_wh * 3_600 / stay_s for session, stay_s in zip(sessions, stays_s, strict=True))
+        power = {"max_power_w": next((each for each in _USUAL_POWERS_W if each >= most_w), _USUAL_POWERS_W[-1])}
         changes["kinds"] = [
-            PointKind(max_power_w=next((each for each in _USUAL_POWERS_W if each >= most_w), _USUAL_POWERS_W[-1]))
+            kind if "max_power_w" in kind.model_fields_set else kind.model_copy(update=power) for kind in network.kinds
         ]
     usual = Terms()
     windows = {
@@ -84,6 +101,16 @@ def network_for(sessions: list[RecordedSession], replay: Replay, network: Networ
     given = network.terms.model_dump(exclude_none=True)
     changes["terms"] = network.terms.model_copy(update=windows | given)
     return network.model_copy(update=changes)
+
+
+def _without_default_prices(network: Network) -> Network:
+    """Return the network with the price 0 for kinds that have none; if none has one, without a currency too."""
+    is_priced = ["price_per_kwh_minor" in kind.model_fields_set for kind in network.kinds]
+    kinds = [
+        kind if has_price else kind.model_copy(update={"price_per_kwh_minor": 0})
+        for kind, has_price in zip(network.kinds, is_priced, strict=True)
+    ]
+    return network.model_copy(update={"kinds": kinds, "currency": network.currency if any(is_priced) else NO_CURRENCY})
 
 
 def check_replay(sessions: list[RecordedSession], replay: Replay, time: Time, city: City) -> None:

@@ -1,10 +1,15 @@
 """Which columns of a file of charging sessions hold what, in the formats that operators and researchers publish."""
 
+import re
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import dataclass
+from itertools import islice
 from typing import Literal, TypeAlias
 
+from nodes.documents import DocumentError
 from nodes.documents.problems import suggestion
+from nodes.documents.table_json import JsonTable
 from nodes.documents.tables import DateOrder, Table
 from sim.scenario.schema import ReplayColumns
 
@@ -16,11 +21,22 @@ Meaning: TypeAlias = Literal[
     "energy_wh",
     "station",
     "connector",
+    "site",
     "session",
+    "credited",
     "arrival_zone",
     "departure_zone",
 ]
-_GIVEN: tuple[Meaning, ...] = ("arrival", "departure", "duration", "energy_kwh", "energy_wh", "station", "connector")
+_GIVEN: tuple[Meaning, ...] = (
+    "arrival",
+    "departure",
+    "duration",
+    "energy_kwh",
+    "energy_wh",
+    "station",
+    "connector",
+    "site",
+)
 """What ``fleet.replay.columns`` may name."""
 _NECESSARY: tuple[tuple[Meaning, ...], ...] = (
     ("arrival",),
@@ -29,7 +45,11 @@ _NECESSARY: tuple[tuple[Meaning, ...], ...] = (
     ("station",),
 )
 _Names: TypeAlias = str | tuple[str, str]
-"""The name of a column, or of one with the date and one with the time of day."""
+"""The name of a column, or of two: date and time of day, or a meter's readings at the start and at the end."""
+TIME_OF_DAY = re.compile(
+    r"\d{1,2}:\d{2}(:\d{2}([.,]\d+)?)?(\s?[AP]\.?M\.?)?( ?(Z|UTC|[-+]\d{2}(:?\d{2})?))?", re.IGNORECASE
+)
+"""A time without a date."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +62,8 @@ class SessionFormat:
     """The zone of its times, if they don't name one."""
     date_order: DateOrder | None = None
     """How it writes dates, if the column doesn't show it."""
+    marks: tuple[str, ...] = ()
+    """Columns of which a file has one at least, if the others have names that many formats use."""
 
 
 ACN = SessionFormat(
@@ -58,7 +80,7 @@ ACN = SessionFormat(
 )
 _DURATION_UNITS = (
     *("", "hh mm ss", "h", "hours", "hrs", "min", "mins", "minutes", "s", "sec", "seconds"),
-    *("std", "stunden", "minuten", "horas", "minutos"),
+    *("std", "stunden", "minuten", "horas", "minutos", "heures"),
 )
 _ARRIVAL = (
     *("Beginn", "Ladebeginn", "Startzeit", "Startzeitpunkt", "Ankunft", "Von"),
@@ -71,23 +93,94 @@ _ARRIVAL = (
         "Hora de início",
         "Chegada",
     ),
+    *("Début", "Date début", "Date de début", "Date démarrage", "Heure de début", "Arrivée"),
 )
 _DEPARTURE = (
     *("Ende", "Ladeende", "Endzeit", "Endzeitpunkt", "Abfahrt", "Bis"),
     *("Fim", "Fim da recarga", "Fim da sessão", "Data hora de fim", "Data de fim", "Hora de fim", "Término", "Saída"),
+    *("Fin", "Date fin", "Date de fin", "Heure de fin", "Départ"),
 )
 _ENERGY = (
     *("Energie", "Ladeenergie", "Energiemenge", "Lademenge", "Geladene Energie", "Verbrauch"),
     *("Energia", "Energia entregue", "Energia consumida", "Energia fornecida", "Consumo"),
+    *("Énergie consommée", "Énergie délivrée", "Consommation", "Consommation totale"),
 )
 _STATIONS = (
     *("Ladestation", "Ladesäule", "Ladepunkt", "Ladepunkt ID", "Wallbox"),
     *("Estação", "Estação de recarga", "Estação de carregamento", "Ponto de recarga", "Ponto de carregamento"),
     *("Carregador", "Eletroposto"),
+    *("Borne", "ID borne", "Point de charge"),
 )
-"""Usual names in German and Portuguese."""
+"""Usual names in German, Portuguese and French."""
+_SITES = (
+    *("site", "site name", "site id", "location", "location name", "location id", "car park"),
+    *("Standort", "Standortname", "Local", "Localização", "Lieu"),
+)
+_DATES = (
+    "date",
+    "day",
+    "session date",
+    "charge date",
+    "charging date",
+    "start date",
+    "Datum",
+    "Tag",
+    "Data",
+    "Dia",
+    "Jour",
+)
+_END_DATES = ("end date", "stop date", "departure date", "Enddatum", "Data de fim", "Date de fin", "Date fin")
+"""Columns with the date, beside one with the time of day."""
+_READINGS = (
+    *(("meter start", "meter stop"), ("meter start", "meter end"), ("start meter", "stop meter")),
+    *(("start meter", "end meter"), ("start reading", "end reading"), ("start value", "stop value")),
+    *(("Anfangszählerstand", "Endzählerstand"), ("Zählerstand Start", "Zählerstand Ende")),
+    ("Leitura inicial", "Leitura final"),
+)
+STEVE = SessionFormat(
+    "SteVe",
+    {
+        "arrival": ("start_timestamp",),
+        "departure": ("stop_timestamp",),
+        "energy_wh": (("start_value", "stop_value"),),
+        "station": ("charge_box_id",),
+        "session": ("transaction_pk", "id"),
+        "connector": ("connector_id", "evse_id"),
+    },
+    time_zone="UTC",
+)
+"""Its export as CSV, and the JSON of its API."""
 FORMATS = (
     ACN,
+    STEVE,
+    SessionFormat(
+        "OCPI CDRs",  # the second names are those of 2.1.1; an EVSE charges at one of its connectors at a time
+        {
+            "arrival": ("start_date_time",),
+            "departure": ("end_date_time", "stop_date_time"),
+            "energy_kwh": ("total_energy",),
+            "station": (
+                "cdr_location.evse_uid",
+                "location.evses.0.uid",
+                "cdr_location.evse_id",
+                "location.evses.0.evse_id",
+            ),
+            "site": ("cdr_location.id", "location.id"),
+            "session": ("id",),
+            "credited": ("credit_reference_id",),
+        },
+        time_zone="UTC",
+    ),
+    SessionFormat(
+        "evcc",  # its duration is the time in which power flowed, not the stay
+        {
+            "arrival": ("Created", "Startzeit", "Hora de início", "Créé"),
+            "departure": ("Finished", "Endzeit", "Hora final", "Terminé"),
+            "energy_kwh": ("Energy (kWh)", "Charged Energy (kWh)", "chargedEnergy", "Energie (kWh)", "Energia (kWh)"),
+            "station": ("Charging point", "Loadpoint", "Ladepunkt", "Posto de Carregamento", "Point de charge"),
+        },
+        marks=("Created", "Kilometerstand (km)", "Quilometragem (km)", "Créé"),
+    ),
     SessionFormat(
         "ElaadNL",
         {
@@ -161,6 +254,7 @@ FORMATS = (
                 *("start date", "connected at"),
                 *(("Startdatum", "Startzeit"), ("Data de início", "Hora de início")),
                 *_ARRIVAL,
+                *("start utc", "start time utc", "started", "from", "time in", "plugged in"),
             ),
             "departure": (
                 ("end date", "end time"),
@@ -186,12 +280,14 @@ FORMATS = (
                 *("stop time", "end date", "disconnected at", "finish"),
                 *(("Enddatum", "Endzeit"), ("Data de fim", "Hora de fim")),
                 *_DEPARTURE,
+                *("stop timestamp", "stop date time", "end utc", "end time utc", "stop time utc", "ended", "finished"),
+                *("to", "until", "time out", "unplugged"),
             ),
             "duration": tuple(
                 f"{name} {unit}"
                 for name in (
                     *("duration", "total duration", "session duration", "connected time", "plugin duration"),
-                    *("Dauer", "Ladedauer", "Standzeit", "Duração"),
+                    *("Dauer", "Ladedauer", "Standzeit", "Duração", "Durée", "Durée totale"),
                 )
                 for unit in _DURATION_UNITS
             ),
@@ -234,9 +330,18 @@ FORMATS = (
                 ),
                 *("evse id", "evse uid", "point", "point id"),
                 *_STATIONS,
+                *("charge box id", "charge box", "charger no", "charger number", "station no", "station number"),
             ),
-            "session": ("session id", "session", "transaction id", "transaction", "id"),
-            "connector": ("connector", "connector id", "connector number", "port", "port number"),
+            "session": ("session id", "session", "transaction id", "transaction", "id", "ID transaction"),
+            "connector": (
+                "connector",
+                "connector id",
+                "connector number",
+                "port",
+                "port number",
+                "ID connecteur",
+                "ID connecteur borne",
+            ),
             "arrival_zone": ("time zone", "start time zone"),
             "departure_zone": ("time zone", "end time zone"),
         },
@@ -265,14 +370,20 @@ def take_columns(table: Table, given: ReplayColumns, formats: tuple[SessionForma
         formats = formats[-1:]
     incomplete: list[TakenColumns] = []
     for known in formats:
+        if known.marks and not _find(table, known.marks):
+            continue
         indices = {meaning: at for meaning, names in known.columns.items() if (at := _find(table, names))}
+        if known is not ACN:
+            indices = _in_any_format(table, indices) | indices
         if "energy_wh" in named:
             indices.pop("energy_kwh", None)
         if "duration" in named and "departure" not in named:
             indices.pop("departure", None)
+        if "station" in named and indices.get("site") == named["station"]:
+            del indices["site"]
         taken = TakenColumns(known, indices | named)
         if not _missing(taken.indices):
-            return taken
+            return TakenColumns(known, _with_dates(table, indices | named))
         incomplete.append(taken)
     missing = min((_missing(taken.indices) for taken in reversed(incomplete)), key=len)  # of the likeliest format
     found = ", ".join(filter(None, table.header)) or "nothing"
@@ -284,9 +395,49 @@ def take_columns(table: Table, given: ReplayColumns, formats: tuple[SessionForma
     raise table.error(table.header_line, missing[0], message)
 
 
+def with_nested(table: Table, given: ReplayColumns) -> Table:
+    """Return JSON objects with columns for the nested values that a format or the user names: ``cdr_location.evse_uid``."""
+    if not isinstance(table, JsonTable):
+        return table
+    of_formats = (name for known in FORMATS for names in known.columns.values() for name in names)
+    of_user = (name for _, names in given for name in (names if isinstance(names, list) else [names]))
+    return table.with_nested(name for name in (*of_formats, *of_user) if isinstance(name, str))
+
+
+def has_sessions(table: Table, given: ReplayColumns) -> bool:
+    """Whether a table has all columns that sessions need."""
+    try:
+        take_columns(with_nested(table, given), given)
+    except DocumentError:
+        return False
+    return True
+
+
 def has_arrivals(table: Table) -> bool:
     """Whether a table has the arrivals of some format, even if other columns are missing."""
     return any(_find(table, known.columns["arrival"]) for known in FORMATS)
+
+
+def _in_any_format(table: Table, indices: Mapping[Meaning, tuple[int, ...]]) -> dict[Meaning, tuple[int, ...]]:
+    """Return the site, and the meter's readings if the energy has no column of its own."""
+    more: dict[Meaning, tuple[int, ...]] = {}
+    with suppress(DocumentError):  # two columns with that name
+        more["site"] = _find(table, _SITES)
+    if "energy_kwh" not in indices and "energy_wh" not in indices:
+        more["energy_kwh"] = _find(table, tuple((f"{start} kWh", f"{stop} kWh") for start, stop in _READINGS))
+        in_wh = _find(table, tuple((f"{start} Wh", f"{stop} Wh") for start, stop in _READINGS))
+        more["energy_wh"] = in_wh or _find(table, _READINGS[:1])  # OCPP's meterStart and meterStop
+    return {meaning: at for meaning, at in more.items() if at}
+
+
+def _with_dates(table: Table, indices: dict[Meaning, tuple[int, ...]]) -> dict[Meaning, tuple[int, ...]]:
+    """Return the indices with a column of dates before an arrival and a departure that are times of day, if there is one."""
+    dates: dict[Meaning, tuple[str, ...]] = {"arrival": _DATES, "departure": _END_DATES}
+    for meaning, names in dates.items():
+        at = indices.get(meaning, ())
+        if len(at) == 1 and any(map(TIME_OF_DAY.fullmatch, islice(table.column(at[0]), 10))):
+            indices[meaning] = (*_find(table, names), *at)
+    return indices
 
 
 def _missing(indices: Mapping[Meaning, tuple[int, ...]]) -> list[Meaning]:

@@ -90,6 +90,7 @@
     measures: [waiting_mean_s]
     warm_up: 3600
 - fleet: {replay: {path: sessions.csv, columns: {energy_wh: Energy (Wh)}}}
+- fleet: {replay: {path: sessions.xlsx, sheet: March, columns: {site: Car park}}}
 - time: {time_zone: Europe/Lisbon, duration_s: 86400}
   network:
     nodes: [north, south]

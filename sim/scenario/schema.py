@@ -1,18 +1,21 @@
 """The scenario schema: what a scenario file may contain. Units are in the key names; defaults suit an ordinary run."""
 
+import re
 from collections import Counter
 from collections.abc import Iterator
-from datetime import datetime, timedelta, tzinfo
+from datetime import UTC, datetime, timedelta, tzinfo
 from typing import Annotated, Any, Literal
 from zoneinfo import ZoneInfo
 
 from pydantic import AfterValidator, AwareDatetime, BeforeValidator, Field, model_validator
 
+from nodes.documents.problems import found
+from nodes.documents.table_cells import written_time
 from nodes.domain.fields import Member
 from nodes.domain.point import Terms
 from nodes.domain.tariff import CURRENCY_PATTERN
 from nodes.record_models import ModelOf
-from nodes.util.time_zones import checked_time_zone
+from nodes.util.time_zones import checked_time_zone, is_time_zone
 from sim.scenario.faults import BaseFault, Fault
 from sim.scenario.limits import Limit
 from sim.scenario.quantities import NOT_NODES, YEAR_S, Name, NodeId, ScenarioModel, Seconds, Share
@@ -48,11 +51,51 @@ class Generator(ScenarioModel):
     faults don't count."""
 
 
-def _reject_number(value: object) -> object:
-    """Reject plain numbers, which pydantic would read as seconds since 1970."""
-    if isinstance(value, datetime) or (isinstance(value, str) and value[4:5] == "-"):
+def _as_iso(value: object) -> object:
+    """Return a time such as ``05.06.2026 15:00`` in ISO 8601, with its offset if it has one; other values as they are.
+
+    Raises ``ValueError`` for a date that has two meanings or none.
+    """
+    if not isinstance(value, str) or value[4:5] == "-" or not re.search(r"\d[./ -]\w+\.?[./ -]\d", value):
         return value
-    raise ValueError("expected a time with a time zone, such as 2026-05-04T07:00:00-03:00")
+    return written_time(value).isoformat()
+
+
+def _with_offset(value: object) -> object:
+    """Reject times without an offset, and plain numbers, which pydantic would read as seconds since 1970."""
+    value = _as_iso(value)
+    if not isinstance(value, datetime) and not (isinstance(value, str) and value[4:5] == "-"):
+        raise ValueError(f"expected a time with a time zone, such as 2026-05-04T07:00:00-03:00, found {found(value)}")
+    if (local := _without_offset(value)) is not None:
+        raise ValueError(f"expected a UTC offset, such as {local.isoformat()}-03:00, or the key time_zone")
+    return value
+
+
+def _without_offset(value: object) -> datetime | None:
+    """Return the time in a text that names no offset; None for all else."""
+    try:
+        text = _as_iso(value)
+        time = datetime.fromisoformat(text) if isinstance(text, str) else None
+    except ValueError:
+        return None
+    return time if time is not None and time.tzinfo is None else None
+
+
+def _in_time_zone(data: object, *keys: str) -> object:
+    """Add the offset of a section's ``time_zone`` to its times without one. What is wrong is left for the fields to say."""
+    name = data.get("time_zone") if isinstance(data, dict) else None
+    if not isinstance(data, dict) or name is None:
+        return data
+    zone = ZoneInfo(name) if isinstance(name, str) and is_time_zone(name) else UTC  # one error is enough
+    local = {key: time for key in keys if (time := _without_offset(data.get(key))) is not None}
+    return data | {key: time.replace(tzinfo=zone).isoformat() for key, time in local.items()}
+
+
+def _as_code(value: object) -> object:
+    """Return a currency's code in capitals."""
+    if isinstance(value, str) and not re.fullmatch(CURRENCY_PATTERN, value.upper()):
+        raise ValueError(f"expected the three letters of ISO 4217, such as EUR, USD or BRL, found {found(value)}")
+    return value.upper() if isinstance(value, str) else value
 
 
 def _check_year(value: datetime) -> datetime:
@@ -62,7 +105,7 @@ def _check_year(value: datetime) -> datetime:
     return value
 
 
-Moment = Annotated[AwareDatetime, Field(strict=False), BeforeValidator(_reject_number), AfterValidator(_check_year)]
+Moment = Annotated[AwareDatetime, Field(strict=False), BeforeValidator(_with_offset), AfterValidator(_check_year)]
 
 
 _START = "2026-05-04T07:00:00"
@@ -74,7 +117,8 @@ class Time(ScenarioModel):
     """
 
     start: Moment = datetime.fromisoformat(f"{_START}+00:00")
-    """Civil time at which the scenario begins, RFC 3339. Without a UTC offset it is local time in ``time_zone``."""
+    """Civil time at which the scenario begins: RFC 3339, or ``05.06.2026 15:00``. Without a UTC offset it is local time in
+    ``time_zone``."""
     time_zone: Annotated[str, AfterValidator(checked_time_zone)] | None = None
     """IANA time zone of all clock times, such as ``Europe/Lisbon``. Default: the UTC offset of ``start``."""
     duration_s: Annotated[float, Field(gt=0, le=YEAR_S, allow_inf_nan=False)]
@@ -88,20 +132,9 @@ class Time(ScenarioModel):
     @model_validator(mode="before")
     @classmethod
     def _start_in_time_zone(cls, data: object) -> object:
-        """Add the offset to a start without one. What else is wrong with either key is left for the fields to say."""
-        if not isinstance(data, dict):
-            return data
-        name = data.get("time_zone")
-        try:
-            start = datetime.fromisoformat(data.get("start", _START))
-            zone = None if name is None else ZoneInfo(name)
-        except (LookupError, ValueError, OSError, TypeError):
-            return data
-        if start.tzinfo is not None or (zone is None and "start" not in data):
-            return data
-        if zone is None:
-            raise ValueError(f"start: expected a UTC offset, such as {start.isoformat()}-03:00, or the key time_zone")
-        return data | {"start": start.replace(tzinfo=zone).isoformat()}
+        if isinstance(data, dict) and data.get("time_zone") is not None:
+            data = {"start": _START} | data
+        return _in_time_zone(data, "start")
 
     @property
     def zone(self) -> tzinfo:
@@ -167,7 +200,7 @@ class Network(ScenarioModel):
     kinds: Annotated[list[PointKind], Field(min_length=1)] = [PointKind()]
     """Types of charging point, assigned by share."""
     terms: TermsModel = TermsModel()
-    currency: Annotated[str, Field(pattern=CURRENCY_PATTERN)] | None = None
+    currency: Annotated[str, Field(pattern="^[A-Za-z]{3}$"), BeforeValidator(_as_code)] | None = None
     """Currency of the prices of all generated points, ISO 4217, such as ``EUR``. Default: ``BRL``."""
     area: Area = Area()
     strategy: Literal["mailbox", "row_lock", "optimistic", "none"] = "mailbox"
@@ -263,7 +296,7 @@ class RateStep(ScenarioModel):
 
 ColumnName = Annotated[str, Field(min_length=1, max_length=200)]
 ColumnNames = ColumnName | Annotated[list[ColumnName], Field(min_length=2, max_length=2)]
-"""A column, or one with the date and one with the time of day."""
+"""A column, or two: date and time of day, or a meter's readings at the start and at the end."""
 
 
 class ReplayColumns(ScenarioModel):
@@ -278,20 +311,27 @@ class ReplayColumns(ScenarioModel):
     duration: ColumnName | None = None
     """How long it was plugged in, instead of ``departure``: ``h:mm:ss``, or a number whose unit is in the column's name, such
     as ``duration_min``."""
-    energy_kwh: ColumnName | None = None
-    """Energy that was charged, in kWh."""
-    energy_wh: ColumnName | None = None
+    energy_kwh: ColumnNames | None = None
+    """Energy that was charged, in kWh; a list of two names for the meter's readings at the start and at the end."""
+    energy_wh: ColumnNames | None = None
     """Energy that was charged, in Wh, instead of ``energy_kwh``."""
     station: ColumnName | None = None
     """Name or number of the charging station."""
     connector: ColumnName | None = None
     """Number of the station's connector or port, if it has several."""
+    site: ColumnName | None = None
+    """Where the station is. It tells stations of the same name apart."""
 
     @model_validator(mode="after")
     def _have_one_meaning(self) -> "ReplayColumns":
         if self.energy_kwh is not None and self.energy_wh is not None:
             raise ValueError("energy_wh: expected energy_kwh or energy_wh, not both")
         return self
+
+
+def _as_text(value: object) -> object:
+    """Return a name such as 2026, which YAML reads as a number, as text."""
+    return str(value) if type(value) is int else value
 
 
 class Replay(ScenarioModel):
@@ -301,7 +341,9 @@ class Replay(ScenarioModel):
     """``auto`` recognises a file by its columns (docs/session_files.md). ``acn`` takes only ACN-Data's: arrival, departure,
     delivered energy in kWh, station_id."""
     path: str
-    """CSV or JSON file, plain or gzip; relative to the scenario file."""
+    """CSV or JSON file, plain or gzip, or an Excel workbook; relative to the scenario file."""
+    sheet: Annotated[str, Field(min_length=1), BeforeValidator(_as_text)] | None = None
+    """Sheet of a workbook; default: the only one with sessions."""
     columns: ReplayColumns = ReplayColumns()
     """Which columns hold what, if they have unusual names."""
     time_zone: Annotated[str, AfterValidator(checked_time_zone)] | None = None
@@ -311,9 +353,10 @@ class Replay(ScenarioModel):
     invalid_rows: Literal["reject", "skip"] = "reject"
     """What happens with rows that can't be replayed, such as sessions without an end: an error, or they are left out."""
     from_: Moment | None = Field(default=None, alias="from")
-    """Earliest arrival to include, RFC 3339; default: the first in the file."""
+    """Earliest arrival to include, written as ``time.start``, without an offset in the replay's ``time_zone``; default: the
+    first in the file."""
     to: Moment | None = None
-    """Arrivals from this time on are left out, RFC 3339; default: none."""
+    """Arrivals from this time on are left out, written as ``from``; default: none."""
     reserve_ahead_s: Seconds = 1_800
     """How long before its arrival a vehicle reserves."""
 
@@ -322,7 +365,7 @@ class Replay(ScenarioModel):
     def _names_its_file(cls, data: object) -> object:
         if isinstance(data, dict) and data.get("path") is None:
             raise ValueError("path: expected a file of sessions, here or with --set fleet.replay.path=FILE")
-        return data
+        return _in_time_zone(data, "from", "to")
 
 
 VEHICLES_MAX = 10_000_000

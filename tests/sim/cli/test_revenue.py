@@ -115,3 +115,39 @@ def test_a_folder_without_revenue_is_compared_and_resumed() -> None:
     assert "revenue is missing in 2 of 3 replications" in resumed
     assert "WARNING" not in sweep("old", "--measure", REVENUE, replications=3).out
     assert cells_in("old")[0]["estimates"][REVENUE]["count"] == 3
+
+
+REPLAY = (
+    "name: log\ntime: {start: 2026-03-02T00:00:00Z, duration_s: 86400}\nfleet: {replay: {path: log.csv}}\nnetwork: "
+)
+
+
+def write_replay(network: str) -> None:
+    Path("plaza.yaml").write_text(REPLAY + network)
+    Path("log.csv").write_text("station,start,end,kwh\nQuay,2026-03-02T08:00Z,2026-03-02T09:00Z,40\n")
+
+
+def table(name: str) -> dict[str, str]:
+    [row] = csv.DictReader(Path("r", "tables", f"{name}.csv").read_text().splitlines())
+    return row
+
+
+@pytest.mark.parametrize("network", ["{nodes: 1}", "{nodes: 1, currency: EUR, kinds: [{max_power_w: 50000}]}"])
+def test_a_replay_without_prices_has_no_revenue(network: str) -> None:
+    write_replay(network)
+    said = recarga("run", "plaza.yaml", "--mode", "virtual", "--out", "r")
+    assert (said.code, "No revenue is reported for 1 charger without a price" in said.out) == (0, True)
+    report = json.loads(Path("r/report.json").read_bytes())
+    assert [each["revenue_minor"] for each in (*report["points"], *report["nodes"])] == [{}, {}]
+    for row in map(table, ("sessions", "vehicles")):
+        assert (row["energy_wh"], row["cost_minor"], row["currency"]) == ("40000", "", "")
+    for path in (Path("r/report.html"), *Path("r/tables").glob("*.csv")):
+        assert "BRL" not in path.read_text() and "XXX" not in path.read_text(), path
+
+
+@pytest.mark.parametrize(("setting", "currency"), [("currency: eur", "EUR"), ("", "BRL")])
+def test_a_replay_has_the_price_of_its_scenario_and_keeps_its_power(setting: str, currency: str) -> None:
+    write_replay(f"{{nodes: 1, kinds: [{{price_per_kwh_minor: 50}}], {setting}}}")
+    report = json.loads(Path(run("r"), "report.json").read_bytes())
+    assert report["points"][0]["revenue_minor"] == {currency: 2_000}
+    assert ("network.currency" in [note["key"] for note in report["notes"]]) == (not setting)

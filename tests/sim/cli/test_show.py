@@ -106,3 +106,44 @@ def test_a_table_of_neither_names_what_was_expected(tmp_path: Path) -> None:
         "ChargePoint;UTCTransactionStart;UTCTransactionStop;MaxPower\na;2026-03-02 08:00;2026-03-02 09:00;3,7\n"
     )
     assert "t.csv:1:1: energy_kwh: no column was recognised for energy_kwh" in recarga("show", path).err
+
+
+LOCATION = {
+    "id": "north", "name": "North gate", "address": "Rua 1", "city": "Lisboa",
+    "coordinates": {"latitude": "38.7", "longitude": "-9.1"}, "last_updated": "2026-03-01T08:00:00Z", "energy_mix": None,
+    "evses": [{"uid": "7", "connectors": [{"standard": "CHADEMO", "max_electric_power": 50_000}]}],
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("p.json", json.dumps(LOCATION)),
+        ("p.json", json.dumps([LOCATION])),
+        ("p.json", json.dumps({"name": "Export", "data": [LOCATION]})),
+        ("p.yaml", "".join(f"{key}: {json.dumps(value)}\n" for key, value in LOCATION.items())),
+        ("p.csv", "id,lat,lon,kW,plug,price per kWh,created\n7,38.7,-9.1,50,CHAdeMO,0.4,2026-03-01 08:00\n"),
+    ],
+)
+def test_points_with_a_name_or_a_time_are_points(tmp_path: Path, name: str, content: str) -> None:
+    (tmp_path / name).write_text(content)
+    [point] = recarga("show", tmp_path / name, "--json").events[0]["points"]
+    assert (point["id"], point["max_power_w"]) == ("7", 50_000)
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("s.csv", "Paal;Connector;Van;Tot;Price\na;1;2.3.2026 8:00;2.3.2026 9:00;3\n"),
+        ("s.csv", "Paal;lat;lon;Van;Tot;Geladen (kWh)\na;52,1;4,3;2.3.2026 8:00;2.3.2026 9:00;3\n"),
+        ("s.json", '[{"paal": "a", "van": "2026-03-02T08:00Z", "tot": "2026-03-02T09:00Z", "geladen": 3}]'),
+    ],
+)
+def test_sessions_with_unknown_columns_are_not_taken_for_points(tmp_path: Path, name: str, content: str) -> None:
+    (tmp_path / name).write_text(content)
+    assert "say which it is with fleet.replay.columns.arrival" in recarga("show", tmp_path / name).err
+
+
+def test_the_version_is_an_option_too() -> None:
+    said = recarga("--version")
+    assert (said.code, said.out) == (0, recarga("version").out)

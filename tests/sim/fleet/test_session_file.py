@@ -107,11 +107,11 @@ def test_columns_may_be_given_in_part_and_hold_date_and_time_apart(tmp_path: Pat
 @pytest.mark.parametrize(
     ("content", "more", "message"),
     [
-        (USUAL.replace("11:00Z", "11:00"), {}, "sessions.csv:2:2: ['start time']: expected a time zone, found '2026-03-02T11:00'; set fleet.replay.time_zone"),
+        (USUAL.replace("11:00Z", "11:00"), {}, "sessions.csv:2:2: start time: expected a time zone, found '2026-03-02T11:00'; set fleet.replay.time_zone"),
         (OTHER[:83].replace("14-", "2-"), {"columns": OTHER_COLUMNS, "time_zone": "UTC"}, "sessions.csv:2:2: Van: '2-3-2026 12:00' may begin with the day or the month; write the date as YYYY-MM-DD, or set fleet.replay.date_order"),
         (USUAL.replace("(min)", ""), {}, "sessions.csv:1:3: duration: '240' has no unit; name the column duration_min"),
-        (USUAL.replace("(Wh)", "(kWh)"), {}, "sessions.csv:2:4: ['energy (kWh)']: expected kWh, found 8500, which is too much for 4.0 h; if these are Wh"),
-        (USUAL.replace("8500", "8.5"), {}, "sessions.csv:1:4: ['energy (Wh)']: expected Wh, found 8.5 at most; if these are kWh"),
+        (USUAL.replace("(Wh)", "(kWh)"), {}, "sessions.csv:2:4: energy (kWh): expected kWh, found 8500, which is too much for 4.0 h; if these are Wh"),
+        (USUAL.replace("8500", "8.5"), {}, "sessions.csv:1:4: energy (Wh): expected Wh, found 8.5 at most; if these are kWh"),
         (USUAL.replace("station", "where"), {}, "sessions.csv:1:1: station: no column was recognised for station; found where, start time"),
         (USUAL, {"columns": {"energy_kwh": "enery"}}, "sessions.csv:1:1: (document): fleet.replay.columns.energy_kwh: there is no column 'enery'"),
         (json.dumps(ACN_JSON).replace("8.5", "null"), {}, "sessions.csv:1:177: _items[0].kWhDelivered: expected kWh, found nothing"),
@@ -134,7 +134,7 @@ def test_rows_outside_of_the_period_need_not_be_valid(tmp_path: Path) -> None:
     content = USUAL + "ST-2,2026-05-09T11:00Z,,\n"
     assert [row.station for row in read(tmp_path, content, to="2026-03-03T00:00:00Z")] == ["ST-1"]
     expected = "expected a duration such as 1:30:00: expected a number, found ''; fleet.replay.invalid_rows: skip"
-    assert f"sessions.csv:3:3: ['duration (min)']: {expected}" in refusal(tmp_path, content)
+    assert f"sessions.csv:3:3: duration (min): {expected}" in refusal(tmp_path, content)
     assert [row.station for row in read(tmp_path, content, invalid_rows="skip")] == ["ST-1"]
     file = read_session_file(Replay(path=str(tmp_path / "sessions.csv")))
     assert (len(file.sessions), file.invalid, [problem.line for problem in file.problems]) == (1, 1, [3])
