@@ -2,7 +2,8 @@
 
 import asyncio
 import logging
-from collections.abc import Awaitable, Coroutine, Iterable, Mapping
+import secrets
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from typing import Any
 
 import orjson
@@ -83,12 +84,14 @@ class Node:
         url: str,
         buggify: Buggify = never,
         transactions: MakeTransactions | None = None,
+        random_bytes: Callable[[int], bytes] = secrets.token_bytes,
     ) -> None:
         """Open the store and recover. Raises ``StoreError``; then nothing is left open.
 
         ``bus`` connects to the broker; None: there is none, and nodes learn of each other by probes alone. ``peers`` send
         requests to other nodes; they reach this one at ``url``. ``buggify`` injects faults, in simulations only.
-        ``transactions`` carry out reservations instead of those of the configured strategy.
+        ``transactions`` carry out reservations instead of those of the configured strategy. ``random_bytes`` is the source of
+        secrets; only simulations replace it.
         """
         accept_released_methods(type(store), Store)
         node_id, limits = config.node_id, config.limits
@@ -166,7 +169,9 @@ class Node:
             faults,
         )
         self.trips = self.dispatcher.trips
-        self.stations = StationGateway(self.server, store, clock, self.dispatcher.ask, self.dispatcher.check_history)
+        self.stations = StationGateway(
+            self.server, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes
+        )
         self.server.is_offline = self.stations.is_offline
         self.driver_bookings = self.dispatcher.driver_bookings
 

@@ -106,6 +106,20 @@ class UnassignedReport:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class AppTag:
+    """An identifier that a station was given in place of a driver's card, for one reservation or start."""
+
+    id_tag: str
+    driver_id: str
+    point_id: PointId
+    reservation_id: str
+    started_ms: int | None = None
+    """When the station was first told to start with it; None: it only keeps the connector for it."""
+    transaction_id: str | None = None
+    """The transaction that it has begun."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Station:
     """A charging station that the node knows."""
 
@@ -134,6 +148,8 @@ class Station:
     """Whether its messages are accepted although they violate the standard, as far as their meaning is clear."""
     unassigned: Annotated[tuple[UnassignedReport, ...], Layout(is_public=False, is_nullable=True, since=7)] = ()
     """Oldest first."""
+    app_tags: Annotated[tuple[AppTag, ...], Layout(is_public=False, is_nullable=True, since=7)] = ()
+    """Those of each point oldest first."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 
@@ -163,7 +179,7 @@ class Card:
     """The group that it belongs to: cards of one group may stop one another's sessions, and use its reservations.
     As the operator wrote it, because some stations compare it with regard to case."""
     is_app: Annotated[bool, INTERNAL] = False
-    """Whether the node made it, to start sessions for a driver who has no card."""
+    """Whether the node made it, for a driver who has no card. Only earlier versions stored such cards: see ``AppTag``."""
     created_ms: Annotated[Millis, INTERNAL]
     is_deleted: Annotated[bool, Layout(is_public=False, is_nullable=True, since=5)] = False
     """The row of a deleted card stays, for its ``deletions``."""

@@ -5,10 +5,13 @@ from dataclasses import replace
 
 from nodes.domain.commands import BeginTransaction
 from nodes.domain.point import Point
-from nodes.domain.station import CardStatus, PendingTransaction, canonical_tag
+from nodes.domain.station import AppTag, CardStatus, PendingTransaction, canonical_tag
+from nodes.domain.transaction_rules import transaction_of
+from nodes.ocpp.connectors import Connectors
 from nodes.ocpp.messages import (
     CardAnswer,
 )
+from nodes.ocpp.pending import STANDBY_WH
 from nodes.ocpp.registry import StationRegistry, card_answer
 from nodes.ports import Clock
 
@@ -27,12 +30,19 @@ _SHOWN_MAX = 100
 class Authorization:
     """The cards of one station."""
 
-    def __init__(self, registry: StationRegistry, clock: Clock, is_charging: Callable[[str, str], bool]) -> None:
-        """``is_charging`` takes a point's id and a card."""
+    def __init__(
+        self,
+        registry: StationRegistry,
+        clock: Clock,
+        is_charging: Callable[[str, str], bool],
+        connectors: Connectors | None = None,
+    ) -> None:
+        """``is_charging`` takes a point's id and a card. Without the station's ``connectors``, no app's identifier is valid."""
         self.connected_ms = 0
         """When the station last connected."""
         self._registry = registry
         self._clock = clock
+        self._connectors = connectors
         self._is_charging = is_charging
         self._shown_ms: dict[str, int] = {}
         """When each card was last shown."""
@@ -52,6 +62,8 @@ class Authorization:
         """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
         started here by app or the operator allows it.
         """
+        if any(self._is_valid(tag, point) for tag in self._app_tags(id_tag)):
+            return CardAnswer(CardStatus.ACCEPTED)
         card = self._registry.card(id_tag)
         answer, session = card_answer(card), None if point is None else point.session
         if card is None or card.concurrent or answer.status is not CardStatus.ACCEPTED or point is None:
@@ -64,6 +76,9 @@ class Authorization:
 
     def payer(self, point: Point, first: PendingTransaction, *, is_shown: bool) -> tuple[str, bool]:
         """Return who pays for a transaction, and whether its card still stands for that driver. ``is_shown``: at the station."""
+        for tag in reversed(self._app_tags(first.id_tag)):
+            if tag.point_id == point.id and (paying := self._app_payer(tag, point, first)) is not None:
+                return paying
         if (former_driver := self._former_driver(first)) is not None:
             return former_driver, False
         card = None if first.id_tag is None else self._registry.card(first.id_tag)
@@ -80,6 +95,49 @@ class Authorization:
         is_early = at_ms + _CLOCK_MS < held.start_ms - point.spec.terms.early_start_s * 1000
         is_there = self._shown_ms.get(wanted.id_tag or "", 0) >= self.connected_ms
         return is_early and not is_there and self.may_be_backlog(at_ms + _CLOCK_MS)
+
+    def _app_tags(self, id_tag: str | None) -> list[AppTag]:
+        """Return what this station was given an identifier for. Only one of an earlier version may have had several uses."""
+        if id_tag is None or self._connectors is None:
+            return []
+        return [each for each in self._connectors.record.app_tags if each.id_tag == canonical_tag(id_tag)]
+
+    def _is_valid(self, tag: AppTag, at: Point | None) -> bool:
+        """Whether an app's identifier is accepted: while its reservation or its transaction lasts. At its point it is also for a
+        start that is reported late, about which ``payer`` decides.
+        """
+        assert self._connectors is not None
+        point = next((each for each in self._connectors.points() if each.id == tag.point_id), None)
+        if point is None or (at is not None and at is not point):
+            return False
+        if tag.transaction_id is not None:
+            session = transaction_of(point, self._connectors.id, tag.transaction_id)
+            return session is not None and session.is_open
+        return tag.reservation_id in point.reservations or (at is not None and tag.started_ms is not None)
+
+    def _app_payer(self, tag: AppTag, point: Point, first: PendingTransaction) -> tuple[str, bool] | None:
+        """Return ``payer`` for an app's identifier at its point; None: the transaction is not the one that it was made for."""
+        assert self._connectors is not None
+        if tag.transaction_id is not None:
+            # A station may repeat a start with another time, which looks like a second transaction.
+            used = transaction_of(point, self._connectors.id, tag.transaction_id)
+            is_repeated = used is not None and used.is_open and used.energy_wh <= STANDBY_WH
+            return (tag.driver_id, True) if tag.transaction_id == first.id or is_repeated else None
+        if tag.reservation_id in point.reservations:
+            return tag.driver_id, True
+        if tag.started_ms is None:
+            return None
+        last = point.ended_session
+        if last is not None and last.reservation_id == tag.reservation_id and last.reason == "driver":
+            since_ms = first.began_ms - (last.ended_ms or 0)
+            if since_ms >= 0:  # the driver has called the start off
+                return (tag.driver_id, False) if since_ms < _SAME_CAR_MS else None
+        # The node has given the start up. That was wrong if the station was offline, and only then may the charge go on.
+        was_offline, is_in_time = tag.started_ms < self.connected_ms, first.began_ms < tag.started_ms + _CALLED_OFF_MS
+        if was_offline and (is_in_time or self.may_be_backlog(first.began_ms)):
+            return tag.driver_id, True
+        may_be_ahead = was_offline and self._clock.now_ms() - self.connected_ms < BACKLOG_MS  # the station's clock
+        return (tag.driver_id, False) if is_in_time or may_be_ahead else None
 
     def _former_driver(self, first: PendingTransaction) -> str | None:
         """Return who had the card when a transaction began, if it has been deleted since and isn't theirs again."""

@@ -1,6 +1,7 @@
 """All stations of a node: their connections, calls to them, and who has to know what happens."""
 
 import asyncio
+import secrets
 from collections.abc import Callable, Coroutine, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
@@ -8,15 +9,22 @@ from typing import Any
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import DropSession
-from nodes.domain.events import SessionMetered, SessionSettled, SessionStarted, StationStateChanged
+from nodes.domain.events import (
+    SessionAttached,
+    SessionMetered,
+    SessionRecorded,
+    SessionSettled,
+    SessionStarted,
+    StationStateChanged,
+)
 from nodes.domain.point import Point, StationState
 from nodes.domain.session import Session
 from nodes.domain.station import Registration, Station, canonical_tag
 from nodes.errors import NodeBusy, RequestError, StoreError
+from nodes.ocpp.app_tags import AppTags
 from nodes.ocpp.connection import Connection, Disconnected, Link, TryLater
 from nodes.ocpp.forgotten_charges import ForgottenCharges
-from nodes.ocpp.instructions import RESERVE_AHEAD_MS as RESERVE_AHEAD_MS  # noqa: PLC0414 - released here
-from nodes.ocpp.instructions import Instructions
+from nodes.ocpp.instructions import RESERVE_AHEAD_MS, Instructions
 from nodes.ocpp.messages import ACCEPTING, Call, Dialect, status_in
 from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.schemas import CallFailed, Json, Version
@@ -44,17 +52,28 @@ class StationGateway:
     """
 
     def __init__(
-        self, server: NodeActor, store: Store, clock: Clock, ask: Ask, check_history: Callable[[], None]
+        self,
+        server: NodeActor,
+        store: Store,
+        clock: Clock,
+        ask: Ask,
+        check_history: Callable[[], None],
+        random_bytes: Callable[[int], bytes] = secrets.token_bytes,
     ) -> None:
-        """``ask`` sends commands to points. ``check_history`` raises a ``RequestError`` if the node's data is outdated."""
-        self.registry = StationRegistry(server.journal, clock, server.recovered_stations, server.recovered_cards)
+        """``ask`` sends commands to points. ``check_history`` raises a ``RequestError`` if the node's data is outdated.
+        ``random_bytes`` returns that many bytes that nobody can guess.
+        """
+        self.registry = StationRegistry(
+            server.journal, clock, server.recovered_stations, server.recovered_cards, random_bytes
+        )
         self.actors: dict[str, StationActor] = {}
         self._server = server
         self._store = store
         self._clock = clock
         self._ask = ask
         self._check_history = check_history
-        self.instructions = Instructions(self, server, clock)
+        self._app_tags = AppTags(self.registry, server, clock)
+        self.instructions = Instructions(self, server, clock, self._app_tags)
         self._forgotten = ForgottenCharges(self, clock)
         self._states = StationStates(self, server, clock, ask)
         self.registry.on_point = self._states.update
@@ -68,6 +87,7 @@ class StationGateway:
     def start(self) -> None:
         """Give stations the time to connect, and drivers who had started by app the time to plug in."""
         self._states.start()
+        self._app_tags.replace_app_cards(self._clock.now_ms() + RESERVE_AHEAD_MS)
         for point_id in self.registry.connectors:
             point = self._server.point(point_id)
             if point is not None and point.session is not None and point.session.station_id is None:
@@ -219,6 +239,8 @@ class StationGateway:
             point_id, event = stamped.point_id, stamped.event
             if point_id not in connectors or isinstance(event, (SessionMetered, StationStateChanged)):
                 continue
+            if isinstance(event, (SessionStarted, SessionAttached, SessionRecorded)) and event.station_id is not None:
+                self._app_tags.on_used(event.station_id, point_id, event.id_tag, event.transaction_id)
             if isinstance(event, SessionStarted) and (place := self._connector_of(point_id)) is not None:
                 self._forgotten.on_started(*place)
             if not isinstance(event, SessionSettled) or self.instructions.stops.is_pending(point_id):

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.ocpp.app_tags import AppTags
 from nodes.ocpp.messages import ACCEPTING, number_for
 from nodes.ocpp.remote_stops import RemoteStops
 from nodes.ocpp.station import StationActor
@@ -41,12 +42,13 @@ class _Told:
 class Instructions:
     """Compares what each station was told about a point with the point, and tells it the rest, one call after the other."""
 
-    def __init__(self, gateway: "StationGateway", server: NodeActor, clock: Clock) -> None:
+    def __init__(self, gateway: "StationGateway", server: NodeActor, clock: Clock, app_tags: AppTags) -> None:
         self.stops = RemoteStops(gateway, clock)
         self._gateway = gateway
         self._registry = gateway.registry
         self._server = server
         self._clock = clock
+        self._app_tags = app_tags
         self._told: dict[str, _Told] = {}
         self._is_outdated: dict[str, bool] = {}
         """By point that is being updated: whether it has changed again meanwhile."""
@@ -137,7 +139,9 @@ class Instructions:
         if session is None or session.station_id is not None or told.session_id == session.id:
             return
         told.session_id = session.id
-        card = await self._registry.card_of(session.driver_id)
+        card = await self._app_tags.card_for(actor, point, session.reservation_id, session.driver_id, starts=True)
+        if point.session is not session:  # it was stopped meanwhile
+            return
         is_repeated, connection = self._maybe_started.get(point.id) == session.id, actor.connection
         status = None
         if connection is not None:
@@ -151,6 +155,8 @@ class Instructions:
         else:
             why = "hasn't answered" if status is None else f"has refused it ({status[:60]})"
             actor.warnings.warn(f"session {session.id}, started by app, has not begun: the station {why}")
+            if status is not None:
+                self._app_tags.on_refused(actor.id, card.id_tag)
             await self._gateway.drop(point, session)
 
     async def _take_back_reservation(self, actor: StationActor, point: Point, told: _Told) -> None:
@@ -171,7 +177,7 @@ class Instructions:
             told.reservation, told.may_have_forgotten = None, False
         if wanted is None or told.reservation is not None or told.refused == wanted.id:
             return
-        card = await self._registry.card_of(wanted.driver_id)
+        card = await self._app_tags.card_for(actor, point, wanted.id, wanted.driver_id, starts=False)
         number, until_ms = number_for(wanted.id), point.no_show_ms(wanted)
         status = await self._gateway.status_of(actor.id, actor.dialect.reserve(connector, card, number, until_ms))
         not_kept = f"connector {connector} isn't kept for reservation {wanted.id}"

@@ -2,9 +2,11 @@
 
 import asyncio
 import hashlib
+import secrets
 from base64 import b32encode
 from collections.abc import Callable, Iterable
 from dataclasses import replace
+from itertools import chain
 
 from nodes.domain.station import Card, CardDeletion, CardStatus, Registration, Station, canonical_tag
 from nodes.errors import NodeBusy
@@ -25,7 +27,15 @@ CARDS_MAX = 200_000
 class StationRegistry:
     """Stations by id, the stations' connectors by point, and cards by identifier."""
 
-    def __init__(self, journal: Journal, clock: Clock, stations: Iterable[Station], cards: Iterable[Card]) -> None:
+    def __init__(
+        self,
+        journal: Journal,
+        clock: Clock,
+        stations: Iterable[Station],
+        cards: Iterable[Card],
+        random_bytes: Callable[[int], bytes] = secrets.token_bytes,
+    ) -> None:
+        """``random_bytes`` returns that many bytes that nobody can guess."""
         self.stations = {station.id: station for station in stations}
         self.unknown: dict[str, Station] = {}
         """Stations that nobody has accepted, in the order in which they came."""
@@ -39,6 +49,7 @@ class StationRegistry:
         """Called with the id of a point whose station was changed or deleted by its operator."""
         self._journal = journal
         self._clock = clock
+        self._random_bytes = random_bytes
         self._by_driver: dict[str, str] = {}
         self._verified: dict[str, bytes] = {}
         """Digests of passwords that have matched, by station: after a restart a thousand stations connect at once."""
@@ -49,7 +60,8 @@ class StationRegistry:
                 self._deletions[card.id_tag] = card.deletions
             if not card.is_deleted:
                 self.cards[card.id_tag] = card
-                self._by_driver.setdefault(card.driver_id, card.id_tag)
+                if not card.is_app:
+                    self._by_driver.setdefault(card.driver_id, card.id_tag)
 
     def find(self, station_id: str) -> Station | None:
         """Return a station, also one that nobody has accepted."""
@@ -121,6 +133,12 @@ class StationRegistry:
         self._deletions[card.id_tag] = deletions
         await self._journal.flushed(self._journal.register(replace(card, is_deleted=True, deletions=deletions)))
 
+    def delete_app_cards(self) -> None:
+        """Forget the cards that earlier versions made for apps, and whose they were."""
+        for card in [each for each in self.cards.values() if each.is_app]:
+            del self.cards[card.id_tag]
+            self._journal.register(replace(card, is_deleted=True))
+
     def former_driver(self, id_tag: str, at_ms: int) -> str | None:
         """Return whose card it was at that time, if it has been deleted since."""
         deletions = self._deletions.get(canonical_tag(id_tag), ())
@@ -138,17 +156,20 @@ class StationRegistry:
         await self._journal.flushed(self._journal.register(card))
         return card
 
-    async def card_of(self, driver_id: str) -> Card:
-        """Return a card with which the driver may charge. One is made for the app of a driver who has none."""
+    async def card_of(self, driver_id: str, chars_max: int = 36) -> Card:
+        """Return a card with which the driver may charge, and whose identifier has at most that length.
+
+        For a driver who has none it is a new, random one. That isn't stored here: see ``nodes.ocpp.app_tags``.
+        """
         now_ms = self._clock.now_ms()
-        id_tag = self._by_driver.get(driver_id)
-        if id_tag is not None and self.cards[id_tag].at(now_ms).status is CardStatus.ACCEPTED:
-            return self.cards[id_tag]
-        digest = hashlib.sha256(driver_id.encode()).digest()
-        id_tag = f"APP{b32encode(digest).decode()[:13]}"  # some stations garble one of OCPP's full 20 characters
-        return self.cards.get(id_tag) or await self.save_card(
-            Card(id_tag=id_tag, driver_id=driver_id, is_app=True, created_ms=now_ms)
-        )
+        if (id_tag := self._by_driver.get(driver_id)) is not None:
+            others = (each for each in self.cards.values() if each.driver_id == driver_id)
+            for card in chain([self.cards[id_tag]], others):
+                if len(card.id_tag) <= chars_max and card.at(now_ms).status is CardStatus.ACCEPTED:
+                    return card
+        # 65 bits. Some stations garble an identifier of OCPP's full 20 characters.
+        id_tag = f"APP{b32encode(self._random_bytes(10)).decode()[:13]}"
+        return Card(id_tag=id_tag, driver_id=driver_id, is_app=True, created_ms=now_ms)
 
     def card(self, id_tag: str) -> Card | None:
         """Return a card as it is now."""

@@ -121,7 +121,7 @@ class StationActor:
         """The registration of which the station has been told on this connection."""
         self.connectors = Connectors(station_id, registry, server, clock, ask)
         self.status = self.connectors.status
-        self.cards = Authorization(registry, clock, host.is_charging)
+        self.cards = Authorization(registry, clock, host.is_charging, self.connectors)
         self.warnings = StationWarnings(station_id, registry, clock)
         self.transactions = Transactions(self.connectors, self.cards, self.warnings, registry, server, store, clock)
         self.status_ms = 0

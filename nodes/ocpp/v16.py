@@ -1,5 +1,7 @@
 """OCPP 1.6: translates its messages (``nodes.ocpp.messages``)."""
 
+import hashlib
+
 from nodes.domain.station import Card, CardStatus
 from nodes.ocpp.messages import (
     Authorize,
@@ -29,6 +31,7 @@ CARD_STATUS = {
     CardStatus.INVALID: "Invalid",
     CardStatus.CONCURRENT_TX: "ConcurrentTx",
 }
+_TAG_CHARS = 20
 _NOTICES: dict[str, Json] = {
     "DiagnosticsStatusNotification": {},
     "FirmwareStatusNotification": {},
@@ -103,7 +106,7 @@ class Dialect16(Dialect):
 
     def reserve(self, connector: int, card: Card, number: int, until_ms: int) -> Call:
         """See ``Dialect.reserve``."""
-        parent = {} if card.parent is None else {"parentIdTag": card.parent}
+        parent = {} if card.parent is None else {"parentIdTag": _parent_tag(card.parent)}
         wanted = {"connectorId": connector, "expiryDate": time_text(until_ms), "idTag": card.id_tag}
         return "ReserveNow", wanted | {"reservationId": number} | parent
 
@@ -132,8 +135,17 @@ class Dialect16(Dialect):
 
 def _tag_info(card: CardAnswer) -> Json:
     expiry = {} if card.expires_ms is None else {"expiryDate": time_text(card.expires_ms)}
-    parent = {} if card.parent is None else {"parentIdTag": card.parent}
+    parent = {} if card.parent is None else {"parentIdTag": _parent_tag(card.parent)}
     return {"status": CARD_STATUS[card.status]} | expiry | parent
+
+
+def _parent_tag(parent: str) -> str:
+    """Return a group's name in the 20 characters of OCPP 1.6. Stations only compare it, so a digest does for a longer one."""
+    return (
+        parent
+        if len(parent) <= _TAG_CHARS
+        else hashlib.sha256(parent.upper().encode()).hexdigest()[:_TAG_CHARS].upper()
+    )
 
 
 def _status(payload: Json) -> StatusReport:

@@ -156,6 +156,7 @@ CREATE TABLE station (
   inoperative TEXT,
   lenient BOOLEAN,
   unassigned TEXT,
+  app_tags TEXT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

@@ -253,6 +253,7 @@ class Host:
             url=self.url,
             buggify=shared.buggify if shared.virtual.buggify else never,
             transactions=shared.transactions,
+            random_bytes=shared.randomness.stream("secrets", process.name).randbytes,
         )
         self.node, self._gauges = node, Gauges(node)
         shared.on_boot(node)
