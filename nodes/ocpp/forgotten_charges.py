@@ -25,7 +25,7 @@ _LOOK_S = 10
 _SILENT_S = 30
 """How long a doubted session lasts without a reading."""
 _CONTRADICTED_S = 900
-"""The same after a reading that contradicts the state: longer than stations' intervals between readings."""
+"""After a reading that contradicts the state, it lasts for three of its intervals between readings, but at most that long."""
 
 
 @dataclass(slots=True)
@@ -39,6 +39,8 @@ class _Doubt:
     is_asked: bool = False
     silent_s: int = 0
     """For how long the station has been connected without reporting a reading."""
+    interval_s: float = 0
+    """Between the last two readings, if the station has taken the last one since the sign."""
 
 
 class ForgottenCharges:
@@ -86,7 +88,7 @@ class ForgottenCharges:
     async def _watch(self, actor: StationActor, connector: int, point: Point, doubt: _Doubt) -> None:
         """Wait until the doubt is gone, or the session has ended."""
         while True:
-            seq = doubt.session.seq
+            seq, read_ms = doubt.session.seq, doubt.session.metered_ms or doubt.session.started_ms
             await self._clock.sleep_s(_LOOK_S)
             if self._doubts.get(point.id) is not doubt:
                 return
@@ -94,6 +96,8 @@ class ForgottenCharges:
                 del self._doubts[point.id]
             elif actor.connection is not None:
                 doubt.silent_s = doubt.silent_s + _LOOK_S if doubt.session.seq == seq else 0
+                if doubt.session.seq != seq and not actor.cards.may_be_backlog(read_ms):
+                    doubt.interval_s = _interval_s(doubt, read_ms)
                 if _is_forgotten(doubt):
                     await _end(actor, point, doubt.session, doubt.since_ms)
                 elif not doubt.is_asked:
@@ -111,8 +115,13 @@ class ForgottenCharges:
 
 def _is_forgotten(doubt: _Doubt) -> bool:
     """Whether a doubted session has been without a reading for long enough."""
-    is_contradicted = (doubt.session.metered_ms or 0) > doubt.since_ms + _LOOK_S * 1000
-    return doubt.silent_s >= (_CONTRADICTED_S if is_contradicted else _SILENT_S)
+    return doubt.silent_s >= min(max(_SILENT_S, 3 * doubt.interval_s), _CONTRADICTED_S)
+
+
+def _interval_s(doubt: _Doubt, before_ms: int) -> float:
+    """Return the time from the reading before to the last one; 0 if that was only overtaken by the sign."""
+    read_ms = doubt.session.metered_ms or 0
+    return (read_ms - before_ms) / 1000 if read_ms > doubt.since_ms + _LOOK_S * 1000 else 0
 
 
 async def _end(actor: StationActor, point: Point, session: Session, since_ms: int) -> None:

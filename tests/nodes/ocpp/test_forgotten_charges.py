@@ -62,6 +62,7 @@ def test_a_connector_that_is_available_for_a_moment_ends_nothing(tmp_path: Path,
 def test_readings_outweigh_a_wrong_state_as_long_as_they_come(tmp_path: Path, version: Version) -> None:
     async def story(place: VirtualSite) -> None:
         box, session_id = await charging(place, version)
+        await sleep(280)
         await box.shows("Available")
         for number, pause_s in enumerate((20, 300, 300), 1):
             await sleep(pause_s)
@@ -75,19 +76,20 @@ def test_readings_outweigh_a_wrong_state_as_long_as_they_come(tmp_path: Path, ve
 
 
 @both_versions
-def test_a_backlog_without_a_stop_ends_after_its_last_reading(tmp_path: Path, version: Version) -> None:
-    """The connector's state comes before it."""
+@pytest.mark.parametrize("ahead_s", [0, 7_000])
+def test_a_backlog_without_a_stop_ends_after_its_last_reading(tmp_path: Path, version: Version, ahead_s: int) -> None:
+    """The connector's state comes before it. With a clock that is ahead, the readings look new."""
 
     async def story(place: VirtualSite) -> None:
         box = await place.box(version)
         await box.shows("Available")
-        await box.begin(ago_s=7_200)
+        await box.begin(ago_s=7_200 - ahead_s)
         session_id = (await place.point())["session_id"]
         for number in range(1, 6):
             await sleep(15)
-            await box.meter(1_000 + 500 * number, ago_s=7_200 - 600 * number)
+            await box.meter(1_000 + 500 * number, ago_s=7_200 - ahead_s - 600 * number)
         assert (await place.session(session_id))["status"] == "ACTIVE"
-        await sleep(45)
+        await sleep(60)
         session = await place.session(session_id)
         assert (session["status"], session["energy_wh"]) == ("COMPLETED", 2_500)
 
