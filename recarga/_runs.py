@@ -24,6 +24,7 @@ from sim.report.row_tables import ROW_TABLES, write_requests, write_row_tables
 from sim.report.verdict import energy_words, served_words
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
+from sim.wording import count
 
 if TYPE_CHECKING:
     from sim.report.model import Note, Report
@@ -288,7 +289,7 @@ def run(
 def _play(loaded: LoadedScenario, folder: RunFolder, command: str, mode: str, line: ProgressLine) -> None:
     def show(progress: "Progress") -> None:
         share = f"{progress.civil_s / progress.total_s:.0%}, " if progress.total_s else ""
-        line.show(f"{loaded.scenario.name}: {share}{progress.departed} of {progress.vehicles} vehicles done")
+        line.show(f"{loaded.scenario.name}: {share}{progress.departed:,} of {count(progress.vehicles, 'vehicle')} done")
 
     messages = list(loaded.warnings())
     if mode == "model":

@@ -25,6 +25,7 @@ from sim.experiments.running import OnProgress
 from sim.experiments.schedule import Schedule
 from sim.experiments.sweeping import SweepInterrupted, SweepPlan, cores, settings_of
 from sim.scenario.sweep import Sweep as SweepSettings
+from sim.wording import count
 
 if TYPE_CHECKING:
     from sim.experiments.model import CellRow, SweepReport
@@ -117,7 +118,7 @@ class Sweep:
 
             print(sweep.headline)
         """
-        return f"{self._report.name}: {self.verdict}, {len(self._report.cells)} settings, {self._report.runs} runs"
+        return f"{self._report.name}: {self.verdict}, {count(len(self._report.cells), 'setting')}, {count(self._report.runs, 'run')}"
 
     def _settings(self, cell: "CellRow") -> dict[str, Any]:
         return {axis.path: cell.settings.get(axis.path) for axis in self._report.axes}
@@ -221,7 +222,7 @@ def _warn(messages: Iterable[str]) -> None:
 def _display(line: ProgressLine) -> Any:
     @contextmanager
     def display(schedule: Schedule, _: int) -> Iterator[OnProgress]:
-        yield lambda _task, _result: line.show(f"{schedule.done} of {schedule.wanted} runs")
+        yield lambda _task, _result: line.show(f"{schedule.done} of {count(schedule.wanted, 'run')}")
 
     return display
 

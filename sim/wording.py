@@ -43,9 +43,9 @@ def whole(number: float | None) -> str:
     return NOTHING if number is None else f"{number:,.0f}"
 
 
-def count(number: int, noun: str, plural: str = "") -> str:
+def count(number: float, noun: str, plural: str = "") -> str:
     """``1 point``, ``60 points``. ``plural``: if it isn't the noun with an s."""
-    return f"{number:,} {noun if number == 1 else plural or f'{noun}s'}"
+    return f"{numeral(number)} {noun if number == 1 else plural or f'{noun}s'}"
 
 
 def times(number: int) -> str:

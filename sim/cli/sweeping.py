@@ -10,27 +10,20 @@ from rich.text import Text
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
 from sim.experiments.figures import format_estimate, format_range
-from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import MEASURES, REVENUE
+from sim.experiments.measuring import REVENUE, Measure
 from sim.experiments.model import SweepReport
 from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
 from sim.experiments.running import OnProgress
 from sim.experiments.schedule import Schedule
 from sim.experiments.sweeping import PlayedSweep, SweepInterrupted, SweepPlan, cores, settings_of
 from sim.report.wording import listed
+from sim.wording import flow_text
 
 __all__ = ["Sweeping", "cores", "settings_of"]
 
-_IN_TABLE = (
-    "served_share",
-    "satisfied_share",
-    "energy_share",
-    "waiting_mean_s",
-    "refused_share",
-    "reserve_p99_ms",
-    "busy_share",
-    REVENUE,
-)
+_OF_DRIVERS = ("served_share", "satisfied_share", "energy_share", "waiting_mean_s", "busy_share", REVENUE)
+_OF_REQUESTS = ("granted_per_h", "refused_share", "unanswered_share", "reserve_p99_ms")
+"""A table of their own, which is read together: a node that decides nothing refuses little, and is quick."""
 _WITH_RANGE = "served_share"
 """Of this figure the lowest and the highest run are shown, too: how much days differ."""
 _EXIT_CODES = {
@@ -86,7 +79,9 @@ class Sweeping(SweepPlan):
                 report=str(page),
             )
             return
-        console().print(_table(report))
+        for names in (_OF_DRIVERS, _OF_REQUESTS):
+            if shown := report.measured(names):
+                console().print(_table(report, shown))
         if report.assumptions:
             lines = ["Defaults and terms that shaped these figures:", *(f"  {text}." for text in report.assumptions)]
             console().print(Text("\n".join(lines)))
@@ -99,7 +94,9 @@ class Sweeping(SweepPlan):
             console().print(report.answer, markup=False)
         console().print(f"{report.verdict}: {f'{report.scope} ' if report.scope else ''}{report.explanation}")
         if played.reused:
-            console().print(f"{played.reused} of the results are from earlier sweeps")
+            console().print(
+                f"{played.reused:,} of the results {'is' if played.reused == 1 else 'are'} from earlier sweeps"
+            )
         console().print(f"report: {page}; in the same folder {JSON_FILE}, {CSV_FILE}")
 
 
@@ -111,8 +108,7 @@ def _cut_short(report: SweepReport) -> Iterator[str]:
         yield f"intervals of {imprecise} are wider than requested: --replications-max is {report.replications_max}"
 
 
-def _table(report: SweepReport) -> Table:
-    shown = [MEASURES[name] for name in _IN_TABLE if any(name in cell.estimates for cell in report.cells)]
+def _table(report: SweepReport, shown: list[Measure]) -> Table:
     only = report.axes[0] if len(report.axes) == 1 else None
     table = Table(box=None)
     table.add_column(Text("" if only is None else only.title))
@@ -122,7 +118,7 @@ def _table(report: SweepReport) -> Table:
         if measure.name == _WITH_RANGE:
             table.add_column("in single runs")
     for cell in report.cells:
-        row = [cell.label if only is None else yaml_text(cell.settings[only.path]), str(len(cell.runs))]
+        row = [cell.label if only is None else flow_text(cell.settings[only.path]), str(len(cell.runs))]
         for measure in shown:
             row.append(format_estimate(measure, cell) if measure.name in cell.estimates else "")
             if measure.name == _WITH_RANGE:

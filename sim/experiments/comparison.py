@@ -16,7 +16,7 @@ from nodes.documents import DocumentError
 from sim.audit import audit
 from sim.errors import ExperimentError, MeasureError, ReportError
 from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import MEASURES, REVENUE, Measure, measure, records_of
+from sim.experiments.measuring import MEASURES, REVENUE, UNDECIDED, UNDECIDED_MAX, Measure, measure, records_of
 from sim.experiments.model import CellRow, RunRow
 from sim.experiments.page import JSON_FILE, read_sweep
 from sim.experiments.replication import read_result
@@ -27,6 +27,7 @@ from sim.report.run_files import read_run_files
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.statistics.estimate import CONFIDENCE, Estimate, difference, paired_difference, pooled_difference
+from sim.wording import share
 
 _FAILED = ("FAIL", "MISTAKE")
 _INVALID = "INVALID"
@@ -156,6 +157,12 @@ def _key(cell: CellRow) -> str:
 
 
 BETTER, SAME, WORSE, UNCLEAR = "better", "same", "worse", "unclear"
+_FLATTERED = {
+    "refused_share": {"after": (BETTER,), "before": (WORSE,)},
+    "reserve_p50_ms": {"after": (BETTER,)},
+    "reserve_p99_ms": {"after": (BETTER,)},
+}
+"""By measure, and by the side with more undecided requests: the verdicts that these requests alone can cause."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -254,7 +261,9 @@ def compare(before: Path, after: Path, tolerance: float) -> Comparison:
             for first, second in matched
             for path in _scenario_differences(first, second)
         },
-        notes=list(dict.fromkeys(note for both in matched if (note := _revenue_note(*both)))),
+        notes=list(
+            dict.fromkeys(note for both in matched for note in (_revenue_note(*both), _undecided_note(*both)) if note)
+        ),
         warnings=[
             *_warnings("before", [each for each, _ in matched]),
             *_warnings("after", [each for _, each in matched]),
@@ -286,6 +295,28 @@ def _revenue_note(before: Side, after: Side) -> str:
     name, side = ("before", before) if before.currency is None else ("after", after)
     why = "has several currencies" if any(REVENUE in run.figures for run in side.runs) else "did not measure it"
     return f"revenue is not compared: the side {name} {why}"
+
+
+def _undecided(side: Side) -> float:
+    """Return the share of the requests to reserve that got no decision."""
+    shares = _values(side.runs, UNDECIDED).values()
+    return sum(shares) / len(shares) if shares else 0.0
+
+
+def _more_undecided(before: Side, after: Side) -> str:
+    """Return the side with clearly more undecided requests, ``before`` or ``after``; empty if there is none."""
+    more = _undecided(after) - _undecided(before)
+    return "" if abs(more) <= UNDECIDED_MAX else "after" if more > 0 else "before"
+
+
+def _undecided_note(before: Side, after: Side) -> str:
+    """Return why refusals and latencies can't be compared; empty if they can."""
+    if not (side := _more_undecided(before, after)):
+        return ""
+    return (
+        f"{after.label}: {share(_undecided(before), 1)} of the requests to reserve got no decision before, and "
+        f"{share(_undecided(after), 1)} after; that lowers the refused requests {side}, and may lower the latency"
+    )
 
 
 def _shared(one: Collection[int], other: Collection[int]) -> set[int] | None:
@@ -325,6 +356,8 @@ def _change(before: Side, after: Side, what: Measure, tolerance: float, confiden
         assert made is not None
         found = made
     verdict = _verdict(found, what.better, tolerance * abs(first), _NEGLIGIBLE * abs(first))
+    if verdict in _FLATTERED.get(what.name, {}).get(_more_undecided(before, after), ()):
+        verdict = UNCLEAR
     return Change(before.label, what, first, second, found, paired, verdict)
 
 

@@ -17,6 +17,7 @@ from sim.files import replace_file
 from sim.report.figures.canvas import Scale, element, line
 from sim.report.wording import count, listed, sentence, visible
 from sim.runs.run_folder import RunFolder
+from sim.wording import percent
 
 _ORDER = (WORSE, BETTER, UNCLEAR, SAME)
 _HEADLINES = ("served_share", "satisfied_share", "energy_share", "waiting_mean_s", "waiting_p90_s", "reserve_p99_ms")
@@ -90,9 +91,9 @@ def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapp
         "format_value": format_value,
         "difference": difference_words,
         "chart": lambda change: _chart(change, scale, tolerance),
-        "widest": f"{100 * scale.high:.3g} %",
-        "tolerance": f"{100 * tolerance:g} %",
-        "confidence": f"{100 * found.confidence:.4g} %",
+        "widest": percent(scale.high),
+        "tolerance": percent(tolerance, 6),
+        "confidence": percent(found.confidence, 4),
     }
 
 

@@ -8,6 +8,7 @@ from sim.experiments.model import AxisRow, CellRow, Interval
 from sim.report.wording import listed
 from sim.scenario.limits import parse_limit
 from sim.scenario.schema import Scenario
+from sim.wording import numeral, power
 
 _COUNTED = ("chargers", "nodes", "points", "vehicles")
 """First words of settings that are numbers of things: ``7 chargers``, but ``rate per h 7``."""
@@ -40,7 +41,7 @@ def _kind_of(path: str, scenario: Scenario) -> str:
         return ""
     power_w = kinds[int(found[2])].max_power_w
     is_unique = sum(kind.max_power_w == power_w for kind in kinds) == 1
-    return f" of {power_w / 1000:g} kW" + ("" if is_unique else f" (kind {int(found[2]) + 1})")
+    return f" of {power(power_w)}" + ("" if is_unique else f" (kind {int(found[2]) + 1})")
 
 
 def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
@@ -65,7 +66,7 @@ def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     untried = _untried(values, on_average, at_worst)
     what = _what(limits)
     if average is None:
-        every = _named(f"{values[0]} to {values[-1]}", title)
+        every = _named(_span(values), title)
         return f"None of the tested settings ({every}) is enough: {what} with none of them on average."
     first = f"{average} {what} on average"
     if all(each is None or each.low is None for cell in cells for each in cell.margins.values()):
@@ -82,7 +83,7 @@ def _untried(values: Sequence[float], *held: Sequence[bool]) -> str:
     Consecutive whole numbers have no gap.
     """
     gaps = [
-        f"between {low} and {high}"
+        f"between {numeral(low)} and {numeral(high)}"
         for at, (low, high) in enumerate(pairwise(values))
         if any(each[at] != each[at + 1] for each in held) and not (isinstance(low, int) and high == low + 1)
     ]
@@ -106,8 +107,15 @@ def _what(limits: Sequence[str]) -> str:
     return f"the limit {limits[0]} holds"
 
 
-def _named(value: object, title: str) -> str:
-    return f"{value} {title}" if title.startswith(_COUNTED) else f"{title} {value}"
+def _span(values: Sequence[float]) -> str:
+    return f"{numeral(values[0])} to {numeral(values[-1])}"
+
+
+def _named(value: str, title: str) -> str:
+    if not title.startswith(_COUNTED):
+        return f"{title} {value}"
+    noun, space, rest = title.partition(" ")
+    return f"{value} {noun.removesuffix('s') if value == '1' else noun}{space}{rest}"
 
 
 def _where(values: Sequence[float], held: Sequence[bool], title: str) -> str | None:
@@ -116,9 +124,9 @@ def _where(values: Sequence[float], held: Sequence[bool], title: str) -> str | N
     if not good:
         return None
     if len(good) == len(values):
-        return f"With all tested settings ({_named(f'{values[0]} to {values[-1]}', title)})"
+        return f"With all tested settings ({_named(_span(values), title)})"
     if good == list(values[-len(good) :]):
-        return f"From {_named(good[0], title)} on,"
+        return f"From {_named(numeral(good[0]), title)} on,"
     if good == list(values[: len(good)]):
-        return f"Up to {_named(good[-1], title)},"
-    return f"With {_named(listed(map(str, good)), title)}"
+        return f"Up to {_named(numeral(good[-1]), title)},"
+    return f"With {_named(listed(map(numeral, good)), title)}"

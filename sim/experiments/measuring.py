@@ -90,7 +90,7 @@ _ALL = (
         "reserve latency p99",
         MILLISECONDS,
         -1,
-        "99th percentile, from the intended time.",
+        "99th percentile, from the intended time. Undecided requests count until they were turned away or timed out.",
         (LATENCY, 0.99),
     ),
     Measure(
@@ -116,6 +116,8 @@ _ALL = (
 )
 MEASURES = {measure.name: measure for measure in _ALL}
 
+UNDECIDED, UNDECIDED_MAX = "unanswered_share", 0.01
+"""The measure of undecided requests, and the share up to which they decide no p99."""
 OF_NODES = frozenset({"unanswered_share", "reserve_p50_ms", "reserve_p99_ms"})
 """Measures that have no data in a run without nodes."""
 DEFAULT_MEASURES = ("served_share", "waiting_mean_s")

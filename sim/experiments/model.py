@@ -1,8 +1,10 @@
 """The report of a sweep, as ``sweep.json`` holds it (``docs/experiments.md``)."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
+from sim.experiments.measuring import MEASURES, Measure
 from sim.measure.run_metadata import FAIL, MODEL, VIRTUAL
 
 SCHEMA_VERSION = 2
@@ -121,6 +123,12 @@ class SweepReport:
     """What to know before reading the figures, such as that a setting has no effect."""
     assumptions: list[str] = field(default_factory=list)
     """Defaults and terms that shaped the figures."""
+
+    def measured(self, names: Iterable[str]) -> list[Measure]:
+        """Return the measures that some cell has. Accepted requests are among them only if drivers asked to reserve."""
+        known = {name for cell in self.cells for name in cell.estimates}
+        known -= set() if "refused_share" in known else {"granted_per_h"}
+        return [MEASURES[name] for name in names if name in known]
 
     @property
     def runs(self) -> int:

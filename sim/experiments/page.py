@@ -24,6 +24,7 @@ from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
 from sim.report import wording
 from sim.report.tables import write_csv
+from sim.wording import flow_text, percent
 
 SERIES_MAX = 6
 """Curves in a chart. More can't be told apart; the table has them."""
@@ -48,7 +49,9 @@ _TABLE = (
     "energy_share",
     "waiting_mean_s",
     "waiting_p90_s",
+    "granted_per_h",
     "refused_share",
+    "unanswered_share",
     "reserve_p99_ms",
     "busy_share",
     "energy_kwh_per_h",
@@ -72,7 +75,8 @@ def page_environment() -> Environment:
         "duration": wording.duration,
         "count": wording.count,
         "typeset": wording.typeset,
-        "yaml_text": yaml_text,
+        "flow_text": flow_text,
+        "percent": percent,
     }
     return environment
 
@@ -101,7 +105,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "sales": _panels(report, series, _SALES),
         "series": [(key(at), one.name) for at, one in enumerate(series) if one.name],
         "series_left_out": max(0, _series_count(report) - SERIES_MAX),
-        "measures": [MEASURES[name] for name in _TABLE if any(name in cell.estimates for cell in report.cells)],
+        "measures": report.measured(_TABLE),
         "all_measures": [each for each in MEASURES.values() if report.has_nodes or each.name not in OF_NODES],
         "formatted": format_estimate,
         "two_lines": _two_lines,

@@ -10,9 +10,9 @@ from statistics import fmean
 from typing import Any
 
 from nodes.version import VERSION
-from sim.experiments.grid import Axis, yaml_text
+from sim.experiments.grid import Axis
 from sim.experiments.limits_answer import axis_title, limits_answer, setting_name
-from sim.experiments.measuring import REVENUE, Measure
+from sim.experiments.measuring import REVENUE, UNDECIDED, UNDECIDED_MAX, Measure
 from sim.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
 from sim.experiments.replication import Result
 from sim.experiments.schedule import (
@@ -25,9 +25,11 @@ from sim.experiments.schedule import (
     pooled_percentile,
 )
 from sim.measure.run_metadata import MODEL, VIRTUAL
+from sim.measure.simulated_latency import has_fixed_latency, is_about_latency
 from sim.report.model import Note
 from sim.report.wording import count, duration
 from sim.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
+from sim.wording import flow_text, listed, share
 
 _LATER_ENERGY_MAX = 1 / 3
 """Share of the energy that may be delivered after the measured time without a warning."""
@@ -82,7 +84,13 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         cells=rows,
         answer=limits_answer(axes, rows),
         mode=VIRTUAL if options.has_nodes else MODEL,
-        warnings=[*_notes(schedule, is_warning=True), *_without_revenue(results), *_later_energy(results)],
+        warnings=[
+            *_notes(schedule, is_warning=True),
+            *_without_revenue(results),
+            *_later_energy(results),
+            *_undecided(rows),
+            *(_untested(schedule) if options.has_nodes else ()),
+        ],
         assumptions=[*_warm_up(results), *_notes(schedule, is_warning=False)],
     )
 
@@ -112,6 +120,33 @@ def _warm_up(results: Sequence[Result]) -> list[str]:
     mean_s = fmean(result.from_s for result in results) if results else 0.0
     text = f"The first {duration(mean_s)} of a run, on average, are left out as warm-up; --warm-up none counts all vehicles"
     return [text] if mean_s else []
+
+
+def _undecided(rows: Sequence[CellRow]) -> list[str]:
+    """Return a warning if so many requests got no decision that refusals and latencies look better than they are."""
+    shares = {row.label: row.estimates[UNDECIDED].value for row in rows if UNDECIDED in row.estimates}
+    worst = max(shares, key=shares.__getitem__, default=None)
+    if worst is None or shares[worst] <= UNDECIDED_MAX:
+        return []
+    message = (
+        f"{share(shares[worst], 1)} of the requests to reserve got no decision with {worst}; they are not among the refused "
+        "ones, and those turned away at once lower the latency, so compare the accepted requests"
+    )
+    return [message]
+
+
+def _untested(schedule: Schedule) -> list[str]:
+    """Return a warning about latency limits that no load can break in some settings."""
+    scenarios = [state.cell.loaded.scenario for state in schedule.cells]
+    fixed = [scenario for scenario in scenarios if has_fixed_latency(scenario)]
+    limits = dict.fromkeys(
+        each.limit for scenario in fixed for each in scenario.slo if is_about_latency(each.comparison)
+    )
+    message = (
+        f"not tested in {len(fixed):,} of {count(len(scenarios), 'setting')}, where load can't slow requests in virtual "
+        f"time: {listed(limits)}; recarga run --mode local measures real latency"
+    )
+    return [message] if limits else []
 
 
 def _without_revenue(results: Sequence[Result]) -> list[str]:
@@ -213,7 +248,7 @@ def _difference(measure: Measure, pairs: Sequence[tuple[Result, Result]]) -> Est
 
 def label_of(settings: dict[str, Any]) -> str:
     """Return the name of a cell: ``rate_per_h 100, nodes 3``."""
-    return ", ".join(f"{setting_name(path)} {yaml_text(value)}" for path, value in settings.items())
+    return ", ".join(f"{setting_name(path)} {flow_text(value)}" for path, value in settings.items())
 
 
 def _previous_cell(schedule: Schedule, state: CellState, varied: Sequence[Axis]) -> CellState | None:

@@ -28,6 +28,7 @@ from sim.scenario.modes import warnings_without_nodes, without_effect
 from sim.scenario.overridden import overriding
 from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
+from sim.wording import numeral
 
 Warn = Callable[[Iterable[str]], None]
 Display = Callable[[Schedule, int], AbstractContextManager[OnProgress]]
@@ -232,7 +233,9 @@ def _check_length(warm_up: WarmUp, cells: Sequence[Cell]) -> None:
     """Raise ``BadSweep`` if nothing would be left to measure after the warm-up."""
     shortest_s = min(cell.loaded.scenario.time.duration_s for cell in cells)
     if not isinstance(warm_up, str) and warm_up >= shortest_s:
-        raise BadSweep(f"warm-up of {warm_up:g} s: expected less than time.duration_s, which is {shortest_s:g} s")
+        raise BadSweep(
+            f"warm-up of {numeral(warm_up)} s: expected less than time.duration_s, which is {numeral(shortest_s)} s"
+        )
 
 
 def _link(results: Results, folder: Path, result: Result) -> str | None:

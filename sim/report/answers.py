@@ -25,6 +25,7 @@ from sim.report.wording import (
     wait_words,
     whole,
 )
+from sim.wording import numeral
 
 OUTCOMES: Mapping[str, str] = {
     "served": "charged",
@@ -111,7 +112,7 @@ def _where(report: Report) -> str:
         return _full(report, found.full[0].place)
     contended = most_contended(report.points)[:1]
     return "".join(
-        f"The most wanted charger was {each.id}, with {each.demand.refused:,} refusals." for each in contended
+        f"The most wanted charger was {each.id}, with {count(each.demand.refused, 'refusal')}." for each in contended
     )
 
 
@@ -201,7 +202,7 @@ def server_figures(report: Report) -> list[Figure]:
         found.append(Figure(words, "longest recovery", f"after {count(len(ended), 'fault')}"))
     elif report.run.duration_s and not report.run.is_virtual:
         per_s = total.offered / report.run.duration_s
-        found.append(Figure(f"{per_s:,.3g}", "requests per second", f"mean over {duration(report.run.duration_s)}"))
+        found.append(Figure(numeral(per_s, 3), "requests per second", f"mean over {duration(report.run.duration_s)}"))
     return found
 
 

@@ -12,6 +12,7 @@ from sim.measure.limits import LimitVerdict
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS, GeneratorHealth
 from sim.measure.vehicle_outcomes import Service
 from sim.report.wording import count, figure, listed, sentence, share, times, wait_words
+from sim.wording import percent
 
 _TITLES = ("title", "message", "text", "summary", "check")
 _STORIES = ("story", "lines", "steps")
@@ -323,7 +324,7 @@ def limit_value(limit: LimitVerdict, value: float | None) -> str:
     """Return a side of a limit: in per cent if the limit is, and both sides are shares."""
     sides = (limit.figure, limit.bound)
     if value is not None and "%" in limit.limit and all(side is not None and abs(side) <= 1 for side in sides):
-        return f"{100 * value:.3g} %"
+        return percent(value, 4)
     return figure(value)
 
 
@@ -336,7 +337,9 @@ def _broken(broken: Mapping[str, Promise]) -> str:
 def _not_twice(promise: Promise, reserve: Tally, trips: Tally, points: int) -> str:
     if not reserve.accepted and not trips.accepted:
         offered = reserve.offered + trips.offered
-        asked = f"none of {offered:,} requests was accepted" if offered else "none asked to"
+        asked = {0: "none asked to", 1: "the only request was not accepted"}.get(
+            offered, f"none of {offered:,} requests was accepted"
+        )
         return f"No vehicle reserved a charger ({asked}), so none could be promised twice."
     acknowledged = count(reserve.accepted, "acknowledged reservation")
     if trips.accepted:

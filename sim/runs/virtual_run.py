@@ -210,7 +210,7 @@ class VirtualRun:
         faults = [environment.process(self._nemesis(world, record, fault)) for fault in self._faults]
         environment.process(self._report_progress(record))
         self._start_readers(client)
-        environment.process(self._crowds(client).run())
+        environment.process(Crowds.of_scenario(client).run())
         operator = self._operator(client)
         operating = environment.process(operator.run())
         outages = [environment.process(operator.take_out(outage)) for outage in self._fleet.outages]
@@ -262,11 +262,6 @@ class VirtualRun:
         if found:
             self._agreed_ms = tuple(found["after_ms"])
             record.view_convergence(found)
-
-    def _crowds(self, client: FleetClient) -> Crowds:
-        virtual, until_s = self._scenario.virtual, self._scenario.time.duration_s
-        rng = self._randomness.stream("crowds")
-        return Crowds(client, rng, per_hour=virtual.crowds_per_hour, size=virtual.crowd_size, until_s=until_s)
 
     def _operator(self, client: FleetClient) -> Operator:
         per_hour, until_s = self._scenario.virtual.operator_acts_per_hour, self._scenario.time.duration_s

@@ -6,6 +6,7 @@ from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
 from sim.scenario.limits import SCALARS, Comparison, Figure, Number
 from sim.scenario.schema import Scenario
+from sim.wording import count, numeral
 
 _SHORT_S = 60
 """Durations below this are mostly minutes or hours."""
@@ -27,7 +28,7 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     for number, limit in enumerate(scenario.slo):
         if (share := _share_in_percent(limit.comparison)) is not None:
             name, value = share
-            yield ("slo", number), f"{name} is a share, 1 at most; write {value:g} % with the percent sign"
+            yield ("slo", number), f"{name} is a share, 1 at most; write {numeral(value)} % with the percent sign"
 
 
 def _powers(scenario: Scenario) -> Iterator[Finding]:
@@ -40,14 +41,14 @@ def _powers(scenario: Scenario) -> Iterator[Finding]:
 def _durations(scenario: Scenario) -> Iterator[Finding]:
     time, fleet = scenario.time, scenario.fleet
     if time.duration_s < _SHORT_S:
-        yield ("time", "duration_s"), f"vehicles arrive for {time.duration_s:g} seconds only; an hour is 3600"
+        yield ("time", "duration_s"), f"vehicles arrive for {count(time.duration_s, 'second')} only; an hour is 3600"
     if 0 < time.drain_s < _SHORT_S:
-        yield ("time", "drain_s"), f"all vehicles have to unplug {time.drain_s:g} seconds after the last arrival"
+        yield ("time", "drain_s"), f"all vehicles have to unplug {count(time.drain_s, 'second')} after the last arrival"
     steps = fleet.arrivals
     if isinstance(steps, list) and len(steps) > 1 and steps[-1].from_s < _SHORT_S < time.duration_s:
         yield (
             ("fleet", "arrivals"),
-            f"the last step begins {steps[-1].from_s:g} seconds after the start; an hour is 3600",
+            f"the last step begins {count(steps[-1].from_s, 'second')} after the start; an hour is 3600",
         )
     if fleet.replay is not None:
         return
@@ -56,10 +57,10 @@ def _durations(scenario: Scenario) -> Iterator[Finding]:
         _, longest_s = kind.stay_s.parameter_range()
         if longest_s < shortest_s and kind.open_ended_share < 1 and kind.ready_by is None:
             message = f"points refuse stays below {shortest_s} seconds (network.terms.min_window_s)"
-            yield ("fleet", "classes", number, "stay_s"), f"{longest_s:g} seconds at most, but {message}"
+            yield ("fleet", "classes", number, "stay_s"), f"{count(longest_s, 'second')} at most, but {message}"
         _, patience_s = kind.patience_s.parameter_range()
         if 0 < patience_s < _SHORT_S:
-            yield ("fleet", "classes", number, "patience_s"), f"drivers wait for {patience_s:g} seconds at most"
+            yield ("fleet", "classes", number, "patience_s"), f"drivers wait for {count(patience_s, 'second')} at most"
 
 
 def _places(scenario: Scenario) -> Iterator[Finding]:
@@ -71,7 +72,8 @@ def _places(scenario: Scenario) -> Iterator[Finding]:
     without_file = [node for node in network.node_ids if node not in network.points_files]
     if network.points_files and without_file and network.points_per_node and not is_given:
         message = (
-            f"{', '.join(without_file)} have no points file, so {network.points_per_node} points each are generated"
+            f"{', '.join(without_file)} {'has' if len(without_file) == 1 else 'have'} no points file, so "
+            f"{network.points_per_node} points {'' if len(without_file) == 1 else 'each '}are generated"
         )
         yield (
             ("network", "points_files"),
@@ -79,7 +81,7 @@ def _places(scenario: Scenario) -> Iterator[Finding]:
         )
     if network.sites and not network.points_per_node and not network.points_files and anywhere:
         if scenario.visited_sites:
-            message = f"{anywhere:g} more vehicles come anywhere in network.area, besides those that come to sites"
+            message = f"{count(round(anywhere, 1), 'more vehicle comes', 'more vehicles come')} anywhere in network.area, besides those that come to sites"
             yield ("fleet",), message
         elif len(network.sites) == 1:
             message = (
@@ -90,7 +92,7 @@ def _places(scenario: Scenario) -> Iterator[Finding]:
         points = len(network.node_ids) * (network.points_per_node or 0)
         seen = points * min(1, fleet.look_radius_m / network.area.radius_m) ** 2
         if seen < min(points, _FEW_POINTS) and any(kind.walk_up_share >= 0.5 for kind in fleet.classes):
-            message = f"a driver sees {seen:.1g} of {points} points on average, as they are scattered over network.area"
+            message = f"a driver sees {numeral(seen, 1)} of {count(points, 'point')} on average, as they are scattered over network.area"
             yield ("network",), f"{message}; for chargers at one place, use network.sites"
 
 

@@ -22,6 +22,7 @@ from sim.report.figures.canvas import (
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import duration
+from sim.wording import count, numeral
 
 _TOP, _LEFT, _RIGHT, _HEIGHT, _FOOT = 34.0, 46.0, 8.0, 200.0, 26.0
 
@@ -75,7 +76,7 @@ def _vertical(most: float, x: Scale, bottom: float) -> tuple[Scale, Markup]:
     parts: list[str] = []
     for tick in ticks:
         parts.append(line(x.at_low, y(tick), x.at_high, y(tick), "axis" if tick == 0 else "grid"))
-        parts.append(text(f"{tick:,g}", x.at_low - 6, y(tick) + 4, "tick", "end"))
+        parts.append(text(numeral(tick), x.at_low - 6, y(tick) + 4, "tick", "end"))
     return y, joined(parts)
 
 
@@ -111,7 +112,7 @@ def waiting_histogram(waiting: WaitingTimes, size: Size, label: str) -> Markup:
     for at, counted in enumerate(bars):
         left, right = x(at * waiting.width_s), x((at + 1) * waiting.width_s)
         period = f"{duration(at * waiting.width_s)} to {duration((at + 1) * waiting.width_s)}"
-        words = f"{period}: {counted:,} vehicles; {reached[at]:,} of {total:,} waited no longer"
+        words = f"{period}: {count(counted, 'vehicle')}; {reached[at]:,} of {total:,} waited no longer"
         title, height = element("title", words), y(0) - y(counted)
         place = {"x": left + 0.5, "width": max(1.0, right - left - 1)}
         parts.append(element("rect", y=y(counted), height=height, class_="fill-charging", **place))

@@ -12,15 +12,15 @@ import pytest
 from sim.errors import ExperimentError
 from sim.experiments.comparison import compare
 from sim.experiments.figures import format_difference, format_range
-from sim.experiments.grid import Axis
+from sim.experiments.grid import Axis, cells_of
 from sim.experiments.measuring import MEASURES
 from sim.experiments.model import Interval, SweepReport
 from sim.experiments.page import read_sweep, render, write_sweep
 from sim.experiments.replication import Result, Results, Task
 from sim.experiments.schedule import Schedule, StoppingRule
-from sim.experiments.summary import SweepOptions, summarise
+from sim.experiments.summary import SweepOptions, _untested, summarise
 from sim.report.wording import typeset
-from tests.sim.experiments.made import cells, result_of, task_for
+from tests.sim.experiments.made import QUICK, cells, result_of, scenario_file, task_for
 
 RATES = (10.0, 20.0)
 
@@ -99,7 +99,7 @@ def test_the_page_begins_with_the_answer_and_not_with_settings_that_are_not_enou
 
     report = replace(summed(tmp_path, play), mode="model")
     assert report.verdict == "FAIL"
-    assert report.answer.startswith("From rate per h 20.0 on, at least 50 % of the drivers charge on average")
+    assert report.answer.startswith("From rate per h 20 on, at least 50 % of the drivers charge on average")
     page = render(report)
     assert page.index(typeset(report.answer)) < page.index('<p class="word">FAIL</p>')
     assert "The verdict covers all settings" in page
@@ -159,8 +159,8 @@ def test_a_small_loss_in_every_pair_is_a_regression_and_noise_is_none(tmp_path: 
     noise = swept(tmp_path / "noise", lambda task: result_of(task, 0.3 + 0.05 * ((task.seed * 5) % 8)))
     found = compare(before, worse, tolerance=0.05)
     assert [(change.cell, change.measure.name) for change in found.regressions] == [
-        ("rate_per_h 10.0", "served_share"),
-        ("rate_per_h 20.0", "served_share"),
+        ("rate_per_h 10", "served_share"),
+        ("rate_per_h 20", "served_share"),
     ]
     assert all(change.paired for change in found.changes)
     assert not compare(before, noise, tolerance=0.05).has_regressed
@@ -174,7 +174,7 @@ def test_a_newly_broken_promise_is_a_regression_whatever_the_figures_say(tmp_pat
     """Fast and wrong is wrong."""
     before = swept(tmp_path / "before", result_of)
     broken = swept(tmp_path / "broken", lambda task: result_of(task, verdict="FAIL" if task.cell else "PASS"))
-    assert list(compare(before, broken, 0.05).newly_broken) == ["rate_per_h 20.0"]
+    assert list(compare(before, broken, 0.05).newly_broken) == ["rate_per_h 20"]
     assert not compare(broken, broken, 0.05).has_regressed
 
 
@@ -182,7 +182,7 @@ def test_a_replication_that_newly_fails_is_a_regression_though_another_failed_be
     """One bad seed before is no licence for all of them."""
     one = swept(tmp_path / "one", lambda task: result_of(task, verdict="FAIL" if task.seed == 1 else "PASS"))
     all_of_them = swept(tmp_path / "all", lambda task: result_of(task, verdict="FAIL"))
-    assert list(compare(one, all_of_them, 0.05).newly_broken) == ["rate_per_h 10.0", "rate_per_h 20.0"]
+    assert list(compare(one, all_of_them, 0.05).newly_broken) == ["rate_per_h 10", "rate_per_h 20"]
     assert not compare(all_of_them, one, 0.05).has_regressed
 
 
@@ -191,7 +191,7 @@ def test_runs_that_prove_nothing_are_named(tmp_path: Path) -> None:
     before = swept(tmp_path / "before", result_of)
     invalid = swept(tmp_path / "invalid", lambda task: result_of(task, verdict="INVALID" if task.cell else "PASS"))
     for found in (compare(before, invalid, 0.05), compare(invalid, before, 0.05)):
-        assert found.proves_nothing == ["rate_per_h 20.0"]
+        assert found.proves_nothing == ["rate_per_h 20"]
         assert not found.has_regressed
 
 
@@ -298,3 +298,53 @@ def test_a_page_without_latencies_does_not_explain_them(tmp_path: Path) -> None:
 
 def test_the_answer_does_not_break_between_a_number_and_its_unit(tmp_path: Path) -> None:
     assert "least 95\N{NO-BREAK SPACE}% of" in render(replace(summed(tmp_path, rising), answer="at least 95 % of all"))
+
+
+def deciding(undecided: float) -> Callable[[Task], Result]:
+    """Undecided requests take the place of refused ones, and are quick."""
+
+    def play(task: Task) -> Result:
+        result = result_of(task)
+        figures = {
+            "granted_per_h": 100 * (1 - undecided),
+            "refused_share": 0.7 - undecided,
+            "unanswered_share": undecided,
+        }
+        return replace(result, figures=result.figures | figures | {"reserve_p99_ms": 20 - 10 * undecided})
+
+    return play
+
+
+def test_a_sweep_shows_accepted_and_undecided_requests_beside_the_refused(tmp_path: Path) -> None:
+    report = summed(tmp_path, lambda task: deciding(0.4 * task.cell)(task))
+    (warning,) = (text for text in report.warnings if "no decision" in text)
+    assert warning.startswith("40.0 % of the requests to reserve got no decision with rate_per_h 20;")
+    table = render(report).partition("All settings")[2].partition("</thead>")[0]
+    assert all(title in table for title in ("Accepted requests", "Refused requests", "Undecided requests"))
+    assert not any("no decision" in text for text in summed(tmp_path, deciding(0.005)).warnings)
+
+
+def test_undecided_requests_make_no_figure_better(tmp_path: Path) -> None:
+    """And deciding them is no regression."""
+    deciding_all, deciding_few = swept(tmp_path / "all", deciding(0)), swept(tmp_path / "few", deciding(0.4))
+    found = compare(deciding_all, deciding_few, 0.05)
+    verdicts = {change.measure.name: change.verdict for change in found.changes}
+    assert [verdicts[name] for name in ("refused_share", "reserve_p99_ms", "unanswered_share")] == [
+        "unclear",
+        "unclear",
+        "worse",
+    ]
+    assert "0 % of the requests to reserve got no decision before, and 40.0 % after" in found.notes[0]
+    assert "refused_share" not in {
+        change.measure.name for change in compare(deciding_few, deciding_all, 0.05).regressions
+    }
+
+
+def test_a_sweep_says_that_its_latency_limit_was_not_tested(tmp_path: Path) -> None:
+    """Also with a faster disk; a slower one tests it."""
+    path = scenario_file(tmp_path, f"{QUICK}slo: ['p99(reserve.latency_ms) < 250']\n")
+    schedule = Schedule(
+        cells_of(path, [Axis("virtual.fsync_ms", [0.1, 1, 50])]), StoppingRule(2), task_for, lambda _: None
+    )
+    (warning,) = _untested(schedule)
+    assert warning.startswith("not tested in 2 of 3 settings")
