@@ -10,7 +10,7 @@ from rich.text import Text
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
 from sim.experiments.figures import format_estimate, format_range
-from sim.experiments.measuring import REVENUE, Measure
+from sim.experiments.measuring import OF_BOOKINGS, REVENUE, Measure
 from sim.experiments.model import SweepReport
 from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
 from sim.experiments.running import OnProgress
@@ -22,8 +22,6 @@ from sim.wording import flow_text
 __all__ = ["Sweeping", "cores", "settings_of"]
 
 _OF_DRIVERS = ("served_share", "satisfied_share", "energy_share", "waiting_mean_s", "busy_share", REVENUE)
-_OF_REQUESTS = ("granted_per_h", "refused_share", "unanswered_share", "reserve_p99_ms")
-"""A table of their own, which is read together: a node that decides nothing refuses little, and is quick."""
 _WITH_RANGE = "served_share"
 """Of this figure the lowest and the highest run are shown, too: how much days differ."""
 _EXIT_CODES = {
@@ -79,7 +77,7 @@ class Sweeping(SweepPlan):
                 report=str(page),
             )
             return
-        for names in (_OF_DRIVERS, _OF_REQUESTS):
+        for names in (_OF_DRIVERS, OF_BOOKINGS):
             if shown := report.measured(names):
                 console().print(_table(report, shown))
         if report.assumptions:

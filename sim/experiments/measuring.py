@@ -116,6 +116,8 @@ _ALL = (
 )
 MEASURES = {measure.name: measure for measure in _ALL}
 
+OF_BOOKINGS = ("granted_per_h", "refused_share", "unanswered_share", "reserve_p99_ms")
+"""Measures that are shown together: a node that decides nothing refuses little, and is quick."""
 UNDECIDED, UNDECIDED_MAX = "unanswered_share", 0.01
 """The measure of undecided requests, and the share up to which they decide no p99."""
 OF_NODES = frozenset({"unanswered_share", "reserve_p50_ms", "reserve_p99_ms"})

@@ -18,7 +18,7 @@ from pydantic import TypeAdapter
 from sim.errors import ExperimentError
 from sim.experiments.figures import Series, format_difference, format_estimate, format_range, key, sweep_figure
 from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import MEASURES, MILLISECONDS, OF_NODES, REVENUE, SECONDS, Measure
+from sim.experiments.measuring import MEASURES, MILLISECONDS, OF_BOOKINGS, OF_NODES, REVENUE, SECONDS, Measure
 from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
@@ -49,10 +49,6 @@ _TABLE = (
     "energy_share",
     "waiting_mean_s",
     "waiting_p90_s",
-    "granted_per_h",
-    "refused_share",
-    "unanswered_share",
-    "reserve_p99_ms",
     "busy_share",
     "energy_kwh_per_h",
     REVENUE,
@@ -105,7 +101,11 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "sales": _panels(report, series, _SALES),
         "series": [(key(at), one.name) for at, one in enumerate(series) if one.name],
         "series_left_out": max(0, _series_count(report) - SERIES_MAX),
-        "measures": report.measured(_TABLE),
+        "tables": [
+            (subject, measures)
+            for subject, names in (("drivers", _TABLE), ("requests", OF_BOOKINGS))
+            if (measures := report.measured(names)) or subject == "drivers"
+        ],
         "all_measures": [each for each in MEASURES.values() if report.has_nodes or each.name not in OF_NODES],
         "formatted": format_estimate,
         "two_lines": _two_lines,

@@ -75,7 +75,7 @@ def test_the_page_shows_how_much_single_runs_differ(tmp_path: Path) -> None:
     """The interval is that of the mean; a single day may be far from it."""
     report = summed(tmp_path, lambda task: result_of(task, 0.2 * task.seed))
     assert format_range(MEASURES["served_share"], report.cells[0]) == "20.0 % to 80.0 %"
-    assert '<td class="number">20.0 % to 80.0 %</td>' in render(report)
+    assert f'<td class="number range">{typeset("20.0 % to 80.0 %")}</td>' in render(report)
 
 
 def test_the_verdict_is_that_of_the_worst(tmp_path: Path) -> None:
@@ -319,7 +319,7 @@ def test_a_sweep_shows_accepted_and_undecided_requests_beside_the_refused(tmp_pa
     report = summed(tmp_path, lambda task: deciding(0.4 * task.cell)(task))
     (warning,) = (text for text in report.warnings if "no decision" in text)
     assert warning.startswith("40.0 % of the requests to reserve got no decision with rate_per_h 20;")
-    table = render(report).partition("All settings")[2].partition("</thead>")[0]
+    table = render(report).partition("<h3>Requests to reserve")[2].partition("</thead>")[0]
     assert all(title in table for title in ("Accepted requests", "Refused requests", "Undecided requests"))
     assert not any("no decision" in text for text in summed(tmp_path, deciding(0.005)).warnings)
 
