@@ -44,6 +44,9 @@ HEARTBEAT_S = 300
 PENDING_S = 10
 """How often a station that isn't accepted asks again, and so how long it takes until it knows that it is."""
 _WITH_ENERGY = ("MeterValues", "StartTransaction", "StopTransaction", "TransactionEvent")
+_CONNECTOR_MAX = 999
+"""Only these can be given a point."""
+_Report = TransactionReport | StatusReport | Authorize | ChargingNeeds | CertificateRequest | Data | Notice
 _REQUESTED_BY = {
     "GetBaseReport": ("NotifyReport",),
     "GetReport": ("NotifyReport",),
@@ -263,15 +266,42 @@ class StationActor:
             return self._boot(dialect, message, now_ms)
         if isinstance(message, Heartbeat):
             return dialect.heard(now_ms)
-        is_billed = isinstance(message, TransactionReport) and message.phase is not Phase.STARTED
-        if self.record.registration is not Registration.ACCEPTED and not (is_billed and self.record.connectors):
-            raise CallFailed(ErrorCode.SECURITY_ERROR, f"the station is {self.record.registration.lower()}")
+        if self.record.registration is not Registration.ACCEPTED:
+            return await self._answer_not_accepted(dialect, action, message)
+        return await self._answer_accepted(dialect, message)
+
+    async def _answer_not_accepted(self, dialect: Dialect, action: str, message: _Report) -> Json:
+        """Answer a station that is pending or rejected. It may complete its sessions, and send what it was asked for. What else
+        it reports of energy is kept for the operator.
+        """
+        registration = self.record.registration
+        is_requested = registration is Registration.PENDING and action in self._requested
+        match message:
+            case TransactionReport() if self.id in self._registry.stations:
+                answer = await self.transactions.record(message, may_begin=False)
+                has_session = answer.cost is not None
+                if has_session or message.phase is not Phase.STARTED:
+                    return {} if action == "MeterValues" else dialect.recorded(message, answer)
+            case TransactionReport() if is_requested:
+                return {}
+            case TransactionReport():  # strangers store nothing, and can't change the bills of a deleted station
+                register = f" (register {message.readings[-1][1]:,} Wh)" if message.readings else ""
+                self.warnings.warn_of_message(f"{action}{register} is not billed: the station is unknown")
+            case StatusReport() if is_requested:
+                if 0 <= message.connector <= _CONNECTOR_MAX:
+                    self.status[message.connector] = message.status  # its points may be another station's
+                return {}
+            case Notice() | CertificateRequest() if is_requested:
+                return await self._answer_accepted(dialect, message)
+        raise CallFailed(ErrorCode.SECURITY_ERROR, f"the station is {registration.lower()}")
+
+    async def _answer_accepted(self, dialect: Dialect, message: _Report) -> Json:
         match message:
             case TransactionReport(phase=Phase.UPDATED, transaction_id=None):
                 await self.transactions.read_connector(message)
                 return {}
             case TransactionReport():
-                self.reported_ms = now_ms
+                self.reported_ms = self._clock.now_ms()
                 return dialect.recorded(message, await self.transactions.record(message))
             case StatusReport():
                 await self._report_status(message)
@@ -305,6 +335,9 @@ class StationActor:
         return dialect.booted(station.registration, now_ms, interval_s)
 
     async def _report_status(self, report: StatusReport) -> None:
+        if not 0 <= report.connector <= _CONNECTOR_MAX:
+            self.warnings.warn_of_harmless(f"the state of connector {report.connector} is ignored")
+            return
         if report.connector not in self.status:
             self.status_ms = self._clock.now_ms()
         for point in await self.connectors.report(report):

@@ -92,6 +92,8 @@ class Transactions:
         known = joined(before, name, report)
         if session is None and (match.cause is not None or not may_begin):
             cause = match.cause or UnassignedCause.NOT_ACCEPTED
+            if report.phase is Phase.STARTED:
+                await self._close_before_unbilled(match)
             self.unassigned.keep(name, _with_known(report, known), cause, match.former)
             await self._server.flushed()
             return TransactionAnswer(name, self._check(report, None) if may_begin else CardAnswer(CardStatus.INVALID))
@@ -128,6 +130,22 @@ class Transactions:
         if is_pending:
             await self._set_pending(name, None)
         return TransactionAnswer(name, card, None if session is None else (session.cost_minor, session.currency))
+
+    async def _close_before_unbilled(self, start: Match) -> None:
+        """Close, at its last reading, a bill that the reports of an unbilled charge would be added to: in OCPP 1.6 that of its
+        connector, whose stop would have come first, and in 2.0.1 one with the same id.
+        """
+        earlier = [start.former]
+        if start.report.seq_no is None and (point := self._connectors.point(start.report.connector)) is not None:
+            earlier = [point.session, *point.open_sessions.values()]
+        for each in earlier:
+            if each is None or each.started_ms > start.report.at_ms:
+                continue
+            if each.is_open and each.station_id == self._id and each.transaction_id is not None:
+                end = each.metered_ms or each.started_ms, "Other"
+                await self._connectors.command(
+                    each.point_id, ReportTransaction(self._id, each.transaction_id, (), *end)
+                )
 
     async def _give_up_earlier(self, match: Match) -> None:
         """Stop waiting for transactions that can't be told from a new one: a session with the same id ends at its last
