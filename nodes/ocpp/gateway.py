@@ -243,6 +243,8 @@ class StationGateway:
                 self._app_tags.on_used(event.station_id, point_id, event.id_tag, event.transaction_id)
             if isinstance(event, SessionStarted) and (place := self._connector_of(point_id)) is not None:
                 self._forgotten.on_started(*place)
+            if isinstance(event, SessionSettled) and (point := self._server.point(point_id)) is not None:
+                self._states.on_late_reading(point, event.session_id)
             if not isinstance(event, SessionSettled) or self.instructions.stops.is_pending(point_id):
                 self.instructions.update(point_id)
 
@@ -277,7 +279,7 @@ class StationGateway:
         """See ``StationHost.on_status``."""
         if (place := self._connector_of(point_id)) is not None:
             self._forgotten.on_status(*place)
-        self._states.update(point_id)
+        self._states.on_status(point_id)
         self.instructions.on_status(point_id)
 
     async def is_running(self, actor: StationActor, connector: int, session: Session) -> bool | None:

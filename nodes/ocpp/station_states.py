@@ -10,7 +10,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import ReportStationState
 from nodes.domain.point import Point, StationState
 from nodes.ocpp.connectors import IN_USE
-from nodes.ports import Clock
+from nodes.ports import Clock, Timer
 from nodes.request import Ask, Request
 
 if TYPE_CHECKING:
@@ -23,6 +23,9 @@ _CHANGE_EVERY_S = 30.0
 """A point's state changes that often in a row, and then once in that time, so that a flapping station can't fill the journal.
 A free point is always taken off at once."""
 _RETRY_S = 1.0
+_SWITCH_OFF_MS = 5_000
+_FLOWS_S = 900.0
+"""Energy that is reported later than that after a session's end shows a car, for longer than stations take between readings."""
 _WITH_CAR = (*IN_USE, "Preparing", "Finishing")
 
 
@@ -37,6 +40,10 @@ class StationStates:
         self._ask = ask
         self._awaited: dict[str, object] = {}
         """Stations that have just lost their connection, each with a token of that loss."""
+        self._flowing: dict[str, Timer] = {}
+        """Points whose last session takes energy after its end, whatever the connector's state was before."""
+        self._recovered: set[str] = set()
+        """Points that still have the state which an earlier process gave them."""
         self._writing: set[str] = set()
         self._waiting: set[str] = set()
         """Points whose change is held back."""
@@ -48,6 +55,7 @@ class StationStates:
         for station in self._registry.stations.values():
             if station.last_seen_ms is not None:
                 self.on_disconnected(station.id)
+        self._recovered = {point.id for point in self._server.points() if point.station_state is not None}
         for point in self._server.points():
             self.update(point.id)
 
@@ -60,6 +68,26 @@ class StationStates:
         if self._awaited.get(station_id) is loss:
             del self._awaited[station_id]
             self.update_station(station_id)
+
+    def on_late_reading(self, point: Point, session_id: str) -> None:
+        """A session that has ended at its point has a new reading, or its station has reported its end."""
+        last, now_ms = point.ended_session, self._clock.now_ms()
+        if last is None or last.id != session_id or point.session is not None:
+            return
+        read_ms = last.metered_ms or 0
+        if not last.is_open:
+            self.on_status(point.id)
+        elif read_ms > (last.ended_ms or 0) + _SWITCH_OFF_MS and now_ms - read_ms < _FLOWS_S * 1000:
+            if (timer := self._flowing.get(point.id)) is not None:
+                timer.cancel()
+            self._flowing[point.id] = self._clock.call_later_s(_FLOWS_S, partial(self.on_status, point.id))
+            self.update(point.id)
+
+    def on_status(self, point_id: str) -> None:
+        """A connector's state is newer than what readings have shown."""
+        if (timer := self._flowing.pop(point_id, None)) is not None:
+            timer.cancel()
+        self.update(point_id)
 
     def update_station(self, station_id: str) -> None:
         """Bring the states of a station's points up to date."""
@@ -91,6 +119,7 @@ class StationStates:
         try:
             while (await self._ask(Request(point.id, ReportStationState(self._state_of(point))))).status >= 400:
                 await self._clock.sleep_s(_RETRY_S)  # the node is busy
+            self._recovered.discard(point.id)
         finally:
             self._writing.discard(point.id)
         self.update(point.id)
@@ -103,7 +132,10 @@ class StationStates:
         actor = self._gateway.actors.get(station_id)
         if actor is None or actor.connection is None:
             return point.station_state if station_id in self._awaited else StationState.OFFLINE
-        return _of_connector(actor.status.get(connector), actor.status.get(0), point.station_state)
+        if point.id in self._flowing:
+            return StationState.OCCUPIED
+        before = point.station_state if point.id in self._recovered else None
+        return _of_connector(actor.status.get(connector), actor.status.get(0), before)
 
 
 def _of_connector(status: str | None, of_station: str | None, before: StationState | None) -> StationState | None:

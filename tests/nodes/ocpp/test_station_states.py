@@ -157,3 +157,18 @@ def test_a_flapping_connector_writes_little_and_is_never_wrongly_free(tmp_path: 
         assert await state(place) == FREE
 
     play(tmp_path, story)
+
+
+@pytest.mark.parametrize("is_ended", [True, False])
+def test_energy_after_a_sessions_end_shows_a_car_whatever_the_connector_says(tmp_path: Path, is_ended: bool) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await place.box()
+        await box.begin()
+        await place.ask(Stop((await place.point())["session_id"]))
+        await sleep(60)
+        await box.meter(1_300)
+        assert await state(place) == OCCUPIED
+        await (box.end(1_310) if is_ended else sleep(901))
+        assert await state(place) == FREE
+
+    play(tmp_path, story)

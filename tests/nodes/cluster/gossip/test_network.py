@@ -5,6 +5,7 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AsyncExitStack
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 import aiomqtt
@@ -13,6 +14,7 @@ import pytest
 
 from nodes.config import Limits
 from tests.nodes.brokers import TestBroker, new_broker
+from tests.nodes.ocpp.stations import connected
 from tests.nodes.running import Client, running_node
 
 LIMITS = Limits(broker_retry_ms=(20, 200), broker_timeout_s=1.0, digest_ms=100)
@@ -308,3 +310,17 @@ async def test_retained_messages_of_a_removed_node_are_gone_when_the_response_sa
             assert "server2" not in message.topic.value
             if message.topic.value == "recarga/end":
                 break
+
+
+async def test_other_nodes_offer_a_point_only_while_its_station_is_ready(network: Network) -> None:
+    owner, other = await network.node("server1"), await network.node("server2")
+    await owner.create("a")
+    await owner.send("PUT", "/v1/stations/CP1", {"connectors": {"1": "server1.a"}})
+    await eventually(lambda: sees(other, "server1.a", status="INOPERATIVE", station_state="OFFLINE"))
+    now_ms = owner.node.clock.now_ms()
+    for query in ("available=true", f"free_from={now_ms}&free_until={now_ms + 3_600_000}"):
+        assert (await other.get(f"/v1/points?{query}")).body["items"] == []
+    async with connected(owner.url.replace("http", "ws") + "/ocpp") as station:
+        for reported, status in (("Finishing", "BLOCKED"), ("Available", "AVAILABLE")):
+            await station.shows(reported)
+            await eventually(partial(sees, other, "server1.a", status=status))
