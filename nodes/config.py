@@ -257,6 +257,10 @@ class Limits:
     point_gossip_ms: int = 1_000
     """Shortest interval between two public messages about one point: people only read the latest state of a point that changes
     more often. Other nodes get its changes with every flush, in one message for all points."""
+    guest_body_bytes_max: int = 8_192
+    """``body_bytes_max`` of callers without a valid token, where there are keys. Signing in takes a token of up to 4 kB."""
+    query_bytes_max: int = 8_192
+    """Size of a request's query; then 414. FastAPI reads all parameters, also unknown ones. RFC 9110 asks for 8,000."""
 
     def wait_ms(self, timeout_ms: int | None) -> int:
         """Return how long to wait for a request with that timeout; None: the default."""

@@ -91,7 +91,7 @@ class PingPayload:
     """The hash of its claims about all nodes. If the receiver has the same, no claims need to be sent."""
     met: _Count
     """The highest epoch at which it was in direct contact with the receiver; 0: never."""
-    news: Annotated[tuple[Claim, ...], Field(max_length=CLAIMS_MAX)] = ()
+    news: Annotated[tuple[Claim, ...], Field(max_length=CLAIMS_MAX, fail_fast=True)] = ()
     reached: bool | None = None
     """In a response: whether the requested node could be reached."""
     vouched: bool = False

@@ -1,10 +1,12 @@
 """The FastAPI application of one node."""
 
-from functools import partial
+from functools import lru_cache, partial
 from typing import Any
 
-from fastapi import FastAPI
+import orjson
+from fastapi import FastAPI, Request, Response
 from starlette.middleware.errors import ServerErrorMiddleware
+from starlette.routing import Route
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api import errors
@@ -88,6 +90,7 @@ def create_app(
         title="Recarga node",
         version=VERSION,
         description=DESCRIPTION,
+        openapi_url=None,  # FastAPI's route encodes the document for each request: 10 ms, for anybody
         docs_url=None,  # FastAPI's page loads its scripts from other servers
         redoc_url=None,
         redirect_slashes=False,  # 404 instead: many clients turn a redirected POST into a GET
@@ -99,7 +102,8 @@ def create_app(
     )
     roles_of = None if authenticator is None else partial(permitted_roles, seed_contract=seed_contract)
     app.add_middleware(DirectCalls, routes=app.router.routes, permitted=roles_of)
-    app.add_middleware(BodyLimit, bytes_max=node.config.limits.body_bytes_max)
+    limits = node.config.limits
+    app.add_middleware(BodyLimit, bytes_max=limits.body_bytes_max, guest_bytes_max=limits.guest_body_bytes_max)
     own_url = node.url if authenticator is None else None
     app.add_middleware(CsrfProtection, own_url=own_url, refused=node.telemetry.refused)
     if authenticator is not None:
@@ -107,6 +111,7 @@ def create_app(
     app.add_middleware(ReadRequests)
     errors.install(app)
     exchange = RequestHandler(node, authenticator)
+    app.router.routes.append(_document_route(app, node))
     routers = _ROUTERS if seed_contract is LegacyApi.OFF else (*_ROUTERS, legacy_router)
     for make_router in routers:
         app.router.routes.extend(make_router(exchange).routes)  # included routers are matched several times as slowly
@@ -125,3 +130,16 @@ def create_app(
 
     app.openapi = with_problems  # type: ignore[method-assign] # FastAPI's documented way to extend the document
     return app
+
+
+def _document_route(app: FastAPI, node: Node) -> Route:
+    """Return the route of the OpenAPI document, whose examples change every hour."""
+
+    @lru_cache(maxsize=1)
+    def encoded(_hour: int) -> bytes:
+        return orjson.dumps(app.openapi())
+
+    async def openapi(_: Request) -> Response:
+        return Response(encoded(node.clock.now_ms() // 3_600_000), media_type="application/json")
+
+    return Route("/openapi.json", openapi, include_in_schema=False)

@@ -77,7 +77,7 @@ def error_response(http: HttpRequest, error: Exception) -> Response:
         return respond(problem(INVALID_REQUEST, detail, errors=errors))
     assert isinstance(error, HTTPException)
     kind = _BY_STATUS.get(error.status_code, BAD_REQUEST)
-    response = respond(problem(kind, f"{http.method} {http.url.path}: {error.detail}"))
+    response = respond(problem(kind, f"{http.method} {http.url.path[:200]}: {error.detail}"))
     response.headers.update(error.headers or {})
     return response
 

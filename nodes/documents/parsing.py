@@ -15,6 +15,7 @@ import math
 import re
 from bisect import bisect_right
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, NamedTuple, NoReturn
 
@@ -25,7 +26,7 @@ if TYPE_CHECKING:
 
     from nodes.documents.quick_yaml import Kind
 
-from nodes.documents.problems import DocumentError, Path, Plain, Problem, found, quoted
+from nodes.documents.problems import MAX_PROBLEMS, TOO_MANY_PROBLEMS, DocumentError, Path, Plain, Problem, found, quoted
 
 MAX_VALUES = 1_000_000  # with aliases expanded; 20,000 points of 16 values, three times over
 CHARS_PER_VALUE = 64  # long text counts as that many values, or repeating it would get round the bound
@@ -262,6 +263,8 @@ class _Builder:
 
     def _flaw(self, mark: Mark, message: str, path: Path) -> None:
         self._problems += DocumentError.of(self._file, *mark, path, message).problems
+        if len(self._problems) >= MAX_PROBLEMS:
+            fail(self._file, TOO_MANY_PROBLEMS)
 
 
 def _is_decimal_comma(value: _Event, key: _Event) -> bool:
@@ -409,8 +412,11 @@ def parse_json(text: str, file: str) -> tuple[Plain, Positions | Callable[[], Po
             return data, lambda: builder.build()[1]
     except json.JSONDecodeError:
         raise
-    except (ValueError, RecursionError):
-        pass  # a rule is broken; the builder finds out which and where
+    except ValueError:  # a rule is broken; the builder finds out which and where, but relies on the syntax
+        with suppress(RecursionError):
+            json.loads(text, parse_int=str)
+    except RecursionError:
+        pass  # the builder stops at its own limit, where the syntax was still right
     return builder.build()
 
 
@@ -449,7 +455,9 @@ def json_flaw(error: json.JSONDecodeError, text: str) -> tuple[str, Mark]:
     if text[comma : comma + 1] == "," and after[:1] in ("}", "]"):
         message, offset = f"unexpected ',' before {after[0]!r}", comma
     line_start = text.rfind("\n", 0, offset) + 1
-    for number in _COMMA_NUMBER.finditer(text, line_start, offset + _MAX_INTEGER_CHARS):
+    for number in _COMMA_NUMBER.finditer(
+        text, max(line_start, offset - _MAX_INTEGER_CHARS), offset + _MAX_INTEGER_CHARS
+    ):
         if number.start() < offset < number.end():
             point = number[0].replace(",", ".")
             message, offset = f"expected a decimal point, found a comma; write {point}", number.start()

@@ -19,6 +19,8 @@ WHOLE_DOCUMENT = "(document)"
 """The path of the root in a message, so that every message has the same four parts."""
 
 MAX_SHOWN_PROBLEMS = 20  # a screenful; all of them are in ``DocumentError.problems``
+MAX_PROBLEMS = 1_000  # then a check stops: each takes time, and aliases can repeat one a million times
+TOO_MANY_PROBLEMS = f"the check has stopped after {MAX_PROBLEMS:,} problems; there may be more"
 _MAX_VALUE_CHARS = 60
 _MAX_MESSAGE_CHARS = 500
 _PLAIN_KEY = re.compile(r"[A-Za-z_][A-Za-z0-9_-]*")

@@ -11,7 +11,7 @@ from typing import Annotated, Literal, TypeVar, Union, get_args, get_origin
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
-from nodes.documents.problems import Path, Plain, found, quoted, suggestion
+from nodes.documents.problems import MAX_PROBLEMS, TOO_MANY_PROBLEMS, Path, Plain, found, quoted, suggestion
 
 Model = TypeVar("Model", bound=BaseModel)
 
@@ -82,17 +82,38 @@ def check(model: type[Model], data: Plain) -> Model | list[Finding]:
     The data is validated as JSON, so that a strict model still takes text for an enumeration and a list for a tuple.
     Whole numbers may be written as spreadsheets do: ``22000.0``.
     """
+    text = json.dumps(data)
     try:
-        return model.model_validate_json(json.dumps(data))
+        return model.model_validate_json(text)
     except ValidationError as invalid:
-        errors = invalid.errors(include_url=False)
-    if any(error["type"] in _WHOLE_TYPES and _is_whole(error["input"]) for error in errors):
+        errors = _first_errors(invalid)
+    may_be_whole = len(errors) > MAX_PROBLEMS or any(
+        error["type"] in _WHOLE_TYPES and _is_whole(error["input"]) for error in errors
+    )
+    if may_be_whole and (whole := json.dumps(_with_whole_numbers(data))) != text:
         try:
-            return model.model_validate_json(json.dumps(_with_whole_numbers(data)))
+            return model.model_validate_json(whole)
         except ValidationError as invalid:
-            errors = invalid.errors(include_url=False)
-    located = [(next(_locations(model, error["loc"]), _Location(error["loc"])), error) for error in errors]
-    return list(dict.fromkeys(_findings(located, data)))
+            errors = _first_errors(invalid)
+    located = [
+        (next(_locations(model, error["loc"]), _Location(error["loc"])), error) for error in errors[:MAX_PROBLEMS]
+    ]
+    findings = list(dict.fromkeys(_findings(located, data)))
+    return findings if len(errors) <= MAX_PROBLEMS else [*findings, Finding((), TOO_MANY_PROBLEMS)]
+
+
+def _first_errors(invalid: ValidationError) -> list[ErrorDetails]:
+    """Return the errors; if there are too many, one more than ``MAX_PROBLEMS``, without their inputs."""
+    if invalid.error_count() <= MAX_PROBLEMS:
+        return invalid.errors(include_url=False)
+    # As objects, all of them would take ten times the memory.
+    text, decoder, end = invalid.json(include_url=False, include_input=False), json.JSONDecoder(), 0
+    errors: list[ErrorDetails] = []
+    while len(errors) <= MAX_PROBLEMS:
+        error, end = decoder.raw_decode(text, end + 1)  # after the bracket or a comma
+        error["loc"] = tuple(error["loc"])
+        errors.append(error)
+    return errors
 
 
 def _is_whole(value: object) -> bool:

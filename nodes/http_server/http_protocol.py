@@ -147,6 +147,7 @@ _LOOK_S = 1.0
 _PIECE_BYTES = 8_192
 """Bytes that are parsed between two checks of the limits. One read may bring 256 kB, such as 60,000 headers."""
 _TOO_LARGE = _refusal("431 Request Header Fields Too Large")
+_TOO_LONG = _refusal("414 URI Too Long")
 _TOO_SLOW = _refusal("408 Request Timeout")
 _TOO_MANY = _refusal("503 Service Unavailable")
 _NO_TUNNELS = _refusal("400 Bad Request")
@@ -294,6 +295,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """See ``httptools.HttpRequestParser``."""
         if len(self.pipeline) >= self.limits.pipelined_max:
             self._close(b"")
+        elif len(self.url.partition(b"?")[2]) > self.limits.query_bytes_max:
+            self._close(_TOO_LONG)
         elif self.parser.should_upgrade() and not self._should_upgrade():
             if self.parser.get_method() == b"CONNECT":  # an upgrade even without the header
                 self._close(_NO_TUNNELS)

@@ -234,7 +234,8 @@ def response_headers(headers: Iterable[tuple[str, str]]) -> Headers:
 
 def _without(headers: Headers, dropped: frozenset[str]) -> Headers:
     named = {name.strip().lower() for key, value in headers if key.lower() == "connection" for name in value.split(",")}
-    return [(key, value) for key, value in headers if key.lower() not in dropped | _HOP_BY_HOP | named]
+    named |= dropped | _HOP_BY_HOP
+    return [(key, value) for key, value in headers if key.lower() not in named]
 
 
 # choice of a node

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 from typing import Any, TypeAlias
 
@@ -99,7 +100,13 @@ def sections() -> list[Section]:
 
 def paths_of(name: str) -> list[str]:
     """Return the paths of the keys with this name."""
-    return [key.path for section in sections() for key in section.keys if key.path.endswith(f".{name}")]
+    return [path for path in _paths() if path.endswith(f".{name}")]
+
+
+@cache
+def _paths() -> tuple[str, ...]:
+    """Return the paths of all keys. Cached, because a file may have many unknown ones, and ``sections`` is slow."""
+    return tuple(key.path for section in sections() for key in section.keys)
 
 
 class _Reference:

@@ -91,10 +91,11 @@ def cookie_name(headers: Sequence[tuple[bytes, bytes]], scheme: str) -> str:
 
 def read_credentials(headers: Sequence[tuple[bytes, bytes]], scheme: str) -> Credentials:
     """Return the credentials in a request's headers. ``Authorization`` takes precedence over a cookie."""
-    found, cookie = Credentials(), None
+    found, cookie, own_name = Credentials(), None, ""
     for name, value in headers:
         if name == b"cookie":
-            cookie = _session_of(value, cookie_name(headers, scheme)) or cookie
+            own_name = own_name or cookie_name(headers, scheme)
+            cookie = _session_of(value, own_name) or cookie
         elif (read := _READERS.get(name)) is not None:
             read(found, value)
     if cookie is not None and found.token is None and not found.is_doubtful:

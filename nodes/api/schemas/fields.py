@@ -3,11 +3,21 @@
 import re
 from dataclasses import MISSING
 from datetime import UTC, datetime, timedelta
+from itertools import islice
 from typing import Annotated, Any
 
 from fastapi import Path, Query
 from fastapi.exceptions import RequestValidationError
-from pydantic import AfterValidator, AwareDatetime, BaseModel, BeforeValidator, ConfigDict, Field, TypeAdapter
+from pydantic import (
+    AfterValidator,
+    AwareDatetime,
+    BaseModel,
+    BeforeValidator,
+    ConfigDict,
+    Field,
+    TypeAdapter,
+    model_validator,
+)
 
 from nodes.domain import fields
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS, MS_MAX, Member
@@ -23,6 +33,8 @@ def invalid(place: str, field: str, message: str, value: object) -> RequestValid
 
 WHO_DRIVES = "the driver; required unless the request has a driver's token"
 
+_UNKNOWN_MAX = 20
+"""Unknown members of one object that are reported."""
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _DATE = re.compile(r"\d{4}-\d\d-\d\d[Tt ]", re.ASCII)
 _RFC_3339: TypeAdapter[datetime] = TypeAdapter(AwareDatetime)
@@ -117,6 +129,16 @@ class Body(BaseModel):
     """Base of request bodies: unknown members are an error, so that a misspelt field is noticed."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)
+
+    @model_validator(mode="before")
+    @classmethod
+    def _drop_surplus(cls, given: object) -> object:
+        """Keep only the first unknown members: each makes an error, and a body has room for thousands."""
+        if not isinstance(given, dict) or len(given) <= _UNKNOWN_MAX:
+            return given
+        known = cls.model_fields
+        unknown = islice((name for name in given if name not in known), _UNKNOWN_MAX)
+        return {name: given[name] for name in (*known, *unknown) if name in given}
 
 
 def response_field(member: Member) -> tuple[Any, Any]:

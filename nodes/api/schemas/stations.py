@@ -3,7 +3,7 @@
 from enum import StrEnum
 from typing import Annotated, Any
 
-from pydantic import BeforeValidator, Field, StrictBool
+from pydantic import BeforeValidator, Field, StrictBool, field_validator
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, response_field
 from nodes.api.schemas.responses import AnswerModel
@@ -19,13 +19,16 @@ def _upper(value: object) -> object:
 _KeptStatus = Annotated[CardStatus, BeforeValidator(_upper)]
 
 
+_CONNECTORS_MAX = 100
+
+
 class StationBody(Body):
     """What the operator decides about a station."""
 
     registration: Annotated[Registration, BeforeValidator(_upper)] | None = None
     connectors: dict[Annotated[str, Field(pattern=r"^[1-9][0-9]{0,2}$")], PointId] | None = Field(
         default=None,
-        max_length=100,
+        max_length=_CONNECTORS_MAX,
         description="the charging points of its connectors (in OCPP 2.0.1: EVSEs), by number",
         examples=[{"1": "server1.centro-01"}],
     )
@@ -45,6 +48,14 @@ class StationBody(Body):
         default=None,
         description="whether its messages are accepted although they violate OCPP, as far as their meaning is clear",
     )
+
+    @field_validator("connectors", mode="before")
+    @classmethod
+    def _count_first(cls, given: object) -> object:
+        """Pydantic would validate all entries before it counts them."""
+        if isinstance(given, dict) and len(given) > _CONNECTORS_MAX:
+            raise ValueError(f"expected at most {_CONNECTORS_MAX} connectors")
+        return given
 
 
 class ConnectorAnswer(AnswerModel):

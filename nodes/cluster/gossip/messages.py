@@ -11,7 +11,8 @@ from functools import lru_cache
 from typing import Annotated, Any, Generic, Literal, TypeVar
 from urllib.parse import urlsplit
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationError
+import orjson
+from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
 
 from nodes.cluster.gossip.topics import Kind, Topic, parse_topic
 from nodes.domain.fields import MAX_NAME_CHARS, Member
@@ -29,12 +30,23 @@ Count = Annotated[int, Field(ge=0, le=_COUNT_MAX)]
 Millis = Annotated[int, Field(ge=0, le=_COUNT_MAX, description="milliseconds since the Unix epoch, UTC")]
 NodeId = Annotated[str, Field(pattern=NODE_ID_PATTERN)]
 PointId = Annotated[str, Field(pattern=POINT_ID_PATTERN)]
+_LIST = Field(max_length=1000, fail_fast=True)
+"""Checked up to its first invalid entry: three bytes, ``{},``, make twenty errors."""
+_TERMS_MAX = 20
 
 
 class Strict(BaseModel):
     """Base of the models: no conversion between numbers and text; unknown members are ignored."""
 
     model_config = ConfigDict(strict=True, extra="ignore", frozen=True, defer_build=True)
+
+
+def read_strictly(model: type[D], text: bytes) -> D:
+    """Return JSON as a model. Raises ``ValueError``.
+
+    pydantic's own parser would copy an object once for each member that it lacks.
+    """
+    return model.model_validate(orjson.loads(text))
 
 
 class Taken(Strict):
@@ -74,7 +86,16 @@ class Place(Strict):
     address: Annotated[str, Field(max_length=300)] | None = None
 
 
-_GossipTerms = Annotated[dict[Annotated[str, Field(max_length=40)], Count], Field(max_length=20)]
+def _few_terms(terms: object) -> object:
+    """Pydantic would validate all entries before it counts them."""
+    if isinstance(terms, dict) and len(terms) > _TERMS_MAX:
+        raise ValueError(f"expected at most {_TERMS_MAX} terms")
+    return terms
+
+
+_GossipTerms = Annotated[
+    dict[Annotated[str, Field(max_length=40)], Count], Field(max_length=_TERMS_MAX), BeforeValidator(_few_terms)
+]
 
 
 class _OfPoint(Strict):
@@ -110,9 +131,7 @@ class Availability(ModelOf[_OfPoint, PointSpec, _gossip_field], TypedAs[PointSpe
     session_id: Annotated[str, Field(max_length=200)] | None
     updated_ms: Millis
     as_of_ms: Millis
-    busy: Annotated[
-        list[Annotated[tuple[int, int], Field(strict=False)]], Field(max_length=1000), AfterValidator(_windows)
-    ]
+    busy: Annotated[list[Annotated[tuple[int, int], Field(strict=False)]], _LIST, AfterValidator(_windows)]
     """Windows in force from ``as_of_ms`` on."""
     known_until_ms: Millis | None
     """Until when ``busy`` is complete; None: no window follows."""
@@ -121,7 +140,7 @@ class Availability(ModelOf[_OfPoint, PointSpec, _gossip_field], TypedAs[PointSpe
 class ReplicatedPoint(Availability):  # type: ignore[misc] # as for ``Availability``
     """The state of a point, with its version."""
 
-    witness: tuple[Count, Count]
+    witness: tuple[Annotated[Count, Field(strict=True)], Annotated[Count, Field(strict=True)]] = Field(strict=False)
 
 
 class ReservationNews(Strict):
@@ -140,7 +159,7 @@ class ReservationNews(Strict):
 class Reservations(Strict):
     """Changes of a point's reservations since the last such message (``reserva``)."""
 
-    reservations: Annotated[list[ReservationNews], Field(max_length=1000)]
+    reservations: Annotated[list[ReservationNews], _LIST]
     truncated: bool = False
     """Whether some changes were left out."""
 
@@ -157,7 +176,7 @@ class SessionNews(Strict):
 class Charging(Strict):
     """Changes of a point's sessions since the last such message (``carregamento``)."""
 
-    sessions: Annotated[list[SessionNews], Field(max_length=1000)]
+    sessions: Annotated[list[SessionNews], _LIST]
     truncated: bool = False
 
 
@@ -187,7 +206,7 @@ class Digest(Strict):
 class ChangedPoints(Strict):
     """Points of a node that have changed again since their last public message (``points``)."""
 
-    points: Annotated[list[ReplicatedPoint], Field(max_length=1000)]
+    points: Annotated[list[ReplicatedPoint], _LIST]
     points_hash: Annotated[str, Field(max_length=64)]
     """As in the digest, with these changes."""
 
@@ -276,8 +295,8 @@ def read_message(topic_text: str, cluster: str, payload: bytes) -> tuple[Topic, 
     if not payload:
         return "cleared"
     try:
-        event = _MODELS[topic.kind].model_validate_json(payload)
-    except ValidationError:
+        event = read_strictly(_MODELS[topic.kind], payload)
+    except ValueError:
         return "malformed"
     return (topic, event) if _is_consistent(topic, event) else "forged"
 

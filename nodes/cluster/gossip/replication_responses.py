@@ -4,9 +4,9 @@ from functools import lru_cache
 from hashlib import blake2b
 from typing import Annotated
 
-from pydantic import Field, ValidationError
+from pydantic import Field
 
-from nodes.cluster.gossip.messages import Count, NodeId, PointId, ReplicatedPoint, Strict
+from nodes.cluster.gossip.messages import Count, NodeId, PointId, ReplicatedPoint, Strict, read_strictly
 from nodes.domain.ids import owner_of
 from nodes.errors import NoWord
 from nodes.records import Witness
@@ -27,14 +27,14 @@ class ReplicationResponse(Strict):
 class JournalPage(ReplicationResponse):
     """A range of a node's journal, read as the points that it changed. The view doesn't need the events."""
 
-    points: list[ReplicatedPoint]
+    points: Annotated[list[ReplicatedPoint], Field(fail_fast=True)]
     next_after: Count | None
 
 
 class SnapshotPage(ReplicationResponse):
     """Some of a node's points, sorted by id."""
 
-    items: list[ReplicatedPoint]
+    items: Annotated[list[ReplicatedPoint], Field(fail_fast=True)]
     next_after: PointId | None
 
 
@@ -50,8 +50,8 @@ class ConfirmedPosition(Strict):
 def read_journal_page(node_id: str, body: bytes) -> JournalPage:
     """Parse a response. Raises ``NoWord`` if it is invalid or another node's."""
     try:
-        page = JournalPage.model_validate_json(body)
-    except ValidationError as error:
+        page = read_strictly(JournalPage, body)
+    except ValueError as error:
         raise NoWord(f"{node_id} returned an invalid page of its journal") from error
     _check(node_id, page, page.points)
     return page
@@ -60,8 +60,8 @@ def read_journal_page(node_id: str, body: bytes) -> JournalPage:
 def read_snapshot_page(node_id: str, body: bytes) -> SnapshotPage:
     """Parse a response. Raises ``NoWord`` if it is invalid or another node's."""
     try:
-        page = SnapshotPage.model_validate_json(body)
-    except ValidationError as error:
+        page = read_strictly(SnapshotPage, body)
+    except ValueError as error:
         raise NoWord(f"{node_id} returned an invalid page of its snapshot") from error
     _check(node_id, page, page.items)
     return page

@@ -12,8 +12,7 @@ from forged gossip, too: see ``weight``.
 import asyncio
 from collections.abc import Callable
 
-from pydantic import ValidationError
-
+from nodes.cluster.gossip.messages import read_strictly
 from nodes.cluster.gossip.replication_responses import ConfirmedPosition
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.config import Limits
@@ -109,6 +108,6 @@ class RollbackDetector:
         request = Request(node.node_id, ReadConfirmedPosition(self._node_id))
         try:
             answer = await self._peers.ask(node.node_id, node.url, request, self._limits.fork_check_ms)
-            return ConfirmedPosition.model_validate_json(answer.body) if answer.status == 200 else None
-        except (RequestError, ValidationError):
+            return read_strictly(ConfirmedPosition, answer.body) if answer.status == 200 else None
+        except (RequestError, ValueError):
             return None

@@ -229,8 +229,12 @@ class Prober:
 
 def _payload(answer: Answer, node_id: str) -> PingPayload | None:
     """Return the payload of a response, if that node sent it."""
-    payload = _read(answer.body) if answer.status == 200 else None
+    payload = _read(answer.body) if answer.status == 200 and len(answer.body) <= _PAYLOAD_BYTES_MAX else None
     return payload if payload is not None and payload.sender.node == node_id else None
+
+
+_PAYLOAD_BYTES_MAX = 65_536
+"""As for the body of the ping, which is the same kind of payload."""
 
 
 @lru_cache(maxsize=64)

@@ -1,6 +1,7 @@
 """The ``Peers`` port over HTTP, with persistent connections and a limit of requests in flight."""
 
 import re
+import zlib
 from base64 import b64encode
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
@@ -46,6 +47,8 @@ _CONNECT_S = 2.0
 """Time limit for connecting: far longer than any usable network needs."""
 _ANSWER_BYTES_MAX = 4_194_304
 """Size limit of a response. The largest valid one, a full page of a calendar, is far smaller."""
+_ANSWER_VALUES_MAX = _ANSWER_BYTES_MAX // 10
+"""JSON values of a response. Nodes write more than ten bytes per value, but ``{},`` has three, and takes 80 in memory."""
 _PINGS_MAX = 4
 """Connections per peer in addition to those for requests: pings, farewells and pings for others."""
 _CONTENT_TYPES = ("application/json", "application/problem+json")
@@ -108,17 +111,13 @@ class HttpPeers:
                     raise PeerTimeout(
                         node_id, f"the response ({response.status}, {response.content_type}) is not from a node"
                     )
-                body = bytearray()
-                async for chunk in response.content.iter_any():
-                    body += chunk
-                    if len(body) > _ANSWER_BYTES_MAX:
-                        raise PeerTimeout(node_id, f"the response is longer than {_ANSWER_BYTES_MAX} bytes")
-                if not _is_a_nodes(response.status, bytes(body)):
+                body = await _read_body(node_id, response)
+                if not _is_a_nodes(response.status, body):
                     raise PeerTimeout(node_id, f"the response ({response.status}) is not from a node")
-                answer = answer_from(response.status, response.headers, bytes(body))
+                answer = answer_from(response.status, response.headers, body)
         except (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError, aiohttp.InvalidURL) as error:
             raise PeerUnreachable(node_id, str(error)) from error
-        except (TimeoutError, aiohttp.ClientError) as error:
+        except (TimeoutError, aiohttp.ClientError, zlib.error) as error:
             raise PeerTimeout(node_id, str(error) or type(error).__name__) from error
         if is_problem(answer, UNTRUSTED_NODE):
             raise PeerUnreachable(
@@ -128,8 +127,30 @@ class HttpPeers:
 
     def _open(self) -> aiohttp.ClientSession:
         if self._session is None:
-            self._session = open_session(self._requests_max + _PINGS_MAX)
+            self._session = open_session(
+                self._requests_max + _PINGS_MAX, auto_decompress=False, headers={"Accept-Encoding": "gzip"}
+            )
         return self._session
+
+
+async def _read_body(node_id: str, response: aiohttp.ClientResponse) -> bytes:
+    """Return a response's body. Raises ``PeerTimeout`` if it is too large, before or after decompression."""
+    too_long = f"the response is longer than {_ANSWER_BYTES_MAX} bytes"
+    received = bytearray()
+    async for chunk in response.content.iter_any():
+        received += chunk
+        if len(received) > _ANSWER_BYTES_MAX:
+            raise PeerTimeout(node_id, too_long)
+    body = bytes(received)
+    if (
+        response.headers.get("Content-Encoding", "").lower() == "gzip"
+    ):  # not by aiohttp, whose older versions have no limit
+        body = zlib.decompressobj(16 + zlib.MAX_WBITS).decompress(body, _ANSWER_BYTES_MAX + 1)
+        if len(body) > _ANSWER_BYTES_MAX:
+            raise PeerTimeout(node_id, too_long)
+    if len(body) > _ANSWER_VALUES_MAX and sum(map(body.count, b",[{")) > _ANSWER_VALUES_MAX:
+        raise PeerTimeout(node_id, f"the response has more than {_ANSWER_VALUES_MAX} values")
+    return body
 
 
 def _is_a_nodes(status: int, body: bytes) -> bool:
