@@ -197,9 +197,7 @@ class _Reader:
                 if not self.is_total(row):
                     powers.append(read_amount(row.cells[column.index], self._marks["power"]))
         if powers and min(powers) < _LEAST_W <= max(powers):
-            message = (
-                f"{min(powers):g} and {max(powers):g} can't be in one unit; name it in the header, power_kw or power_w"
-            )
+            message = f"{min(powers):.15g} and {max(powers):.15g} can't be in one unit; name it in the header, power_kw or power_w"
             raise self._table.error(self._table.header_line, column.index, message)
         return 1 if powers and min(powers) >= _LEAST_W else 1000
 

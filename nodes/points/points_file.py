@@ -253,7 +253,7 @@ def _connector_warning(entries: Iterable[PointEntry]) -> str | None:
         power_w, connector = entry.spec.max_power_w, entry.spec.connector
         most_w = _AC_POWER_W_MAX if connector in _AC_CONNECTORS else _DC_POWER_W_MAX
         if power_w > most_w and connector != Connector.MCS:
-            high[entry.slug] = f"{power_w / 1000:,g} kW at {connector}"
+            high[entry.slug] = f"{power_w / 1000:,.15g} kW at {connector}"
     if not high:
         return None
     names = named(f"{name}: {power}" for name, power in high.items())

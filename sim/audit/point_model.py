@@ -20,6 +20,7 @@ from sim.audit.rows import (
 )
 from sim.audit.violation_story import civil, span
 from sim.audit.windows import Windows
+from sim.wording import count
 
 SETTLED_WITHIN_MS = 86_400_000
 """How long after a session's end a reading may complete its bill."""
@@ -501,7 +502,7 @@ class PointLog:
         epoch, seq = witness
         following = bisect_right(self._seqs, seq)
         if following == 0 or self._seqs[following - 1] != seq:
-            return f"the point's journal has no event {seq}, only {len(self.events)} events"
+            return f"the point's journal has no event {seq}, only {count(len(self.events), 'event')}"
         last = self.events[following - 1]
         if last.epoch > epoch:
             return f"event {seq} was written in epoch {last.epoch}"

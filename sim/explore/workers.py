@@ -17,7 +17,7 @@ from sim.child_python import child_environment, module_command
 from sim.errors import ExploreError, WorkerDied
 from sim.explore.outcome import SeedOutcome
 from sim.explore.task import Task
-from sim.wording import numeral
+from sim.wording import figure
 
 _STDERR_LINES = 12
 """Lines of a dead worker's stderr that its error shows."""
@@ -127,10 +127,10 @@ class Worker:
             code = self._process.wait(_END_S)
             if code == -signal.SIGPROF:
                 return (
-                    f"reached the limit of {numeral(task.cpu_limit_s)} s of CPU time for one seed. {_TIME_LIMIT_ADVICE}"
+                    f"reached the limit of {figure(task.cpu_limit_s)} s of CPU time for one seed. {_TIME_LIMIT_ADVICE}"
                 )
             if code == -signal.SIGALRM:
-                return f"reached the limit of {numeral(task.wall_limit_s)} s for one seed. {_TIME_LIMIT_ADVICE}"
+                return f"reached the limit of {figure(task.wall_limit_s)} s for one seed. {_TIME_LIMIT_ADVICE}"
             return f"was killed by signal {-code}" if code < 0 else f"ended with exit code {code}"
         return "stopped answering"
 

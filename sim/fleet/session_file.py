@@ -24,6 +24,7 @@ from sim.fleet.session_columns import (
 )
 from sim.fleet.session_times import SessionTimes
 from sim.scenario.schema import Replay
+from sim.wording import numeral
 
 ENERGY_KWH_MAX = 1_000
 """More than the battery of any truck."""
@@ -125,7 +126,9 @@ def parse_sessions(table: Table, replay: Replay) -> SessionFile:
     if "energy_wh" in taken.indices and "energy_kwh" not in taken.indices and taken.format is not STEVE:
         most = max((session.energy_wh for session in file.sessions), default=0)
         if 0 < most < _ENERGY_WH_USUAL:
-            message = f"expected Wh, found {most:g} at most; if these are kWh, set fleet.replay.columns.energy_kwh"
+            message = (
+                f"expected Wh, found {numeral(most)} at most; if these are kWh, set fleet.replay.columns.energy_kwh"
+            )
             raise table.error(table.header_line, cells.column("energy_wh"), message)
     return file
 

@@ -167,7 +167,7 @@ def concentration_caption(report: Report) -> str:
     found, name = report.concentration, "Concentration of demand"
     if found.gini is None or found.top_share is None:
         return _title(name)
-    top = f"top {max(1, round(found.points / 10))} of {found.points} points: {share(found.top_share, 1)}"
+    top = f"top {max(1, round(found.points / 10))} of {count(found.points, 'point')}: {share(found.top_share, 1)}"
     return _title(name, top, f"Gini {decimal(found.gini, 2)}")
 
 

@@ -13,6 +13,7 @@ from pydantic_core.core_schema import no_info_after_validator_function
 
 from nodes.documents.validation import mismatch
 from sim.scenario.quantities import ScenarioModel
+from sim.wording import flow_text
 
 VALUE_MAX = 1e9
 """Bound of every drawn quantity: thirty years in seconds, a gigawatt in watts. In milliseconds it still fits in 64
@@ -132,8 +133,8 @@ def within(low: float, high: float) -> Callable[[Distribution], Distribution]:
     def check(distribution: Distribution) -> Distribution:
         for number in distribution.parameter_range():
             if not low <= number <= high:
-                wanted = f"{low:g} to {high:g}" if high < VALUE_MAX else f"{low:g} or more"
-                raise ValueError(f"expected numbers of {wanted}, found {number:g}")
+                wanted = f"{flow_text(low)} to {flow_text(high)}" if high < VALUE_MAX else f"{flow_text(low)} or more"
+                raise ValueError(f"expected numbers of {wanted}, found {flow_text(number)}")
         return distribution
 
     return check
