@@ -9,8 +9,7 @@ seed: 5                            # another seed is another Saturday
 time:
   start: 2026-05-09 08:00          # a Saturday; local time in time_zone
   time_zone: America/Recife
-  duration_s: 50400                # customers come for 14 hours, until 22:00
-  drain_s: 7200                    # and have 2 more hours to finish
+  duration_s: 50400                # customers come for 14 hours, until 22:00; the run ends when all have left
 
 network:
   currency: BRL

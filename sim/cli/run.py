@@ -257,7 +257,8 @@ def report_on(folder: "RunFolder", *, json: bool) -> ExitCode:
 
     report = audit_and_report(folder.path)
     if json:
-        say(event="result", verdict=report.verdict, folder=str(folder.path), report=str(folder.report_html))
+        paths = {"folder": str(folder.path), "report": str(folder.report_html)}
+        say(event="result", verdict=report.verdict, **paths, warnings=report.warnings)
     else:
         print_report(report, folder.path, console())
     return _EXIT_CODES[report.verdict]

@@ -160,6 +160,10 @@ class Stay:
             driver.limited_by.add("drain_s")
         elif driver.now_s >= leaves_s and not is_satisfied(energy_wh, charge.target_wh):
             driver.limited_by.add("stay_s" if driver.plan.leaves_s is None else "ready_by")
+        elif done_s < leaves_s and driver.now_s >= done_s:
+            driver.limited_by.add("leaves_when_full")
+        if overstay_s and driver.now_s > window_end_s:
+            driver.limited_by.add("overstay_share")
         if (idle_s := driver.now_s - plugged_s - charge.duration_s) > _IDLE_MIN_S:
             driver.idle_s += idle_s
             started_ms = session["started_ms"]

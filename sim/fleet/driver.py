@@ -45,6 +45,8 @@ class Driver:
         """Sessions in which the vehicle stayed plugged in with its energy: point, start, and when it had the energy."""
         self.idle_s = 0.0
         """For how long, in all of them."""
+        self._was_answered = True
+        """Whether a server decided the last request."""
         self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle)
         self._node_index = plan.home
         self._node_id = client.city.node_ids[plan.home % len(client.city.node_ids)]
@@ -80,6 +82,7 @@ class Driver:
             seen = self._observed.get(request.point_id) if f == "reserve" else None
             answered = client.request(self._identity, f, self._node_id, request, value, seen)
             outcome: RequestOutcome = answered.outcome if type(answered) is Answered else (yield answered)
+            self._was_answered = outcome.kind == "ok" or not outcome.may_be_retried
             if outcome.kind == "ok" or outcome.is_under_way:
                 return outcome
             if outcome.error in TERMS_BY_ERROR:
@@ -136,6 +139,7 @@ class Driver:
 
     def _read_search(self, outcome: RequestOutcome, *, elsewhere: bool) -> list[str]:
         """Return the points found that the driver can use, and note their versions."""
+        self._was_answered = outcome.kind == "ok"
         if outcome.kind != "ok":
             self._use_next_node()
             return []
@@ -178,7 +182,9 @@ class Driver:
             self.limited_by.add("drain_s")
             self.end("left", error="closing", **facts)
         else:
-            if self.plan.station is None:  # a recorded session has no choice
+            if not self._was_answered:
+                self.limited_by.add("client")
+            elif self.plan.station is None:  # a recorded session has no choice
                 radius_m = client.scenario.fleet.look_radius_m
                 self.limited_by.add(reason_to_give_up(self.plan, self.attempts, client.city, radius_m))
             self.end("gave_up", **facts)

@@ -108,6 +108,9 @@ class WalkIn:
         wanted = yield from self._visible_points(None)
         if not wanted:
             return None
+        if (site := driver.plan.site) is not None and len(site.points) > len(wanted):  # a search returns 1,000 at most
+            by_id, connectors = driver.client.city.by_id, driver.plan.connectors
+            wanted = [each for each in site.points if connectors is None or by_id[each].connector in connectors]
         position = queue.join(driver.client.environment, frozenset(wanted), driver.plan.priority)
         took: str | None = None
         try:

@@ -19,7 +19,17 @@ FATES = (SERVED, GAVE_UP, "canceled", NO_SHOW, "refused_at_start", "left", "lost
 ended; got no clear response; was refused by the points' terms."""
 GOT_ONE = (SERVED, "canceled", NO_SHOW)
 _RULES = frozenset(
-    {"max_window_s", "min_window_s", "horizon_s", "no_show_s", "lateness_s", "drain_s", "connectors", "look_radius_m"}
+    {
+        "max_window_s",
+        "min_window_s",
+        "horizon_s",
+        "no_show_s",
+        "lateness_s",
+        "drain_s",
+        "connectors",
+        "look_radius_m",
+        "client",
+    }
 )
 """Keys that keep a vehicle from charging although chargers may be free."""
 _HOUR_MS = 3_600_000
@@ -101,7 +111,7 @@ class VehicleTimes(NamedTuple):
     is_satisfied: bool = False
     """Whether it left with the energy that it wanted."""
     is_barred: bool = False
-    """Whether a rule or the end of the run kept it from charging, so that it says nothing about scarcity."""
+    """Whether a rule, the servers or the end of the run kept it from charging, so that it says nothing about scarcity."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -197,7 +207,9 @@ class VehicleOutcomes:
             self.full_ms[point, started_ms] = full_ms
         if "decided_ms" in value:
             self._satisfied.append(satisfied)
-            self._barred.append(value["fate"] not in GOT_ONE and not _RULES.isdisjoint(keys))
+            self._barred.append(
+                value["fate"] == "lost" or (value["fate"] not in GOT_ONE and not _RULES.isdisjoint(keys))
+            )
             self._decided_ms.append(value["decided_ms"])
             self._waited_s.append(value["waited_s"] if is_served else nan)
             self._ended_ms.append(value["decided_ms"] if ended_ms is None else ended_ms)

@@ -11,8 +11,9 @@ from operator import attrgetter
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import count, duration, money, power, share
-from sim.scenario.schema import Scenario
+from sim.scenario.schema import Scenario, Time
 from sim.scenario.vehicle_class import VehicleClass
+from sim.scenario.visits import follows_the_clock
 
 _TERMS = {
     "max_window_s": "wanted to stay longer than the points' terms allow",
@@ -24,6 +25,8 @@ _TERMS = {
 """What happened to the vehicles that a term limited."""
 _DEFAULTS = {
     "stay_s": "left before having the wanted energy, when the stay ended",
+    "leaves_when_full": "unplugged with the wanted energy before the stay ended",
+    "overstay_share": "stayed longer than planned",
     "patience_s": "gave up when patience ended",
     "attempts_max": "gave up after the last attempt",
     "queue_share": "came without a reservation and did not wait",
@@ -49,7 +52,9 @@ def default_notes(files: RunFiles) -> list[Note]:
         *_about_terms(scenario, totals),
         *_about_limits(scenario, totals),
         *_about_classes(scenario, limited),
+        *_about_batteries(scenario),
         *_about_chargers(scenario),
+        *_about_start(scenario),
     ]
 
 
@@ -93,6 +98,10 @@ def _about_limits(scenario: Scenario, totals: Counter[str]) -> Iterator[Note]:
                 "Raise it, or change network.area."
             ),
         ),
+        "client": (
+            "client",
+            "gave up for lack of a server's decision, not of chargers. See faults, client.timeout_ms and client.retries_max.",
+        ),
         "battery.capacity_wh": (
             "fleet.classes[].battery.capacity_wh",
             (
@@ -128,11 +137,35 @@ def _sets(kind: VehicleClass, name: str) -> bool:
 def _default(name: str) -> str:
     """Return the default of a class's key in words: ``15 min to 1 h``."""
     value = attrgetter(name)(VehicleClass())
+    if name == "leaves_when_full":
+        return "true"
     if name.endswith("_share"):
         return share(value, 1)
     if isinstance(value, int):
         return str(value)
     return " to ".join(map(power if name.endswith("_w") else duration, value.parameter_range()))
+
+
+def _about_batteries(scenario: Scenario) -> Iterator[Note]:
+    """Yield the default battery, if it decides how much energy a class wants."""
+    if scenario.fleet.replay is not None:
+        return
+    usual = VehicleClass().battery
+    for name, words in (
+        ("capacity_wh", lambda wh: f"{wh / 1000:g} kWh"),
+        ("soc_at_arrival", lambda soc: f"{100 * soc:g} %"),
+    ):
+        if any(kind.wanted_wh is None and not _sets(kind, f"battery.{name}") for kind in scenario.fleet.classes):
+            default = " to ".join(map(words, getattr(usual, name).parameter_range()))
+            text = f"The wanted energy follows from battery.{name} in fleet.classes, which is {default} by default."
+            yield Note(key=f"fleet.classes[].battery.{name}", text=text, is_warning=False)
+
+
+def _about_start(scenario: Scenario) -> Iterator[Note]:
+    start, usual = scenario.time.start, Time(duration_s=1).start
+    if start.replace(tzinfo=None) == usual.replace(tzinfo=None) and follows_the_clock(scenario):
+        text = f"The run begins on a {start:%A} at {start:%H:%M}, the default of time.start."
+        yield Note(key="time.start", text=text, is_warning=False)
 
 
 def _about_chargers(scenario: Scenario) -> Iterator[Note]:

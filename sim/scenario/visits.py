@@ -9,7 +9,7 @@ from math import ceil, floor, inf
 from nodes.domain.point import TERMS_RANGES, Terms
 from sim.scenario.distribution import TRIP_STOPS_MAX
 from sim.scenario.quantities import YEAR_S
-from sim.scenario.schema import Network, Time
+from sim.scenario.schema import Network, Scenario, Time
 from sim.scenario.vehicle_class import VehicleClass
 
 TERMS_BY_ERROR = {
@@ -68,6 +68,20 @@ class VisitBounds:
             if value != getattr(usual, name) and getattr(network.terms, name) is None
         }
         return network.model_copy(update={"terms": network.terms.model_copy(update=derived)})
+
+
+def follows_the_clock(scenario: Scenario) -> bool:
+    """Whether arrivals, departures or outages have weekdays or times of the day, even if the run is within one such period."""
+    fleet, sites = scenario.fleet, scenario.network.sites
+    by_time = [
+        fleet.arrivals,
+        *(each for site in sites for each in (site.arrivals, site.vehicles_per_h, site.vehicles_per_day)),
+    ]
+    return (
+        any(isinstance(each, dict) for each in by_time)
+        or any(kind.ready_by is not None for kind in fleet.classes)
+        or any(kind.out_of_service is not None for site in sites for kind in site.charger_kinds)
+    )
 
 
 def _of_class(kind: VehicleClass) -> VisitBounds:

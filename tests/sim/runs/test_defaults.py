@@ -189,6 +189,31 @@ def test_a_short_stay_is_named_if_it_is_the_default(tmp_path: Path, kind: dict[s
     assert [(note.key, note.vehicles, note.is_warning) for note in report.notes] == expected
 
 
+@pytest.mark.parametrize(
+    ("kind", "key"),
+    [
+        ({"stay_s": 36_000}, "fleet.classes[].leaves_when_full"),
+        ({"stay_s": 600, "battery": {"max_power_w": 50_000}}, "fleet.classes[].battery.capacity_wh"),
+        ({"stay_s": 36_000, **RESERVES, "overstay_share": 1}, "network.terms.late_stop_s"),
+    ],
+)
+def test_assumptions_are_named(tmp_path: Path, kind: dict[str, Any], key: str) -> None:
+    assert key in [note.key for note in played(tmp_path, yard(kind)).notes if not note.is_warning]
+
+
+def test_the_default_start_is_named_where_clock_times_matter(tmp_path: Path) -> None:
+    scenario = yard({"ready_by": "18:00"}) | {"time": {"duration_s": 3_600}}
+    assert played(tmp_path, scenario).assumptions == ["The run begins on a Monday at 07:00, the default of time.start."]
+
+
+@pytest.mark.parametrize("kind", [{}, RESERVES])
+def test_a_server_that_is_down_is_no_scarcity(tmp_path: Path, kind: dict[str, Any]) -> None:
+    crash = {"at_s": 0, "kind": "crash", "node": "server1", "for_s": 7_200}
+    report = played(tmp_path, yard({"stay_s": 600, **kind}, faults=[crash]), "virtual")
+    assert warned(report) == {"client": report.run.vehicles}
+    assert shortage(report) == []
+
+
 def test_chargers_fail_after_the_last_arrival_too(tmp_path: Path) -> None:
     scenario = yard({"ready_by": "08:00"}, chargers={"mtbf_h": 20, "repair_h": 1})
     played(tmp_path, scenario)
