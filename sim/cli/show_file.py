@@ -159,12 +159,13 @@ def _show_scenario(path: Path, changes: list[str], *, json: bool) -> None:
     fleet = Fleet(loaded.scenario)
     whole: dict[str, Any] = loaded.scenario.model_dump(mode="json", by_alias=True, exclude_none=True)
     time = loaded.scenario.time
+    whole["time"]["drain_s"] = float(fleet.drain_s)
     facts = {
         "hash": loaded.hash,
         "nodes": fleet.city.node_ids,
         "points": len(fleet.city.points),
         "vehicles": fleet.size,
-        "local_run_s_at_most": round((time.duration_s + time.drain_s) / time.scale, 1),
+        "local_run_s_at_most": round(fleet.end_s / time.scale, 1),
     }
     if json:
         say(event="scenario", scenario=whole, **facts)
