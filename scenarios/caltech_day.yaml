@@ -18,7 +18,7 @@ network:
   # The stations in the file are assigned to the nodes in turn.
   nodes: 2
   kinds:
-    - {max_power_w: 7680, connector: IEC_62196_T1, price_per_kwh_minor: 189}
+    - {max_power_w: 7680, connector: IEC_62196_T1}
   terms: {late_stop_s: 1800}
   area: {lat: 34.137, lon: -118.125, radius_m: 400}
 fleet:

@@ -293,7 +293,11 @@ def _revenue_note(before: Side, after: Side) -> str:
     if before.currency is not None and after.currency is not None:
         return f"revenue is not compared: it is in {before.currency} before, and in {after.currency} after"
     name, side = ("before", before) if before.currency is None else ("after", after)
-    why = "has several currencies" if any(REVENUE in run.figures for run in side.runs) else "did not measure it"
+    why = (
+        "has several currencies or no prices"
+        if any(REVENUE in run.figures for run in side.runs)
+        else "did not measure it"
+    )
     return f"revenue is not compared: the side {name} {why}"
 
 

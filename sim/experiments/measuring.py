@@ -7,6 +7,7 @@ from pathlib import Path
 
 import orjson
 
+from nodes.domain.tariff import NO_CURRENCY
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.intervals import Interval, clipped
@@ -202,7 +203,7 @@ class Measured:
     """Values by name; None: there was nothing to measure."""
     histograms: dict[str, Histogram] = field(default_factory=dict)
     currency: str | None = None
-    """Currency of the revenue; None: the run has several."""
+    """Currency of the revenue; None: the run has several, or no prices."""
     later_energy_share: float = 0.0
     """Share of the run's energy that was delivered after the end of arrivals, and so is in no figure."""
 
@@ -365,7 +366,7 @@ def _later_energy_share(records: Records, until_ms: int) -> float:
 
 
 def _only_currency(databases: Sequence[NodeDatabase]) -> str | None:
-    """Return the currency of all points and sessions; None if there are several."""
-    found = {point.currency for database in databases for point in database.points}
+    """Return the currency of all points and sessions; None if there are several, or if sessions have no price."""
+    found = {point.currency for database in databases for point in database.points} - {NO_CURRENCY}
     found |= {session.currency for database in databases for session in database.sessions}
-    return found.pop() if len(found) == 1 else None
+    return found.pop() if len(found) == 1 and NO_CURRENCY not in found else None

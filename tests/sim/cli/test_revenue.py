@@ -151,3 +151,12 @@ def test_a_replay_has_the_price_of_its_scenario_and_keeps_its_power(setting: str
     report = json.loads(Path(run("r"), "report.json").read_bytes())
     assert report["points"][0]["revenue_minor"] == {currency: 2_000}
     assert ("network.currency" in [note["key"] for note in report["notes"]]) == (not setting)
+
+
+def test_a_sweep_of_a_replay_without_prices_has_no_revenue() -> None:
+    write_replay("{nodes: 1}")
+    said = sweep("s")
+    [cell] = cells_in("s")
+    assert (cell["currency"], cell["estimates"].get(REVENUE)) == (None, None)
+    for text in (said.out, *(Path("s", name).read_text() for name in ("sweep.html", "sweep.csv"))):
+        assert "BRL" not in text and "XXX" not in text
