@@ -33,6 +33,8 @@ from sim.wording import flow_text, listed, share
 
 _LATER_ENERGY_MAX = 1 / 3
 """Share of the energy that may be delivered after the measured time without a warning."""
+_LATER_ENERGY_MIN = 0.02
+"""The same without a word."""
 ReportOf = Callable[[Result], str | None]
 """Returns the path of a replication's HTML report, relative to the sweep's folder; None if it was not kept."""
 
@@ -87,11 +89,15 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         warnings=[
             *_notes(schedule, is_warning=True),
             *_without_revenue(results),
-            *_later_energy(results),
+            *_later_energy(results, _LATER_ENERGY_MAX, 1),
             *_undecided(rows),
             *(_untested(schedule) if options.has_nodes else ()),
         ],
-        assumptions=[*_warm_up(results), *_notes(schedule, is_warning=False)],
+        assumptions=[
+            *_warm_up(results),
+            *_later_energy(results, _LATER_ENERGY_MIN, _LATER_ENERGY_MAX),
+            *_notes(schedule, is_warning=False),
+        ],
     )
 
 
@@ -156,15 +162,15 @@ def _without_revenue(results: Sequence[Result]) -> list[str]:
     return [f"{message}; --measure {REVENUE} runs them again"] if older else []
 
 
-def _later_energy(results: Sequence[Result]) -> list[str]:
-    """Return a warning if vehicles stay so long that the time of arrivals holds only a part of what is sold."""
+def _later_energy(results: Sequence[Result], above: float, up_to: float) -> list[str]:
+    """Return which share of the energy was delivered after the time of arrivals, if it is within these bounds."""
     shares = [result.later_energy_share for result in results if result.later_energy_share is not None]
     later = fmean(shares) if shares else 0.0
     message = (
         f"{later * 100:.0f} % of the energy was delivered after time.duration_s, and is missing in energy, revenue and "
         "occupancy; to count it, lengthen time.duration_s, and say with arrivals when vehicles come"
     )
-    return [message] if later > _LATER_ENERGY_MAX else []
+    return [message] if above < later <= up_to else []
 
 
 def _row(

@@ -59,3 +59,9 @@ def test_sweeps_and_comparisons_name_what_cut_their_runs(tmp_path: Path) -> None
     (warning,) = compared.warnings
     assert warning.startswith("after, in 4 of 4 runs")
     assert "time.drain_s" in compared.report().read_text()
+
+
+def test_a_small_share_of_energy_after_the_last_arrival_is_named_too(tmp_path: Path) -> None:
+    report = swept(tmp_path, yard({"stay_s": 3_600}, time={"duration_s": 21_600}))
+    assert report.warnings == []
+    assert any("of the energy was delivered after time.duration_s" in text for text in report.assumptions)
