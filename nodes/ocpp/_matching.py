@@ -183,6 +183,10 @@ class Matcher:
             own, later = _before_next(session, _next_after(session, known), report)
         else:
             own, later = _before_end(session, report)
+            if report.phase is Phase.UPDATED:  # its end here may be later than at the station
+                known = (point.session, point.ended_session, *point.open_sessions.values())
+                own, of_next = _before_next(session, _next_after(session, known), own)
+                later = (*of_next, *later)
         if not later:
             return [Match(name, own, session)]
         rest = replace(report, readings=later)

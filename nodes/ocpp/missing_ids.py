@@ -24,9 +24,13 @@ _REFUSED = "DeAuthorized"
 class _Evidence(NamedTuple):
     """What speaks for a stop being that of a charge, the strongest first."""
 
+    has_its_start: bool
+    """The stop's own samples begin with the charge's start register, which isn't 0."""
     register_fits: bool
     card: int
     """1: the same; -1: another; 0: the stop has none."""
+    is_latest: bool
+    """No other charge began at its connector between its start and the stop."""
     has_same_id: bool
     """As the charge's samples."""
     register_is_equal: bool
@@ -65,7 +69,8 @@ def ended_by(
     over = [each for each in (*last, *closed) if each and each.station_id == connectors.id and not each.is_open]
     session = _repeated(stop, over, running)
     if session is None:
-        weighed = [(each, _evidence(connectors, stop, each, sample_ids or {})) for each in running]
+        known = [*running, *over]
+        weighed = [(each, _evidence(connectors, stop, each, sample_ids or {}, known)) for each in running]
         session = _best(stop, [each for each in weighed if _suffices(connectors, stop, *each, over)])
     if session is None:  # the same register at another time: a repetition by a station whose clock is ahead
         session = next((each for each in over if each.meter_stop_wh == _register_of(stop)), None)
@@ -87,13 +92,20 @@ def _repeated(stop: TransactionReport, closed: Sequence[Session], running: Seque
 
 
 def _evidence(
-    connectors: Connectors, stop: TransactionReport, session: Session, sample_ids: Mapping[str, str | None]
+    connectors: Connectors,
+    stop: TransactionReport,
+    session: Session,
+    sample_ids: Mapping[str, str | None],
+    known: Sequence[Session],
 ) -> _Evidence:
     register_wh, start_wh = _register_of(stop), session.meter_start_wh or 0
     took_nothing = register_wh is not None and 0 <= register_wh - start_wh <= STANDBY_WH
+    starts_ms = (each.started_ms for each in known if each.point_id == session.point_id)
     return _Evidence(
+        has_its_start=len(stop.readings) > 1 and 0 < start_wh == stop.readings[0][1],
         register_fits=register_wh is not None and continues(session, stop.at_ms, register_wh, by_the_clock=False),
         card=_card(stop, session),
+        is_latest=not any(session.started_ms < each < stop.at_ms for each in starts_ms),
         has_same_id=sample_ids.get(session.id) == stop.transaction_id,
         register_is_equal=register_wh == session.meter_stop_wh,
         refusal_agrees=(session.reason == NOT_RESERVED) == (stop.reason == _REFUSED or took_nothing),
@@ -128,7 +140,7 @@ def _suffices(
         if is_of_other and not (evidence.end_is_due and evidence.register_fits and stop.reason != _REFUSED):
             return False
         return is_only or (evidence.register_fits and (evidence.end_is_due or evidence.has_same_id))
-    if is_only or evidence.register_fits_the_time:
+    if is_only or evidence.has_its_start or evidence.register_fits_the_time:
         return True
     if evidence.register_fits:
         return evidence.card > 0 or evidence.end_is_due or evidence.has_same_id

@@ -55,8 +55,7 @@ class Dialect16(Dialect):
             case "MeterValues":
                 transaction_id = payload.get("transactionId")
                 readings = registers(payload["meterValue"], now_ms)
-                # stations that never heard the id of their transaction send -1 or 0
-                name = None if transaction_id is None or transaction_id <= 0 else str(transaction_id)
+                name = None if transaction_id is None else str(transaction_id)
                 return TransactionReport(Phase.UPDATED, name, payload["connectorId"], None, now_ms, readings)
             case "Heartbeat":
                 return Heartbeat()

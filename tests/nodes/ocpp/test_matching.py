@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from nodes.domain.commands import Stop
 from nodes.domain.station import Card
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
@@ -117,6 +118,51 @@ async def test_a_stop_that_fits_two_charges_alike_ends_neither_and_is_kept(garag
     await garage.place.restart()
     (entry,) = garage.place.node.stations.registry.stations["CP1"].unassigned
     assert (entry.cause, entry.transaction_id, entry.last_wh, entry.stop_reason) == ("no-charge", "-1", 24_000, "Local")
+
+
+@story
+async def test_a_stop_whose_samples_begin_with_a_charges_start_ends_that_charge(garage):
+    await garage.start("ANA1", 20_000)
+    began = {"timestamp": time_text(garage.place.clock.now_ms()), "sampledValue": [{"value": "20000"}]}
+    await garage.start("BIA1", 20_500, 2)
+    await garage.stop(-1, 24_000, transactionData=[began])
+    assert (await garage.bills(), await garage.bills(SECOND)) == ([("ana", 4_000)], [("bia", 0, "open")])
+
+
+@story
+async def test_a_stop_is_not_that_of_an_earlier_charge_whose_stop_never_came(garage):
+    for register in (20_000, 20_600):
+        await garage.start("ANA1", register)
+        await garage.box.shows("Available", 1)
+    await garage.stop(-1, 21_300)
+    assert await garage.bills() == [("ana", 0, "open"), ("ana", 700)]
+
+
+@pytest.mark.parametrize("name", [-1, 0])
+@story
+async def test_samples_with_a_placeholder_for_the_id_count_after_a_new_connection(garage, name):
+    """Unlike samples without any id, they don't overtake a backlog."""
+    await garage.start("ANA1", 20_000)
+    await garage.later()
+    garage.box.disconnect()
+    garage.box.connect()
+    await garage.sample(name, 21_000)
+    assert await garage.bills() == [("ana", 1_000, "open")]
+
+
+@story
+async def test_a_bill_that_ended_here_after_its_stop_takes_nothing_of_the_next_charge(garage):
+    """Both charges are from the backlog of a station that was offline when the driver stopped by app."""
+    first = await garage.start("ANA1", 20_000)
+    stopped, started, sampled = [await garage.later() for _ in range(3)]
+    await garage.later()
+    session = garage.place.node.server.point(POINT).session
+    await garage.place.ask(Stop(session.id, None, "ana"))
+    await garage.box.call("StopTransaction", transactionId=first, meterStop=21_000, timestamp=stopped)
+    await garage.box.call("StartTransaction", connectorId=1, idTag="BIA1", meterStart=21_000, timestamp=started)
+    value = {"timestamp": sampled, "sampledValue": [{"value": "21900"}]}
+    await garage.box.call("MeterValues", connectorId=1, transactionId=first, meterValue=[value])
+    assert await garage.bills() == [("ana", 1_000), ("bia", 900, "open")]
 
 
 @pytest.mark.parametrize("reason", ["DeAuthorized", "Other"])
