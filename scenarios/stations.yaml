@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=scenario.schema.json
 # Charging stations that speak OCPP, for recarga explore.
 # Meant for many short runs: recarga explore stations --seeds 1..100
-# Each seed draws what happens to stations, beside its faults, network, disks, clocks and limits (sim/faults/swarm.py).
+# Each seed draws what happens to stations and which quirks they have, beside its faults, network, disks,
+# clocks and limits (sim/faults/swarm.py).
 name: stations
 description: >-
-  Charging stations report to their nodes by OCPP while connections break, stations are offline for hours or restart, and
-  nodes crash. Every watt-hour has to be billed once.
+  Charging stations report to their nodes by OCPP while connections break, stations are offline for hours or restart,
+  firmware deviates from the standard, and nodes crash. Every watt-hour has to be billed once.
 seed: 1
 time:
   start: 2026-05-04T07:00:00Z
@@ -20,6 +21,10 @@ network:
     connectors: 2
     pause_s: {exponential: 300}
     energy_wh: {triangular: [1000, 3000, 12000]}
-    quirks: [hangs-up, no-stop, forgets-charge, rejects-stop, fails-stop, ignores-stop, stop-times-out, rejects-reservation, broken-json]
+    idle_share: 0.1
+    quirks:  # docs/simulated_charger.md
+      [samples-from-zero, start-from-zero, id-max, id-minus-one, id-zero, id-counter, id-truncated, refused-without-id, stale-id,
+      second-stop, hangs-up, no-stop, forgets-charge, rejects-stop, fails-stop, ignores-stop, stop-times-out,
+      rejects-reservation, broken-json]
 fleet:
   vehicles: 4

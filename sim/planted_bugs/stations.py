@@ -4,7 +4,7 @@ that only show with the quirks of real firmware.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from itertools import count
 from typing import TYPE_CHECKING, Any
@@ -16,7 +16,10 @@ if TYPE_CHECKING:
     from nodes.domain.events import Event
     from nodes.domain.point import Point
     from nodes.domain.refusals import Refusal
+    from nodes.domain.session import Session
+    from nodes.ocpp._matching import Match, Matcher
     from nodes.ocpp.connection import Connection
+    from nodes.ocpp.connectors import Connectors
     from nodes.ocpp.messages import TransactionReport
     from nodes.ocpp.schemas import CallFailed
     from nodes.ocpp.station import StationActor
@@ -25,6 +28,8 @@ if TYPE_CHECKING:
     from nodes.store.journal import Journal, Reply
 
 _LATE_MS = 60_000
+_FEW_IDS = 16
+"""Among so few, ids collide within a run."""
 _numbers = count(1)
 
 
@@ -79,6 +84,136 @@ def station_answered_before_fsync(
     ``billed-less`` and ``not-billed``.
     """
     original(journal, 0, reply, answer)
+
+
+def _idle_time_counts(original: Callable[..., Session], session: Session, at_ms: int, register_wh: int) -> Session:
+    return session if register_wh == session.meter_stop_wh else original(session, at_ms, register_wh)
+
+
+@planted_bug(
+    "nodes.domain.station_meter:with_stop",
+    "P11",
+    budget_seeds=100,
+    needs_stations=True,
+    also={"nodes.domain.station_meter:with_register": _idle_time_counts},
+)
+def samples_from_zero_override_stop(
+    original: Callable[..., Session], session: Session, at_ms: int, stop_wh: int
+) -> Session:
+    """A stop of the total register is one more sample after those that count from 0 (``samples-from-zero``), and the jump
+    that is believed grows while a full car stands idle. Reported as ``billed-more`` and ``billed-less``.
+    """
+    from nodes.domain.station_meter import with_register
+
+    return (with_register if session.meter_start_wh else original)(session, at_ms, stop_wh)
+
+
+@planted_bug("nodes.domain.station_meter:with_stop", "P11", budget_seeds=50, needs_stations=True)
+def total_samples_override_stop(
+    original: Callable[..., Session], session: Session, at_ms: int, stop_wh: int
+) -> Session:
+    """A stop that counts from 0 is one more sample after those of the total register (``start-from-zero``). Reported as
+    ``billed-more``.
+    """
+    from nodes.domain.station_meter import with_register
+
+    return (original if session.meter_start_wh else with_register)(session, at_ms, stop_wh)
+
+
+@planted_bug("nodes.ocpp._matching:Matcher._of_unknown_id", "P11", budget_seeds=50, needs_stations=True)
+async def made_up_id_is_another_charge(
+    original: Callable[..., Awaitable[list[Match]]], matcher: Matcher, report: TransactionReport, named: Session | None
+) -> list[Match]:
+    """A positive id that the node didn't give begins a charge of its own (``id-max``, ``id-counter``, ``id-truncated``).
+    Reported as ``billed-less``, ``second-session`` and ``never-charged``.
+    """
+    from nodes.ocpp._matching import Match
+
+    name = report.transaction_id or "0"
+    return [Match(name, report, named)] if int(name) > 0 else await original(matcher, report, named)
+
+
+@planted_bug("nodes.ocpp.missing_ids:ended_by", "P11", budget_seeds=100, needs_stations=True)
+def refused_stop_ends_other_plug(
+    original: Callable[..., tuple[Session, Point] | tuple[None, None]],
+    connectors: Connectors,
+    stop: TransactionReport,
+    *others: Any,
+) -> tuple[Session, Point] | tuple[None, None]:
+    """A stop without an id ends the active session of its card, also if it is that of a refused start at another connector
+    (``refused-without-id``). Reported as ``billed-more`` and ``billed-less``.
+    """
+    for point in connectors.points():
+        if point.session is not None and stop.id_tag is not None and point.session.id_tag == stop.id_tag:
+            return point.session, point
+    return original(connectors, stop, *others)
+
+
+def _closed_bill_takes_all(
+    original: Callable[..., ReportTransaction], closed: Session, command: ReportTransaction
+) -> ReportTransaction:
+    return command
+
+
+async def _named_charge_takes(
+    is_taken: bool,
+    original: Callable[..., Awaitable[list[Match]]],
+    matcher: Matcher,
+    session: Session,
+    report: TransactionReport,
+) -> list[Match]:
+    from nodes.ocpp._matching import Match
+
+    if is_taken and not session.is_open:
+        return [Match(session.transaction_id or "", report, session)]
+    return await original(matcher, session, report)
+
+
+_CLOSED_BILL_OPEN = {"nodes.domain.transaction_rules:_before_end": _closed_bill_takes_all}
+
+
+@planted_bug(
+    "nodes.ocpp._matching:Matcher._up_to_end", "P11", budget_seeds=50, needs_stations=True, also=_CLOSED_BILL_OPEN
+)
+async def late_reading_grows_closed_bill(
+    original: Callable[..., Awaitable[list[Match]]], matcher: Matcher, session: Session, report: TransactionReport
+) -> list[Match]:
+    """A reading of the next charge that names the ended one (``stale-id``) is added to the closed bill. Reported as
+    ``closed-bill-changed`` and ``billed-more``.
+    """
+    return await _named_charge_takes(report.reason is None, original, matcher, session, report)
+
+
+@planted_bug(
+    "nodes.ocpp._matching:Matcher._up_to_end", "P11", budget_seeds=50, needs_stations=True, also=_CLOSED_BILL_OPEN
+)
+async def second_stop_grows_closed_bill(
+    original: Callable[..., Awaitable[list[Match]]], matcher: Matcher, session: Session, report: TransactionReport
+) -> list[Match]:
+    """A second stop with a later register (``second-stop``) is added to the closed bill. Reported as
+    ``closed-bill-changed`` and ``billed-more``.
+    """
+    return await _named_charge_takes(report.reason is not None, original, matcher, session, report)
+
+
+def _few_ids(original: Callable[..., str], station_id: str, start: TransactionReport, attempt: int) -> str:
+    return str(int(original(station_id, start, attempt)) % _FEW_IDS + 1)
+
+
+@planted_bug(
+    "nodes.ocpp._matching:_is_start_of",
+    "P11",
+    budget_seeds=50,
+    needs_stations=True,
+    also={"nodes.ocpp._matching:_new_transaction_id": _few_ids},
+)
+def colliding_start_taken_for_repetition(
+    original: Callable[..., bool], session: Session, start: TransactionReport
+) -> bool:
+    """A start of OCPP 1.6 whose hash equals that of an earlier one counts as its repetition. The hash is small, so that this
+    happens. Reported as ``not-billed`` and ``billed-less``.
+    """
+    return True
 
 
 @planted_bug("nodes.ocpp.connection:Connection._end", "P11", budget_seeds=50, needs_stations=True)

@@ -56,6 +56,8 @@ _EXCLUSIVE = (
     _STOPS,
     # Without its real id, a second stop can't be told from that of the running charge.
     (*_IDS, Quirk.SECOND_STOP),
+    # Nor can the stops of two connectors be told apart, if they have neither their ids nor their registers.
+    (*_IDS, Quirk.START_FROM_ZERO),
     # Without its stop, nothing says that the transaction which a message names has ended.
     *(
         (late, lost)

@@ -77,12 +77,12 @@ async def test_a_refused_card_is_an_error(protocol):
 
 async def test_it_plays_several_quirks():
     async with central_system("ocpp1.6") as central:
-        quirks = ["--quirk", "start-from-zero", "--quirk", "id-max"]
-        options = ["--password", "secret", "--energy", "100", "--speed", "200", "--once", *quirks]
+        quirks = ["--quirk", "samples-from-zero", "--quirk", "id-max"]
+        options = ["--password", "secret", "--energy", "500", "--speed", "200", "--once", *quirks]
         code, _, err = await result_of(await charger("--url", central.url, *options))
     assert (code, err) == (0, "")
-    (start,), (stop,) = central.of("StartTransaction"), central.of("StopTransaction")
-    assert (start["meter_start"], stop["transaction_id"]) == (0, 2**63 - 1)
+    assert int(central.of("MeterValues")[0]["meter_value"][0]["sampled_value"][0]["value"]) < 100_000
+    assert [each["transaction_id"] for each in central.of("StopTransaction")] == [2**63 - 1]
 
 
 @pytest.mark.parametrize(
