@@ -18,6 +18,7 @@ from sim.audit.p8_leaks import check_leaks
 from sim.audit.p9_billing import check_billing
 from sim.audit.p10_bounds import check_bounds
 from sim.audit.p11_energy import check_energy
+from sim.audit.p12_privacy import check_privacy
 from sim.audit.run_metadata import has_nodes
 from sim.audit.verdicts import Findings, PromiseResult, Verdict
 from sim.audit.violation_story import violation_story
@@ -36,6 +37,7 @@ CHECKS: dict[str, Check] = {
     "P9": check_billing,
     "P10": check_bounds,
     "P11": check_energy,
+    "P12": check_privacy,
 }
 """The check function of every promise."""
 

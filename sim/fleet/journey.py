@@ -161,7 +161,9 @@ class Journey:
         for _ in range(_POLLS_MAX):
             yield driver.client.environment.timeout(pause_s * driver.client.scale)
             pause_s = min(2 * pause_s, _POLL_S[1])
-            outcome = yield from driver.request("read", Request(trip_id, ReadTrip(trip_id)), {"what": "trip"})
+            outcome = yield from driver.request(
+                "read", Request(trip_id, ReadTrip(trip_id, driver.id)), {"what": "trip"}
+            )
             if outcome.kind == "ok" and outcome.body["status"] != "PENDING":
                 break
             if outcome.error == "unknown-trip":  # presumed abort: the coordinator restarted before it had decided

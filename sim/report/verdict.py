@@ -137,6 +137,11 @@ PROMISES: dict[str, PromiseText] = {
         "What a charging station's meter counted is billed exactly once, to the driver who took it.",
         "stations' energy was billed once",
     ),
+    "P12": PromiseText(
+        "Nobody learns another driver's data",
+        "No response, event or MQTT message shows a driver's name, card or trip to other drivers, readers or the public.",
+        "nobody was shown another driver's data",
+    ),
 }
 
 

@@ -3,6 +3,7 @@
 ====================  =======================================================
 ``scenario.yaml``     the scenario with all defaults and overrides
 ``history.jsonl``     requests, answers and faults (``sim.history``)
+``received.tsv.gz``   what clients received, in a virtual run
 ``stations.json``     what the charging stations measured, if there are any
 ``report.json``       figures and verdicts
 ``report.html``       the report as one HTML file
@@ -75,6 +76,11 @@ class RunFolder:
     def stations(self) -> Path:
         """What the charging stations measured."""
         return self.path / "stations.json"
+
+    @property
+    def received(self) -> Path:
+        """What drivers, readers and subscribers of the broker received."""
+        return self.path / "received.tsv.gz"
 
     @property
     def report_json(self) -> Path:

@@ -34,6 +34,7 @@ from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import RunFolder, RunRecord
 from sim.scenario.faults import Fault
 from sim.scenario.load import LoadedScenario
+from sim.worlds.virtual._received import ReceivedLog
 from sim.worlds.virtual.convergence import measure_convergence
 from sim.worlds.virtual.world import VirtualWorld
 
@@ -101,7 +102,7 @@ class VirtualRun:
     3. ``_heal``: end all faults, and wait until every node is up and has recovered.
     4. Liveness phase: resolve every request of unknown outcome (``LivenessPhase``).
     5. Convergence: send nothing and measure how long the views take to agree with their owners.
-    6. Read every view and every point, for the audit; then stop the nodes.
+    6. Read every view and every point, for the audit; ask for others' data as a stranger; then stop the nodes.
     """
 
     def __init__(self, loaded: LoadedScenario, folder: RunFolder, command: str, on_progress: OnProgress) -> None:
@@ -154,6 +155,8 @@ class VirtualRun:
                 record.copy(key)
 
         world = VirtualWorld(self._scenario, self._fleet.city, self._folder.nodes, self._loop, on_gauges, on_copy)
+        received = ReceivedLog(self._folder.received, self._loop.time)
+        world.record_received(received)
         try:
             await world.start()
             await world.settled(_WARM_UP_S * 0.9)
@@ -169,6 +172,7 @@ class VirtualRun:
                 record.members(node_id, listed)
             await self._final_view_reads(client)
             await liveness_phase.read_all_points()
+            await world.visit_as_stranger(received)
             await world.stop()
             if self._fleet.city.stations:
                 self._folder.stations.write_bytes(orjson.dumps(world.stations.record(), option=orjson.OPT_INDENT_2))
@@ -178,6 +182,7 @@ class VirtualRun:
             world.abort()
             raise
         finally:
+            received.close()
             if world.stations.log:
                 (self._folder.nodes / "stations.log").write_text("\n".join(world.stations.log) + "\n", encoding="utf-8")
 

@@ -1,0 +1,73 @@
+"""Bugs that show a driver's name, card or trip to others."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import fields, replace
+from typing import TYPE_CHECKING, Any
+
+from sim.planted_bugs.planting import planted_bug
+
+if TYPE_CHECKING:
+    from nodes.cluster.event_stream import StreamItem
+    from nodes.cluster.gossip.publisher import PendingPointChanges
+    from nodes.domain.point import Point
+    from nodes.domain.reservation import Reservation
+    from nodes.domain.session import Session
+    from nodes.records import Answer, JournalEvent, Witness
+    from nodes.request import Query
+
+_PUBLIC_EVENT = "nodes.cluster.event_stream:own_event_item"
+
+
+def _with_members(item: StreamItem, stamped: JournalEvent, names: list[str]) -> StreamItem:
+    import orjson
+
+    data = orjson.loads(item.data)
+    data["data"] |= {name: getattr(stamped.event, name) for name in names}
+    return replace(item, data=orjson.dumps(data))
+
+
+@planted_bug(_PUBLIC_EVENT, "P12", budget_seeds=5, needs_stations=True)
+def events_blanked_not_listed(original: Callable[..., StreamItem], node_id: str, stamped: JournalEvent) -> StreamItem:
+    """The event stream blanks the driver where somebody thought of it, and shows all other members: the cards of stations'
+    sessions, and the driver of an attached or recorded one. Reported as ``card-shown`` and ``name-shown``.
+    """
+    event: Any = stamped.event
+    blanked = {"trip_id", "trip_stop", "trip_points", "stops", "fingerprint"}
+    if event.type.startswith(("reservation.", "trip.", "session.started")):
+        blanked.add("driver_id")
+    shown = [each.name for each in fields(event) if each.name not in blanked]
+    return _with_members(original(node_id, stamped), stamped, shown)
+
+
+@planted_bug(_PUBLIC_EVENT, "P12", budget_seeds=5, needs_trips=True)
+def stop_names_the_other_stops(original: Callable[..., StreamItem], node_id: str, stamped: JournalEvent) -> StreamItem:
+    """The event of a trip's stop shows the points of its other stops. Reported as ``route-shown``."""
+    shown = ["trip_points"] if stamped.event.type == "reservation.prepared" else []
+    return _with_members(original(node_id, stamped), stamped, shown)
+
+
+@planted_bug("nodes.cluster.gossip.publisher:PendingPointChanges.add", "P12", budget_seeds=5)
+def driver_in_public_feed(
+    original: Callable[..., None], changes: PendingPointChanges, stamped: JournalEvent, limit: int
+) -> None:
+    """The MQTT message about a new reservation names its driver. Reported as ``name-shown``."""
+    original(changes, stamped, limit)
+    event: Any = stamped.event
+    if event.type == "reservation.reserved":
+        changes.reservations[event.reservation_id]["driver_id"] = event.driver_id
+
+
+@planted_bug("nodes.actors.answers:query_answer", "P12", budget_seeds=5)
+def anybody_reads_a_booking(
+    original: Callable[..., Answer],
+    query: Query,
+    point: Point,
+    subject: Reservation | Session | None,
+    witness: Witness,
+    now_ms: int,
+) -> Answer:
+    """Whoever knows the id of a reservation or session can read it. Reported as ``name-shown``."""
+    anybodys: Any = query
+    return original(query if subject is None else replace(anybodys, driver_id=None), point, subject, witness, now_ms)
