@@ -122,6 +122,11 @@ class _State(Collector):
         yield _counter("recarga_journal_commits", "Group commits, with one fsync each", journal.commits)
         yield _counter("recarga_journal_records", "Events and cached responses written to disk", journal.records)
         yield self._points()
+        yield _gauge(
+            "recarga_unassigned_reports",
+            "Readings and stops of charging stations that fit no charge, and that no operator has dismissed",
+            sum(len(station.unassigned) for station in node.stations.registry.stations.values()),
+        )
         gossip = CounterMetricFamily("recarga_gossip_heard", "Gossip messages received", labels=["outcome"])
         for outcome, count in sorted(node.view.counts.items()):
             gossip.add_metric([outcome], count)

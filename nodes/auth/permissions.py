@@ -63,6 +63,7 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "getStation":        (        _O,                        ),
     "putStation":        (        _O,                        ),
     "deleteStation":     (        _O,                        ),
+    "dismissUnassigned": (        _O,                        ),
     "commandStation":    (        _O,                        ),
     "listCards":         (        _O,                        ),
     "putCard":           (        _O,                        ),

@@ -187,6 +187,18 @@ class StationConnector(BaseModel):
     status: str | None = None
 
 
+class UnassignedReport(BaseModel):
+    """What a station has reported that fits no charge, and is not billed."""
+
+    number: int
+    cause: str
+    connector: int | None = None
+    id_tag: str | None = None
+    last_ms: int
+    last_wh: int | None = None
+    energy_wh: int | None = None
+
+
 class Station(Identified):
     """A charging station that connects by OCPP."""
 
@@ -202,6 +214,7 @@ class Station(Identified):
     lenient: bool = False
     warning: str | None = None
     warning_ms: int | None = None
+    unassigned: tuple[UnassignedReport, ...] = ()
     connectors: dict[str, StationConnector]
 
     @property

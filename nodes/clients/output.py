@@ -16,7 +16,15 @@ from nodes.domain.tariff import cost_minor, minor_digits
 from nodes.problem_types import PROBLEM_TYPES
 
 if TYPE_CHECKING:
-    from nodes.clients.objects import KnownNode, Point, Reservation, Session, Station, StationConnector
+    from nodes.clients.objects import (
+        KnownNode,
+        Point,
+        Reservation,
+        Session,
+        Station,
+        StationConnector,
+        UnassignedReport,
+    )
 
 # Text from other people or from servers may hold escape sequences or bidirectional overrides: it passes through ``plain``
 # or ``json_line`` before it is written to a terminal.
@@ -396,4 +404,21 @@ def station_sheet(station: "Station", localizer: Localizer, now_ms: int) -> Text
     if station.warning is not None and station.warning_ms is not None:
         when = localizer.moment(station.warning_ms, now_ms)
         sheet.append(f"\n{localizer('station_warning')}, {when}: {plain(station.warning)}", "yellow")
+    for report in station.unassigned:
+        sheet.append(f"\n{_unassigned_text(report, localizer, now_ms)}", "yellow")
     return sheet
+
+
+def _unassigned_text(report: "UnassignedReport", localizer: Localizer, now_ms: int) -> str:
+    """Not billed, no. 1: today 10:05, connector 2, 0.7 kWh (it fits no charge)."""
+    facts = [localizer.moment(report.last_ms, now_ms)]
+    if report.connector is not None:
+        facts.append(localizer("connector_no", n=report.connector))
+    if report.id_tag is not None:
+        facts.append(f"{localizer('card')} {plain(report.id_tag)}")
+    if report.energy_wh is not None:
+        facts.append(localizer.energy(report.energy_wh))
+    elif report.last_wh is not None:
+        facts.append(localizer("unassigned_meter", energy=localizer.energy(report.last_wh)))
+    cause = localizer.named("unassigned", report.cause)
+    return f"{localizer('unassigned_no', n=report.number)}: {', '.join(facts)} ({cause})"

@@ -150,6 +150,11 @@ class Stations:
         path = _path(station.id, station.node) + ("&force=true" if is_forced else "")
         return Station.read((await self._client.ask_once("DELETE", path, body=None, timeout_s=self._timeout_s)).data)
 
+    async def dismiss(self, station: Station, number: int) -> Station:
+        """Remove one of a station's unassigned reports, and return the station."""
+        path = _path(station.id, station.node, f"/unassigned/{number}")
+        return Station.read((await self._client.ask("DELETE", path)).data)
+
     async def command(self, station: Station, action: str, payload: Json) -> CommandResult:
         """Send a call to a station, and return what it responds."""
         path = _path(station.id, station.node, "/commands")

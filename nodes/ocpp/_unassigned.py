@@ -16,7 +16,6 @@ _ENTRIES_MAX = 200
 """Of one station. Beyond it, the entry with the least energy is only logged."""
 _IDLE_WH = 100
 """What a meter may count between two charges: some include the station's own consumption."""
-_NOT_BILLED = "is not billed"
 _WHY = {
     UnassignedCause.NO_CHARGE: "it fits no charge",
     UnassignedCause.AFTER_END: "the charge that it names was over",
@@ -36,6 +35,7 @@ class Unassigned:
         self._warnings = warnings
         self._drafts: dict[int | None, UnassignedReport] = {}
         """By connector: readings whose register hasn't moved yet. They aren't stored."""
+        self._last_number = 0
 
     def keep(self, name: str, report: TransactionReport, cause: UnassignedCause, former: Session | None) -> None:
         """Keep a report. ``former``: the last session of its connector. Doesn't wait for the disk."""
@@ -58,10 +58,10 @@ class Unassigned:
         if is_stored:
             self._store([entry if each is before else each for each in entries])
         else:
-            entry = replace(entry, number=max((each.number for each in entries), default=0) + 1)
+            entry = replace(entry, number=max([self._last_number, *(each.number for each in entries)]) + 1)
             self._store([*entries, entry])
         if not is_stored or report.phase is Phase.ENDED:
-            _log.error("station %s: %s", self._connectors.id, _described(entry).encode("unicode_escape").decode())
+            _log.error("station %s: %r", self._connectors.id, _described(entry))
         self._warnings.keep(_described(entry))
 
     def forget_billed(self, session: Session) -> None:
@@ -83,13 +83,13 @@ class Unassigned:
         if len(left) < len(station.unassigned):
             self._store(left)
 
-    def dismiss(self, number: int) -> UnassignedReport | None:
-        """Remove an entry that the operator has dealt with, and return it. Doesn't wait for the disk."""
+    def dismiss(self, number: int) -> None:
+        """Remove an entry that the operator has dealt with. Doesn't wait for the disk."""
         entries = self._connectors.record.unassigned
-        entry = next((each for each in entries if each.number == number), None)
-        if entry is not None:
-            self._store([each for each in entries if each is not entry])
-        return entry
+        for entry in entries:
+            if entry.number == number:
+                self._store([each for each in entries if each is not entry])
+                _log.warning("station %s: dismissed: %r", self._connectors.id, _described(entry))
 
     def _entry(
         self, name: str, report: TransactionReport, cause: UnassignedCause, former: Session | None
@@ -124,9 +124,13 @@ class Unassigned:
             _log.error(
                 "station %s has %d unassigned reports; no longer kept: %r", self._connectors.id, _ENTRIES_MAX, least
             )
-        self._registry.note(replace(self._connectors.record, unassigned=tuple(entries)))
-        if not entries:
-            self._warnings.withdraw(_NOT_BILLED)
+        station = self._connectors.record
+        numbers = {each.number for each in entries}
+        for each in station.unassigned:
+            self._last_number = max(self._last_number, each.number)
+            if each.number not in numbers:
+                self._warnings.withdraw(_described(each))
+        self._registry.note(replace(station, unassigned=tuple(entries)))
 
 
 def _repeats(new: UnassignedReport, entry: UnassignedReport) -> bool:
@@ -169,4 +173,4 @@ def _described(entry: UnassignedReport) -> str:
     what = "a reading" if entry.transaction_id is None else f"transaction {entry.transaction_id}"
     where = "" if entry.connector is None else f" at connector {entry.connector}"
     energy = "" if entry.energy_wh is None else f" ({entry.energy_wh:,} Wh)"
-    return f"{what}{where}{energy} {_NOT_BILLED}: {_WHY[entry.cause]}"
+    return f"{what}{where}{energy} is not billed: {_WHY[entry.cause]}"

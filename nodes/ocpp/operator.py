@@ -7,7 +7,7 @@ from typing import Any
 import orjson
 
 from nodes.actors.node_actor import NodeActor
-from nodes.domain.station import Card, CardStatus, ConnectorPoint, Registration, Station
+from nodes.domain.station import Card, CardStatus, ConnectorPoint, Registration, Station, UnassignedReport
 from nodes.ocpp.connection import Disconnected
 from nodes.ocpp.gateway import CALL_TIMEOUT_S, StationGateway
 from nodes.ocpp.messages import ACCEPTING, status_in
@@ -36,6 +36,7 @@ REPORTED_MS = 10_000
 _HEARTBEAT = "TriggerMessage", {"requestedMessage": "Heartbeat"}
 _BOOT = "TriggerMessage", {"requestedMessage": "BootNotification"}
 _card_json = compiled("card", dict_display(json_items(Card, "card")))
+_unassigned_json = compiled("report", dict_display(json_items(UnassignedReport, "report")))
 
 
 class StationOperator:
@@ -131,6 +132,13 @@ class StationOperator:
             answer = self.station(station_id)
             await self._gateway.delete(actor)
         return answer
+
+    async def dismiss(self, station_id: str, number: int) -> Answer:
+        """Remove an unassigned report, if it is still there, and return the station."""
+        if station_id in self._registry.stations:
+            self._gateway.actor(station_id).transactions.unassigned.dismiss(number)
+            await self._server.flushed()
+        return self.station(station_id)
 
     async def command(self, station_id: str, action: str, payload: Json) -> Answer:
         """Send a call to a station, and return its response."""
@@ -280,6 +288,7 @@ class StationOperator:
             "lenient": station.lenient,
             "warning": None if actor is None else actor.warnings.last,
             "warning_ms": None if actor is None else actor.warnings.last_ms,
+            "unassigned": [_unassigned_json(each) | {"energy_wh": each.energy_wh} for each in station.unassigned],
             "connectors": {
                 str(number): self._connector_json(station, number, status.get(number)) for number in numbers
             },

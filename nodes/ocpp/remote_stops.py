@@ -71,7 +71,8 @@ class RemoteStops:
         elif not stop.is_waiting and _needs_stop(stop, actor.status.get(connector)):
             stop.is_waiting = True
             stop.attempts += 1
-            status = await self._gateway.status_of(actor.id, actor.dialect.stop(session.transaction_id))
+            name = _id_to_stop(actor, session, stop.attempts)
+            status = await self._gateway.status_of(actor.id, actor.dialect.stop(name))
             if status not in ACCEPTING or stop.was_accepted:
                 actor.warnings.warn(f"{_may_flow(session)}: {_failure(status)}. The stop is repeated")
             stop.was_accepted |= status in ACCEPTING
@@ -91,6 +92,14 @@ class RemoteStops:
             self._gateway.instructions.update(session.point_id)
         else:
             actor.warnings.withdraw(_may_flow(session))
+
+
+def _id_to_stop(actor: StationActor, session: Session, attempt: int) -> str:
+    """Return the id for a stop. If a station's samples have another id than it was given, it may know either: they alternate."""
+    assert session.transaction_id is not None
+    return (
+        session.transaction_id if attempt % 2 else actor.transactions.id_at_station(session) or session.transaction_id
+    )
 
 
 def _needs_stop(stop: _Stop, status: str | None) -> bool:

@@ -24,6 +24,7 @@ from nodes.api.schemas.stations import (
     StationList,
 )
 from nodes.domain.station import ID_TAG_PATTERN, STATION_ID_PATTERN, Card, canonical_tag
+from nodes.node import Node
 from nodes.ocpp.gateway import CALL_TIMEOUT_S
 from nodes.ocpp.operator import StationOperator
 from nodes.records import Answer
@@ -34,6 +35,7 @@ _CardPath = Annotated[str, Path(alias="id", pattern=ID_TAG_PATTERN, examples=["0
 _Asked = Annotated[
     NodeId | None, Query(alias="node", description="the node to ask; default: the one that receives the request")
 ]
+_Run = Callable[[HttpRequest, str, str | None, Callable[[], Awaitable[Answer]]], Awaitable[Response]]
 _FORWARDED_MS = int(2_000 * CALL_TIMEOUT_S)
 """How long another node may take: it may wait for its station's response to an earlier call, and then to this one."""
 
@@ -137,6 +139,21 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
         """
         return await run(http, "deleteStation", asked, lambda: operator.delete(station_id, is_forced=force))
 
+    @router.delete(
+        "/stations/{id}/unassigned/{number}",
+        operation_id="dismissUnassigned",
+        summary="Dismiss a report that fits no charge",
+        responses=success(StationAnswer, point=False) | problems("unknown-station"),
+    )
+    async def dismiss_unassigned(
+        http: HttpRequest,
+        station_id: _StationPath,
+        number: Annotated[int, Path(ge=1, examples=[1])],
+        asked: _Asked = None,
+    ) -> Response:
+        """Removes the entry of `unassigned` with that number, if it is still there. Its energy stays unbilled."""
+        return await run(http, "dismissUnassigned", asked, lambda: operator.dismiss(station_id, number))
+
     @router.post(
         "/stations/{id}/commands",
         operation_id="commandStation",
@@ -152,6 +169,11 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
         """
         return await run(http, "commandStation", asked, lambda: operator.command(station_id, body.action, body.payload))
 
+    _add_card_routes(router, node, operator, run)
+    return router
+
+
+def _add_card_routes(router: APIRouter, node: Node, operator: StationOperator, run: _Run) -> None:
     @router.get(
         "/cards",
         operation_id="listCards",
@@ -201,5 +223,3 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
     async def delete_card(http: HttpRequest, id_tag: _CardPath, asked: _Asked = None) -> Response:
         """Returns it as it was. Its sessions stay. A charge that began before and is reported later is billed to its driver."""
         return await run(http, "deleteCard", asked, lambda: operator.delete_card(id_tag))
-
-    return router

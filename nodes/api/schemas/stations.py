@@ -7,7 +7,7 @@ from pydantic import BeforeValidator, Field, StrictBool, field_validator
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, response_field
 from nodes.api.schemas.responses import AnswerModel
-from nodes.domain.station import ID_TAG_PATTERN, Card, CardStatus, Registration
+from nodes.domain.station import ID_TAG_PATTERN, Card, CardStatus, Registration, UnassignedReport
 from nodes.ocpp.passwords import PASSWORD_CHARS
 from nodes.record_models import ModelOf
 
@@ -68,6 +68,12 @@ class ConnectorAnswer(AnswerModel):
     )
 
 
+class UnassignedAnswer(ModelOf[AnswerModel, UnassignedReport, response_field]):
+    """Readings or a stop that fit no charge, and are not billed."""
+
+    energy_wh: int | None = Field(description="`last_wh` minus `first_wh`; null: the register shows no rise")
+
+
 class StationAnswer(AnswerModel):
     """A charging station."""
 
@@ -95,6 +101,7 @@ class StationAnswer(AnswerModel):
         description="what the station wants signed (PEM), since the node's last start. Return the certificate with the command "
         "`CertificateSigned`"
     )
+    unassigned: list[UnassignedAnswer] = Field(default=[], description="oldest first")
     connectors: dict[str, ConnectorAnswer]
 
 

@@ -49,7 +49,7 @@ async def list_stations(context: CommandContext) -> None:
 
 
 async def show(context: CommandContext, station: StationArgument) -> None:
-    """Show a station with its connectors, and its last warning."""
+    """Show a station with its connectors, its last warning, and what it has reported that is not billed."""
     _print(context, await _stations(context).get(station))
 
 
@@ -126,6 +126,19 @@ async def delete(
     api = _stations(context)
     deleted = await api.delete(await api.get(station), is_forced=is_forced)
     context.print_object(deleted, context.localizer("station_deleted", station=plain(deleted.id)))
+
+
+async def _dismiss(
+    context: CommandContext,
+    station: StationArgument,
+    number: Annotated[int, typer.Argument(metavar="NUMBER", help="As 'recarga station show' lists it.")],
+) -> None:
+    """Remove a report that fits no charge from a station's list, when you have dealt with it. It stays unbilled."""
+    api = _stations(context)
+    found = await api.get(station)
+    if all(each.number != number for each in found.unassigned):
+        raise BadInput("bad.unassigned", station=found.id, n=number)
+    _print(context, await api.dismiss(found, number))
 
 
 async def restart(
@@ -268,6 +281,7 @@ station = _group(
 add_command(station, list_stations, "list")
 for _function in (show, accept, reject, delete, restart, unlock, start, command):
     add_command(station, _function)
+add_command(station, _dismiss, "dismiss")
 
 card = _group("Drivers' cards for charging stations. For operators.")
 add_command(card, list_cards, "list")

@@ -103,6 +103,8 @@ def stations_table(stations: "Iterable[Station]", localizer: Localizer, now_ms: 
             status.append(f"\n{localizer('since')} {localizer.moment(station.last_seen_ms, now_ms)}")
         if station.warning is not None:
             status.append(f"\n{localizer('station_warning')}", "yellow")
+        if station.unassigned:
+            status.append(f"\n{localizer('unassigned_count', n=len(station.unassigned))}", "yellow")
         table.add_row(
             Text(plain(station.id)),
             status,

@@ -12,7 +12,7 @@ createPoint criarPonto listPoints getPoint changePoint getCalendar listarPontos 
 reserve getReservation startReservation getSession meter stop plugIn stop cancelReservation
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
 listNodes ping removeNode getAttested getJournal getSnapshot
-putStation getStation listStations commandStation putCard listCards deleteCard deleteStation
+putStation getStation listStations commandStation dismissUnassigned putCard listCards deleteCard deleteStation
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""

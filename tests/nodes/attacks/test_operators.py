@@ -50,6 +50,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "putStation": ("PUT", "/v1/stations/CP1?node=server2", {"registration": "ACCEPTED"}),
     "commandStation": ("POST", "/v1/stations/CP1/commands?node=server2", {"action": "ClearCache"}),
     "deleteStation": ("DELETE", "/v1/stations/CP1?node=server2", None),
+    "dismissUnassigned": ("DELETE", "/v1/stations/CP1/unassigned/1?node=server2", None),
     "listCards": ("GET", "/v1/cards?node=server2", None),
     "putCard": ("PUT", "/v1/cards/TAG1?node=server2", {"driver_id": "ana"}),
     "deleteCard": ("DELETE", "/v1/cards/TAG1?node=server2", None),

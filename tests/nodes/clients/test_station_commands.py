@@ -14,7 +14,7 @@ import pytest
 from nodes.clients.objects import Station
 from nodes.clients.station_api import CommandResult, Stations, restart_call, start_call, unlock_call
 from nodes.principal import Role
-from tests.nodes.charging_station import charging_station
+from tests.nodes.charging_station import charge_without_a_point, charging_station
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import START_S, NodeProcess, get
 from tests.nodes.clients.protected_node import ProtectedNode
@@ -206,3 +206,12 @@ def test_ids_may_have_spaces_and_signs(nodes: Nodes, card: CommandRunner) -> Non
     assert station.one("delete", name)["id"] == name
     assert card.one("set", "04 a1/b2", "--driver", "ana")["id_tag"] == "04 A1/B2"
     assert card.one("delete", "04 a1/b2")["id_tag"] == "04 A1/B2"
+
+
+def test_a_report_that_fits_no_charge_is_shown_and_dismissed(station: CommandRunner, chargers: Nodes) -> None:
+    assert ask(f"{chargers[1].url}/v1/stations/STRAY", "PUT", {"registration": "ACCEPTED"}).status == 200
+    charge_without_a_point(chargers[1].url, "STRAY")
+    assert "not billed: 1" in station.run("list").stdout
+    assert "connector 1, card TAG9, 6.50 kWh (the connector has no point)" in station.run("show", "STRAY").stdout
+    assert "STRAY has no unbilled report no. 2" in station.run("dismiss", "STRAY", "2", code=2).stderr
+    assert station.one("dismiss", "STRAY", "1")["unassigned"] == []

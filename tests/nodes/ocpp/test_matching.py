@@ -11,6 +11,7 @@ import pytest
 
 from nodes.domain.commands import Stop
 from nodes.domain.station import Card
+from nodes.metrics import NodeMetrics
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
 from nodes.request import BookingKind, ReadBookings
@@ -20,20 +21,26 @@ from tests.nodes.ocpp.virtual_site import POINT, SECOND, VERSIONS, play
 ODD_IDS = [-1, 0, 1, 4_711, 2**31, 2**63 - 1, -1_804_289_383]
 
 
+@pytest.fixture
+def version():
+    """Tests that don't parametrize it have a station of OCPP 1.6."""
+    return Version.V1_6
+
+
 def story(test):
     """Run a test in virtual time, with a ``Garage`` as its first argument."""
 
     @wraps(test)
-    def run(tmp_path, **arguments):
+    def run(tmp_path, version, **arguments):
         async def main(place):
             await place.operator.put_card(Card(id_tag="BIA1", driver_id="bia", created_ms=0))
-            await test(Garage(place, await place.box(arguments.get("version", Version.V1_6))), **arguments)
+            await test(Garage(place, await place.box(version)), **arguments)
 
         play(tmp_path, main)
 
     others = list(signature(test).parameters.values())[1:]
     run.__signature__ = signature(test).replace(
-        parameters=[Parameter("tmp_path", Parameter.POSITIONAL_OR_KEYWORD), *others]
+        parameters=[*(Parameter(name, Parameter.POSITIONAL_OR_KEYWORD) for name in ("tmp_path", "version")), *others]
     )
     return run
 
@@ -107,6 +114,32 @@ async def test_two_charges_at_once_with_made_up_ids_and_no_cards_in_their_stops(
     await garage.stop(names[0], starts_wh[0] + 6_500)
     await garage.stop(names[1], starts_wh[1] + 3_000)
     assert (await garage.bills(), await garage.bills(SECOND)) == ([("ana", 6_500)], [("bia", 3_000)])
+
+
+@story
+async def test_a_stop_by_app_is_repeated_with_the_id_that_the_station_uses(garage):
+    given = await garage.start("ANA1", 1_000)
+    await garage.sample(4_711, 2_000)
+    garage.box.replies["RemoteStopTransaction"] = "Rejected"
+    await garage.place.ask(Stop((await garage.place.point())["session_id"]))
+    await garage.later()
+    assert [each["transactionId"] for each in garage.box.heard("RemoteStopTransaction")][:3] == [given, 4_711, given]
+
+
+@story
+async def test_an_operator_sees_and_dismisses_what_is_not_billed(garage):
+    for register in 1_000, 5_000:
+        await garage.stop(await garage.start("ANA1", register, 3), register + 700)
+    first, second = garage.place.operator.stations()[0]["unassigned"]
+    assert (
+        first.items() >= {"number": 1, "cause": "no-point", "connector": 3, "id_tag": "ANA1", "energy_wh": 700}.items()
+    )
+    assert b"recarga_unassigned_reports 2.0" in NodeMetrics(garage.place.node).text()
+    for _ in range(2):
+        assert (await garage.place.operator.dismiss("CP1", second["number"])).status == 200
+    assert garage.place.warning() is None
+    await garage.place.restart()
+    assert garage.place.operator.stations()[0]["unassigned"] == [first]
 
 
 @story
@@ -215,7 +248,7 @@ async def test_a_station_that_keeps_one_id_for_both_connectors(garage):
 @pytest.mark.parametrize("restarts", [False, True])
 @pytest.mark.parametrize("late", ["reading", "second stop"])
 @story
-async def test_a_closed_bill_takes_nothing_of_the_next_charge(garage, late, restarts, version):
+async def test_a_closed_bill_takes_nothing_of_the_next_charge(garage, late, restarts):
     first = await garage.start("ANA1", 1_000)
     await garage.later()
     await garage.box.end(1_010)
@@ -256,7 +289,7 @@ async def test_a_second_stop_without_an_id_does_not_end_the_next_drivers_charge(
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("late", ["reading", "second stop"])
 @story
-async def test_energy_after_the_end_is_shown_and_not_billed(garage, late, version):
+async def test_energy_after_the_end_is_shown_and_not_billed(garage, late):
     await garage.start("ANA1", 1_000)
     await garage.box.end(2_000)
     await garage.later()
@@ -310,7 +343,7 @@ async def test_a_charge_whose_start_was_lost_is_shown_until_its_stop_names_the_c
 
 @pytest.mark.parametrize("version", VERSIONS)
 @story
-async def test_a_charge_at_a_connector_without_a_point_is_one_entry(garage, version):
+async def test_a_charge_at_a_connector_without_a_point_is_one_entry(garage):
     await garage.start("ANA1", 1_000, 3)
     await garage.later()
     await garage.box.end(4_000)
@@ -389,9 +422,7 @@ def card(tag):
 @pytest.mark.parametrize("counts_from_0", [True, False])
 @pytest.mark.parametrize("card_comes_later", [True, False])
 @story
-async def test_an_id_that_a_station_uses_again_is_another_charge(
-    garage, version, was_ended, counts_from_0, card_comes_later
-):
+async def test_an_id_that_a_station_uses_again_is_another_charge(garage, was_ended, counts_from_0, card_comes_later):
     for tag, start_wh in ("ANA1", 0 if counts_from_0 else 1_000), ("BIA1", 0 if counts_from_0 else 3_000):
         await event(
             garage, "Started", 0, [{"value": start_wh}], **({"evse": {"id": 1}} if card_comes_later else card(tag))
@@ -406,7 +437,7 @@ async def test_an_id_that_a_station_uses_again_is_another_charge(
 @pytest.mark.parametrize("version", [Version.V2_0_1])
 @pytest.mark.parametrize(("start_wh", "samples_wh"), [(5_000, 0), (312_000, 0), (0, 5_000), (0, 312_000)])
 @story
-async def test_begin_and_end_decide_in_2_0_1(garage, version, start_wh, samples_wh):
+async def test_begin_and_end_decide_in_2_0_1(garage, start_wh, samples_wh):
     def both(context, energy_wh):
         return [
             {"value": samples_wh + energy_wh, "context": "Sample.Periodic"},
@@ -431,7 +462,7 @@ async def test_the_samples_in_a_stop_do_not_override_it(garage, start_wh, sample
 
 @pytest.mark.parametrize("version", [Version.V2_0_1])
 @story
-async def test_a_cost_of_0_is_sent_only_at_the_end_and_a_huge_multiplier_is_no_register(garage, version):
+async def test_a_cost_of_0_is_sent_only_at_the_end_and_a_huge_multiplier_is_no_register(garage):
     assert "totalCost" not in await event(garage, "Started", 0, [{"value": 1_000}], **card("ANA1"))
     assert await event(garage, "Updated", 1, [{"value": 3, "unitOfMeasure": {"multiplier": 10**7}}]) == {}
     assert await event(garage, "Ended", 2, [{"value": 1_000}]) == {"totalCost": 0}

@@ -7,7 +7,7 @@ from urllib.parse import quote
 import pytest
 from websockets.sync.client import connect
 
-from tests.nodes.charging_station import charging_station
+from tests.nodes.charging_station import charge_without_a_point, charging_station
 from tests.nodes.web.browser_user import BrowserUser, press_and_confirm, wait_until
 from tests.nodes.web.network import Network, ask
 
@@ -143,3 +143,16 @@ def test_a_station_gets_a_certificate_name_and_is_deleted_after_two_questions(
         page.locator("dialog", has_text="is not billed").get_by_role("button", name=answer).click()
     station.wait_for(state="detached")
     assert ask(url).status == 404
+
+
+@pytest.mark.parametrize("width", [1280, 390])
+def test_energy_that_fits_no_charge_is_shown_and_dismissed(network: Network, user: BrowserUser, width: int) -> None:
+    name = f"STRAY-{width}"
+    assert ask(f"{network.server2.url}/v1/stations/{name}", "PUT", {"registration": "ACCEPTED"}).status == 200
+    charge_without_a_point(network.server2.url, name)
+    page = user.open(network.client_1.url, "/#/operator", width=width)
+    report = page.locator(".station", has_text=name).locator(".unassigned li", has_text="Not billed: 6.50 kWh")
+    assert "The connector has no point" in report.inner_text()
+    press_and_confirm(report.get_by_role("button", name="Dismiss"))
+    report.wait_for(state="detached")
+    assert json.loads(ask(f"{network.server2.url}/v1/stations/{name}").body)["unassigned"] == []

@@ -2,7 +2,7 @@
 
 import { confirm } from "./dialog.js";
 import { h, keyed, setChildren, setProp, setText } from "./dom.js";
-import { ago } from "./format.js";
+import { ago, energy, moment } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { icon } from "./icons.js";
 import { mayManage } from "./identity.js";
@@ -10,7 +10,7 @@ import { points } from "./point_store.js";
 import { explain } from "./problems.js";
 import { now } from "./server_time.js";
 import { askForCard, askForPoints } from "./station_dialogs.js";
-import { changeStation, deleteStation, readStations, restart, start, unlock } from "./stations.js";
+import { changeStation, deleteStation, dismissUnassigned, readStations, restart, start, unlock } from "./stations.js";
 import { toast } from "./toast.js";
 
 const MOST = 200;
@@ -88,7 +88,7 @@ export function stationList({ cards, down }) {
       reject: button("reject", async (station) => (await confirm(t("station.reject_ask", { id: station.id }), t("station.reject"), t("cancel"))) && run(card, () => changeStation(station, { registration: "REJECTED" }), t("station.rejected", { id: station.id }))),
       remove: h("button", { type: "button", class: "small", title: t("station.delete"), "aria-label": t("station.delete"), onclick: () => askToRemove(card.station) }, icon("trash")),
     };
-    const card = h("li", { class: "card node station" }, h("div", { class: "body" }, h("p", { class: "line" }, h("strong", {}), h("span", { class: "tag state" })), h("div", {}, h("p", { class: "reason" }), h("p", { class: "error" })), h("ul", { class: "connectors" }), h("div", { class: "buttons" }, Object.values(actions))));
+    const card = h("li", { class: "card node station" }, h("div", { class: "body" }, h("p", { class: "line" }, h("strong", {}), h("span", { class: "tag state" })), h("div", {}, h("p", { class: "reason" }), h("p", { class: "error" }), h("ul", { class: "unassigned" })), h("ul", { class: "connectors" }), h("div", { class: "buttons" }, Object.values(actions))));
     card.actions = actions;
     card.isBusy = false;
     return card;
@@ -104,8 +104,9 @@ export function stationList({ cards, down }) {
     const model = [station.vendor, station.model].filter(Boolean).join(" ");
     const seen = station.connected || station.last_seen_ms === null ? null : t("station.seen", { ago: ago(now() - station.last_seen_ms) });
     const certificate = station.certificate_name && t("station.certificate", { name: station.certificate_name });
-    setText(facts.lastChild, station.warning ? t("station.warning", { ago: ago(now() - station.warning_ms), text: station.warning }) : "");
+    setText(facts.children[1], station.warning ? t("station.warning", { ago: ago(now() - station.warning_ms), text: station.warning }) : "");
     setText(facts.firstChild, [model, station.protocol?.replace("ocpp", "OCPP "), certificate, station.node, seen].filter(Boolean).join(" · "));
+    keyed(facts.lastChild, station.unassigned ?? [], ({ number }) => number, ({ number }) => newUnassigned(card, number), fillUnassigned);
     keyed(connectors, Object.entries(station.connectors), ([number]) => number, ([number]) => newConnector(card, Number(number)), (row, [, connector]) => fillConnector(row, connector, card));
     const { accept, points: choose, restart: again, reject } = card.actions;
     accept.hidden = isAccepted;
@@ -113,6 +114,20 @@ export function stationList({ cards, down }) {
     reject.hidden = station.registration === "REJECTED";
     again.hidden = !isAccepted || !station.connected;
     for (const button of Object.values(card.actions)) setProp(button, "disabled", card.isBusy);
+  }
+
+  function newUnassigned(card, number) {
+    const dismiss = async () => (await confirm(t("unassigned.dismiss_ask"), t("unassigned.dismiss"), t("cancel"))) && run(card, () => dismissUnassigned(card.station, number), t("unassigned.dismissed"));
+    return h("li", {}, h("span", {}, h("strong", {}), h("small", { class: "soft" })), h("button", { type: "button", class: "link", onclick: dismiss }, t("unassigned.dismiss")));
+  }
+
+  function fillUnassigned(row, report) {
+    const [title, facts] = row.firstChild.children;
+    setText(title, report.energy_wh === null ? t("unassigned.unknown") : t("unassigned.energy", { energy: energy(report.energy_wh) }));
+    const connector = report.connector !== null && t("unassigned.connector", { n: report.connector });
+    const card = report.id_tag !== null && t("unassigned.card", { tag: report.id_tag });
+    const meter = report.energy_wh === null && report.last_wh !== null && t("unassigned.meter", { energy: energy(report.last_wh) });
+    setText(facts, [tOrNull(`unassigned_cause.${report.cause}`) ?? report.cause, moment(report.last_ms, now()), connector, card, meter].filter(Boolean).join(" · "));
   }
 
   function newConnector(card, number) {

@@ -39,6 +39,12 @@ export async function deleteStation(station, force) {
   return null;
 }
 
+/** Remove a report that fits no charge from a station's list. */
+export async function dismissUnassigned(station, number) {
+  await call("DELETE", path(station, `/unassigned/${number}`));
+  return null;
+}
+
 async function command(station, action, payload) {
   const { data } = await call("POST", path(station, "/commands"), { body: { action, payload }, ...patient });
   if (data.status === "TIMED_OUT") return "";
