@@ -205,7 +205,7 @@ class _RowReader:
         shared = {station: each for station, each in sites.items() if len(each) > 1}
         if shared:
             note = f"stations with the same name at several sites get the column {cells.name('site')} before their name"
-            self._notes.add(note, named(shared))
+            self._notes.add(note, named(map(found, shared)))
         return shared
 
     def _station(self, row: Row) -> str:

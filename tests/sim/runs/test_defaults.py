@@ -28,7 +28,7 @@ def yard(kind: dict[str, Any], **sections: Any) -> dict[str, Any]:
         "name": "yard",
         "time": {"start": "2026-06-01 17:00", "time_zone": "Europe/Lisbon", "duration_s": 3_600}
         | sections.get("time", {}),
-        "network": {"sites": [site]} | sections.get("network", {}),
+        "network": {"sites": [site], "currency": "EUR"} | sections.get("network", {}),
         "fleet": {"meter_every_s": 7_200, "classes": [{"name": "van", "battery": VAN} | kind]},
     }
 
