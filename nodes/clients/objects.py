@@ -96,6 +96,8 @@ class Point(ModelOf[_OfNode, point.PointSpec, _client_field], TypedAs[point.Poin
     status: str
     maintenance: bool
     fault: str | None
+    station_state: str | None = None
+    """Why its charging station isn't ready for a car."""
     next_free: NextFree
     taken: Taken | None = None
     session_id: str | None
@@ -144,6 +146,9 @@ def affected_reservations(point: Point) -> list[Reservation]:
 
 class Session(ModelOf[Identified, session.Session, _client_field], TypedAs[session.Session, None]):
     """A charging session."""
+
+    stop_pending: bool = False
+    """Whether it has ended, and its station hasn't confirmed the stop: energy may still flow."""
 
     @property
     def is_open(self) -> bool:
@@ -232,6 +237,11 @@ class Card(ApiObject):
     expires_ms: int | None = None
     parent: str | None = None
     concurrent: bool = False
+
+
+def is_unfinished(item: Reservation | Session | Trip) -> bool:
+    """Whether a booking is open, or a session whose station hasn't confirmed the stop."""
+    return item.is_open or (isinstance(item, Session) and item.stop_pending)
 
 
 def order_in_lists(item: Reservation | Session | Trip) -> tuple[int, int, str]:

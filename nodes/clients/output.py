@@ -279,6 +279,7 @@ class Localizer:
 _STYLES = {
     "AVAILABLE": "green",
     "RESERVED": "yellow",
+    "BLOCKED": "yellow",
     "CHARGING": "cyan",
     "ACTIVE": "cyan",
     "PENDING": "yellow",
@@ -296,11 +297,26 @@ def style_of(status: str) -> str:
     return _STYLES.get(status, "dim" if status in _DIM else "red")
 
 
+def shown_status(point: "Point") -> str:
+    """Return a point's status; in place of ``INOPERATIVE`` without maintenance, what is wrong with its station."""
+    if point.status == "INOPERATIVE" and not point.maintenance:
+        return "OFFLINE" if point.station_state == "OFFLINE" else "UNAVAILABLE"
+    return point.status
+
+
+def session_status(session: "Session", localizer: Localizer) -> Text:
+    """Return a session's status, or that its station hasn't confirmed the stop, or never began it."""
+    status = "STOP_PENDING" if session.stop_pending else session.status
+    if session.reason == "station" and session.station_id is None:
+        status = "NOT_BEGUN"
+    return Text(localizer.status(status), style_of(status))
+
+
 def point_status(point: "Point", localizer: Localizer, now_ms: int, *, is_short: bool = False) -> Text:
     """Return a point's status and when it changes next. ``is_short``: for a table's cell, with an arrow."""
-    is_out = not is_short and find_text(f"out.{point.status}") is not None
-    name = localizer(f"out.{point.status}") if is_out else localizer.status(point.status)
-    text = Text(name, style_of(point.status))
+    status = shown_status(point)
+    is_out = not is_short and find_text(f"out.{status}") is not None
+    text = Text(localizer(f"out.{status}") if is_out else localizer.status(status), style_of(status))
     free = point.next_free
     if point.status == "AVAILABLE" and free.end_ms is not None:
         when = f" → {localizer.soon(free.end_ms, now_ms)}"

@@ -72,7 +72,11 @@ TEXTS: dict[str, tuple[str, str]] = {
     "is.RESERVED": ("reserved", "reservado"),
     "reservation.RESERVED": ("reserved", "reservada"),
     "is.CHARGING": ("charging", "carregando"),
-    "is.BLOCKED": ("blocked", "bloqueado"),
+    "is.BLOCKED": ("car plugged in", "carro conectado"),
+    "is.OFFLINE": ("station offline", "estação sem conexão"),
+    "is.UNAVAILABLE": ("not available now", "indisponível agora"),
+    "is.STOP_PENDING": ("stop not confirmed", "fim não confirmado"),
+    "is.NOT_BEGUN": ("not started by the station", "não iniciada pela estação"),
     "is.INOPERATIVE": ("under maintenance", "em manutenção"),
     "is.OUTOFORDER": ("out of order", "com defeito"),
     "is.UNKNOWN": ("unknown", "desconhecido"),
@@ -226,6 +230,10 @@ TEXTS: dict[str, tuple[str, str]] = {
     "implausible": (
         "{energy} of the meter reading are not billed: the point cannot have delivered that much",
         "{energy} da leitura não serão cobrados: o ponto não pode ter fornecido tanto",
+    ),
+    "stop_pending": (
+        "the station has not confirmed the stop yet: energy may still flow, and is billed",
+        "a estação ainda não confirmou o fim: a recarga pode continuar, e a energia é cobrada",
     ),
     "no_reading": ("the charger has not sent a meter reading yet", "o carregador ainda não enviou nenhuma leitura"),
     "measured_by": ("measured by station {station}", "medido pela estação {station}"),

@@ -197,12 +197,14 @@ async def sessions(context: CommandContext, past: PastOption = False) -> None:
 
 
 def session_text(context: CommandContext, session: "Session") -> str:
-    """Return a session's status, energy and cost in one line; in a second one, what is implausible."""
+    """Return a session's status, energy and cost in one line; in further ones, an unconfirmed stop and what is implausible."""
     localizer = context.localizer
     energy, cost = localizer.energy(session.energy_wh), localizer.money(cost_so_far(session), session.currency)
     text = localizer("finished", energy=energy, cost=cost)
     if session.is_open:
         text = f"{localizer.status(session.status)}: {energy}, {cost}"
+    if session.stop_pending:
+        text += f"\n{localizer('stop_pending')}"
     if session.implausible_wh:
         text += f"\n{localizer('implausible', energy=localizer.energy(session.implausible_wh))}"
     return text
@@ -292,7 +294,7 @@ async def watch(
 ) -> None:
     """Print a session or reservation whenever it changes, until it is over; or a point, until Ctrl-C."""
     from nodes.clients.event_stream import follow
-    from nodes.clients.objects import Point, Reservation, Session
+    from nodes.clients.objects import Point, Reservation, Session, is_unfinished
 
     network, point_id = context.network, what if is_point_id(what) else point_of(what)
     fetch: Callable[[], Awaitable[Session | Reservation | Point]]
@@ -312,7 +314,7 @@ async def watch(
             if context.json or text != before:  # a change may concern what the text leaves out
                 context.print_object(item, f"{context.localizer.clock(now_ms())}  {text}")
             before = text
-            if isinstance(item, (Session, Reservation)) and not item.is_open:
+            if isinstance(item, (Session, Reservation)) and not is_unfinished(item):
                 return
 
 

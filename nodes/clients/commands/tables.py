@@ -14,6 +14,7 @@ from nodes.clients.output import (
     cost_so_far,
     plain,
     point_status,
+    session_status,
     station_status,
     style_of,
 )
@@ -71,7 +72,7 @@ def sessions_table(sessions: "Iterable[Session]", localizer: Localizer, now_ms: 
         table.add_row(
             Text(plain(session.id)),
             Text(localizer.moment(session.started_ms, now_ms)),
-            Text(localizer.status(session.status), style_of(session.status)),
+            session_status(session, localizer),
             Text(localizer.energy(session.energy_wh)),
             Text(localizer.money(cost_so_far(session), session.currency)),
         )

@@ -12,8 +12,8 @@ from textual.widgets import Button, Digits, ProgressBar, Static
 from nodes.clients.api import Network, new_key
 from nodes.clients.errors import ClientError
 from nodes.clients.event_stream import follow
-from nodes.clients.objects import Reservation, Session
-from nodes.clients.output import Localizer, cost_so_far, plain, price_of
+from nodes.clients.objects import Reservation, Session, is_unfinished
+from nodes.clients.output import Localizer, cost_so_far, plain, price_of, session_status
 from nodes.clients.terminal.forms import ConfirmScreen
 from nodes.clients.times import now_ms
 
@@ -92,7 +92,7 @@ class ChargeScreen(ModalScreen[None]):
                     self._message = ""
                     self._session = session
                     self._show()
-                    if not session.is_open:
+                    if not is_unfinished(session):
                         return
         except ClientError as error:  # one that doesn't pass by itself, such as an expired token
             self._message = self._localizer.explain(error, now_ms())
@@ -117,8 +117,10 @@ class ChargeScreen(ModalScreen[None]):
         room.update(total=session.max_energy_wh, progress=session.energy_wh)
         cost = localizer.money(cost_so_far(session), session.currency)
         lines = [f"{energy} · {cost} · {price_of(session, localizer)}"]
-        if not session.is_open:
-            lines.append(f"{localizer.status(session.status)} {localizer.clock(session.ended_ms or at_ms)}")
+        if session.stop_pending:
+            lines.append(localizer("stop_pending"))
+        elif not session.is_open:
+            lines.append(f"{session_status(session, localizer).plain} {localizer.clock(session.ended_ms or at_ms)}")
         elif self._reservation is not None:
             left = localizer.duration(max(0, self._reservation.end_ms - at_ms))
             until = localizer("until", when=localizer.moment(self._reservation.end_ms, at_ms))

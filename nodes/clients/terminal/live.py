@@ -8,7 +8,7 @@ from enum import Enum
 from nodes.clients.api import ListResult, Network, look_up
 from nodes.clients.errors import ClientError, NotAllowed
 from nodes.clients.event_stream import Connected, Disconnected, EventStream, ReceivedEvent
-from nodes.clients.objects import Reservation, Session
+from nodes.clients.objects import Reservation, Session, is_unfinished
 from nodes.clients.terminal.state import POINTS_MAX, AppState
 from nodes.clients.times import now_ms
 from nodes.domain.ids import is_point_id
@@ -186,6 +186,6 @@ class LiveUpdates:
 
 
 def _missing(known: Mapping[str, Reservation | Session], listed: ListResult) -> list[str]:
-    """Return the ids that are known as open and are not listed as open."""
+    """Return the ids that are known as unfinished and are not listed as open."""
     listed_ids = {each.id for each in listed.items}
-    return [each.id for each in known.values() if each.is_open and each.id not in listed_ids]
+    return [each.id for each in known.values() if is_unfinished(each) and each.id not in listed_ids]

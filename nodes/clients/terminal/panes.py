@@ -10,8 +10,17 @@ from textual.widgets import DataTable, Input, Static
 
 from nodes.clients.api import StopRequest
 from nodes.clients.errors import NotAllowed
-from nodes.clients.objects import KnownNode, Point, Reservation, Session, order_in_lists
-from nodes.clients.output import Localizer, cost_so_far, plain, point_sheet, price_of, style_of
+from nodes.clients.objects import KnownNode, Point, Reservation, Session, is_unfinished, order_in_lists
+from nodes.clients.output import (
+    Localizer,
+    cost_so_far,
+    plain,
+    point_sheet,
+    price_of,
+    session_status,
+    shown_status,
+    style_of,
+)
 from nodes.clients.terminal.live import LiveUpdates
 from nodes.clients.terminal.state import AppState, parse_filter
 from nodes.clients.times import now_ms, time_zone_name
@@ -187,7 +196,7 @@ class MinePane(Vertical):
         )
         bookings: list[Session | Reservation] = [*state.sessions.values()]
         bookings += [each for each in state.reservations.values() if state.session_of(each.id) is None]
-        shown = sorted((each for each in bookings if each.is_open or self.past), key=order_in_lists)
+        shown = sorted((each for each in bookings if is_unfinished(each) or self.past), key=order_in_lists)
         rows = {each.id: self._row(each, now_ms) for each in shown}
         table.fill(headers, rows, needed=4)
         driver = localizer("driver") + ": " + plain(state.driver_id or "?")
@@ -233,7 +242,7 @@ class MinePane(Vertical):
         return (
             self._point_cell(session.point_id),
             Text(window),
-            Text(localizer.status(session.status), style_of(session.status)),
+            session_status(session, localizer),
             Text(self._energy(session)),
             self._trip_cell(reservation),
         )
@@ -427,7 +436,7 @@ class OperatorPane(Vertical):
 
     def _row(self, point: Point) -> Cells:
         localizer = self._localizer
-        status = Text(localizer.status(point.status), style_of(point.status))
+        status = Text(localizer.status(shown_status(point)), style_of(point.status))
         if point.stale:
             status.append(" ?", "yellow")
         return (

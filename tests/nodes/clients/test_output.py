@@ -22,11 +22,12 @@ from nodes.clients.output import (
     plain,
     point_sheet,
     point_status,
+    session_status,
 )
 from nodes.clients.texts import TEXTS
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.problems import PROBLEMS
-from tests.nodes.clients.terminal.examples import point
+from tests.nodes.clients.terminal.examples import point, session
 from tests.nodes.clients.test_times import NOON, ms
 
 HOUR = 3_600_000
@@ -217,3 +218,26 @@ def test_json_lines_are_printable_and_equal_to_their_data(data: object) -> None:
     line = json_line(data)
     assert json.loads(line) == data
     assert line.isprintable()
+
+
+@pytest.mark.parametrize(
+    ("more", "english", "portuguese"),
+    [
+        ({"status": "INOPERATIVE", "station_state": "OFFLINE"}, "station offline", "estação sem conexão"),
+        ({"status": "INOPERATIVE", "station_state": "UNAVAILABLE"}, "not available now", "indisponível agora"),
+        (
+            {"status": "INOPERATIVE", "station_state": "OFFLINE", "maintenance": True},
+            "under maintenance",
+            "em manutenção",
+        ),
+        ({"status": "BLOCKED", "station_state": "OCCUPIED"}, "car plugged in", "carro conectado"),
+    ],
+)
+def test_a_point_shows_why_its_station_is_not_ready(more: dict[str, Any], english: str, portuguese: str) -> None:
+    shown = [point_status(point(**more), Localizer(language), 0, is_short=True).plain for language in ("en", "pt")]
+    assert shown == [english, portuguese]
+
+
+def test_a_session_is_not_finished_until_its_station_confirms_the_stop() -> None:
+    ended = [session(status="COMPLETED", stop_pending=is_pending) for is_pending in (True, False)]
+    assert [session_status(each, Localizer("en")).plain for each in ended] == ["stop not confirmed", "finished"]

@@ -2,14 +2,17 @@
 
 import json
 import re
+from typing import Any
 from urllib.parse import quote
 
 import pytest
 from websockets.sync.client import connect
 
 from tests.nodes.charging_station import charge_without_a_point, charging_station
+from tests.nodes.ocpp.stations import ago
 from tests.nodes.web.browser_user import BrowserUser, press_and_confirm, wait_until
 from tests.nodes.web.network import Network, ask
+from tests.nodes.web.network import point as point_entry
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -156,3 +159,32 @@ def test_energy_that_fits_no_charge_is_shown_and_dismissed(network: Network, use
     press_and_confirm(report.get_by_role("button", name="Dismiss"))
     report.wait_for(state="detached")
     assert json.loads(ask(f"{network.server2.url}/v1/stations/{name}").body)["unassigned"] == []
+
+
+def test_a_driver_sees_a_station_that_is_offline_a_plugged_in_car_and_an_unconfirmed_stop(
+    network: Network, user: BrowserUser
+) -> None:
+    url = network.server1.url
+    assert ask(f"{url}/v1/points", "POST", point_entry("cais", "Cais")).status == 201
+    assert ask(f"{url}/v1/stations/CAIS", "PUT", {"connectors": {"1": "server1.cais"}}).status == 200
+    page = user.open(network.client_1.url, "/#/point/server1.cais", driver="Zeca")
+    page.wait_for_selector("text=The charging station is offline. You can still reserve for later.")
+    assert page.locator("fieldset:disabled").count() == 0
+    assert not page.get_by_role("button", name="Charge now").is_visible()
+    with connect(f"{url.replace('http', 'ws')}/ocpp/CAIS", subprotocols=["ocpp1.6"]) as box:
+
+        def call(action: str, **payload: Any) -> Any:
+            box.send(json.dumps([2, action, action, payload]))
+            return json.loads(box.recv(30))[2]
+
+        call("StatusNotification", connectorId=1, status="Preparing", errorCode="NoError")
+        page.wait_for_selector("text=A car is plugged in here.")
+        page.get_by_role("button", name="Charge now").click()
+        _, message_id, _, start = json.loads(box.recv(30))
+        box.send(json.dumps([3, message_id, {"status": "Accepted"}]))
+        number = call("StartTransaction", **start, meterStart=0, timestamp=ago(seconds=0))["transactionId"]
+        press_and_confirm(page.get_by_role("button", name="Stop charging"))
+        note = page.get_by_text("The station at Cais has not confirmed the stop yet.")
+        note.wait_for()
+        call("StopTransaction", transactionId=number, meterStop=0, timestamp=ago(seconds=0))
+        note.wait_for(state="hidden")

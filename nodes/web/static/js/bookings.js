@@ -76,11 +76,11 @@ export function followBookings() {
   document.addEventListener("visibilitychange", () => document.hidden || readOpen());
 }
 
-/** Read the ended sessions that have another energy in an event: the charger's last reading came after their end. */
+/** Read the ended sessions that an event changes: the charger's last reading, or its stop, came after their end. */
 async function readCompletedBills(news) {
   const { sessions } = currentStore();
   const changes = (news?.sessions ?? [news ?? {}]).map((each) => [sessions[each.id ?? each.session_id], each.energy_wh]);
-  const completed = changes.filter(([item, energyWh]) => item !== undefined && isOver(item) && energyWh !== undefined && energyWh !== item.energy_wh);
+  const completed = changes.filter(([item, energyWh]) => item !== undefined && isOver(item) && energyWh !== undefined && (item.stop_pending || energyWh !== item.energy_wh));
   if (completed.length === 0) return;
   await Promise.allSettled(completed.map(([item]) => readOne("sessions", item)));
   changed.emit();

@@ -18,6 +18,7 @@ import { toast } from "./toast.js";
 import { zoneOf } from "./zones.js";
 
 const HISTORY_MOST = 40;
+const STOP_NOTE_MS = 86_400_000; // later an unconfirmed stop is only marked in the history
 
 const zoneAt = (pointId) => zoneOf(points.get(pointId));
 
@@ -30,8 +31,9 @@ export function bookingsView(place) {
   const empty = h("div", { class: "empty" }, icon("bolt"), h("p", {}, t("mine.empty")), h("a", { class: "button primary", href: "#/" }, t("mine.find")));
   const user = h("p", { class: "soft" });
   const incomplete = h("p", { class: "note bad", role: "status" });
+  const stopping = h("p", { class: "note bad", role: "status" });
   const parts = [["charging", charging], ["coming", upcoming], ["trips", trips], ["history", history]].map(([name, list]) => h("section", { hidden: true, "aria-labelledby": `mine-${name}` }, h("h2", { id: `mine-${name}` }, t(`mine.${name}`)), list));
-  setChildren(place, h("div", { class: "page" }, h("h1", { tabindex: -1 }, t("mine.title")), user, incomplete, empty, ...parts));
+  setChildren(place, h("div", { class: "page" }, h("h1", { tabindex: -1 }, t("mine.title")), user, incomplete, stopping, empty, ...parts));
 
   function draw() {
     setText(user, driver() === "" ? t("mine.nobody") : t("mine.of", { name: driver() }));
@@ -40,6 +42,9 @@ export function bookingsView(place) {
     setText(incomplete, incomplete.hidden ? "" : t("mine.missing", { nodes: away.join(", ") }));
     const reservations = bookings("reservations");
     const sessions = bookings("sessions");
+    const unconfirmed = sessions.filter((item) => item.stop_pending && item.ended_ms > now() - STOP_NOTE_MS);
+    stopping.hidden = unconfirmed.length === 0;
+    setText(stopping, stopping.hidden ? "" : t("mine.stop_pending", { name: unconfirmed.map(({ point_id: id }) => points.get(id)?.name ?? id).join(", ") }));
     const running = sessions.filter((item) => !isOver(item));
     const ahead = reservations.filter((item) => !isOver(item) && !running.some((each) => each.reservation_id === item.id)).sort((a, b) => a.start_ms - b.start_ms);
     keyed(charging, running, ({ id }) => id, newSessionCard, (element, item) => element.card.show(item, reservations.find(({ id }) => id === item.reservation_id)));
@@ -181,7 +186,7 @@ function fillPast(element, { item }) {
   const startMs = isCharge ? item.started_ms : item.start_ms;
   const endMs = isCharge ? (item.ended_ms ?? startMs) : item.end_ms;
   setText(what.firstChild, points.get(item.point_id)?.name ?? item.point_id);
-  setText(what.lastChild, capital(windowText(startMs, endMs, zoneAt(item.point_id))));
+  setText(what.lastChild, [item.stop_pending && t("charge.stop_pending"), isCharge && item.reason === "station" && item.station_id === null && t("charge.not_begun"), capital(windowText(startMs, endMs, zoneAt(item.point_id)))].filter(Boolean).join(" · "));
   setText(when.firstChild, isCharge ? money(item.cost_minor, item.currency) : (tOrNull(`reservation.${item.status}`) ?? item.status));
   setText(when.lastChild, isCharge ? (item.status === "INVALID" ? t("charge.invalid") : energy(item.energy_wh)) : item.reason === "point-unavailable" ? t("mine.unavailable") : "");
 }

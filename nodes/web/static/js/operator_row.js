@@ -5,13 +5,13 @@ import { h, setChildren, setProp, setText } from "./dom.js";
 import { connectorName } from "./filters.js";
 import { power } from "./format.js";
 import { t } from "./i18n.js";
-import { whyOut } from "./out_of_service.js";
+import { isUnusable, whyOut } from "./out_of_service.js";
 import { submit } from "./outbox.js";
 import { storePoint } from "./point_store.js";
 import { priceField } from "./price_field.js";
 import { explainFailure } from "./problems.js";
 import { reservationList } from "./reservation_list.js";
-import { badge, isOutOfService } from "./status.js";
+import { badge } from "./status.js";
 import { toast } from "./toast.js";
 
 /** Return an empty row. */
@@ -37,7 +37,7 @@ export function fillRow(row, point) {
   }
   setText(what.firstChild, point.name);
   setProp(what.firstChild, "href", `#/point/${point.id}`);
-  setText(what.lastChild, isOutOfService(point.status) ? `${point.id} · ${whyOut(point)}` : point.id);
+  setText(what.lastChild, isUnusable(point) ? `${point.id} · ${whyOut(point)}` : point.id);
   setText(node, point.node);
   setText(power_, `${power(point.max_power_w)} · ${connectorName(point)}`);
   row.price.show(point);

@@ -9,8 +9,14 @@ import { isOutOfService, shown } from "./status.js";
 
 const OTHERS = 3;
 
-/** Return why a point is out of service. `fault`: the operator's description, or null. */
-export const whyOut = ({ status, fault = null }) => (shown(status) === "OUTOFORDER" && fault ? t("out.fault", { fault }) : t(`out.${shown(status)}`));
+/** Whether nobody can charge at a point now, because of the point or of its station. */
+export const isUnusable = ({ status }) => isOutOfService(status) || status === "UNAVAILABLE";
+
+/** Return why a point is unusable. `fault`: the operator's description, or null. */
+export function whyOut({ status, fault = null, station_state: stationState = null }) {
+  if (status === "UNAVAILABLE" && stationState === "OFFLINE") return t("out.offline");
+  return shown(status) === "OUTOFORDER" && fault ? t("out.fault", { fault }) : t(`out.${shown(status)}`);
+}
 
 /** Return `{element, draw}`: a warning, and the nearest points with the same connector; empty while the point is in service. */
 export function outOfServiceNote() {
@@ -22,7 +28,7 @@ export function outOfServiceNote() {
   return {
     element,
     draw(point) {
-      if (!isOutOfService(point.status)) {
+      if (!isUnusable(point)) {
         setChildren(element);
         return;
       }
@@ -36,6 +42,6 @@ export function outOfServiceNote() {
 }
 
 function alternatives({ connector, location }) {
-  const usable = [...points.all()].filter((each) => each.connector === connector && !isOutOfService(each.status) && shown(each.status) !== "UNKNOWN");
+  const usable = [...points.all()].filter((each) => each.connector === connector && !isUnusable(each) && shown(each.status) !== "UNKNOWN");
   return usable.map((point) => ({ point, metres: metresBetween(location, point.location) })).sort((a, b) => a.metres - b.metres).slice(0, OTHERS).map(({ point }) => point);
 }

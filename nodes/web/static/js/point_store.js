@@ -6,6 +6,7 @@ import { connection } from "./connection.js";
 import { emitter } from "./emitter.js";
 import { onEvent, onReconnect } from "./event_stream.js";
 import { now } from "./server_time.js";
+import { withShownStatus } from "./status.js";
 
 const PAGE = 1_000;
 const PAGES_MAX = 20;
@@ -55,7 +56,7 @@ export async function refreshPoint(id) {
 export function storePoint(point) {
   const before = known.get(point.id);
   if (before !== undefined && isOlder(point, before)) return;
-  known.set(point.id, point);
+  known.set(point.id, withShownStatus(point));
   announce(point.id);
 }
 

@@ -95,14 +95,16 @@ function drawFacts(facts, point) {
   setChildren(facts, rows.map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))));
 }
 
-/** Return `{element, draw}`: the form that starts a charge without a reservation; hidden unless the point is free. */
+/** Return `{element, draw}`: the form that starts a charge without a reservation; hidden unless the point is free, or has
+ * a car that may be the driver's. */
 function plugIn() {
   let point = null;
   const length = lengthSelect({ id: "charge-length", onchange: showEnd });
   const button = h("button", { type: "button", onclick: start }, icon("plug"), t("point.start_now"));
   const end = h("p", { class: "soft small" });
   const outcome = h("div", { class: "outcome", "aria-live": "polite" });
-  const element = h("div", { class: "plug-in", hidden: true }, h("div", { class: "fields" }, h("label", {}, h("span", {}, t("point.length")), length.select), button), end, outcome);
+  const plugged = h("p", {}, t("point.plugged"));
+  const element = h("div", { class: "plug-in", hidden: true }, plugged, h("div", { class: "fields" }, h("label", {}, h("span", {}, t("point.length")), length.select), button), end, outcome);
 
   function showEnd() {
     const wishedMs = now() + length.ms();
@@ -129,7 +131,8 @@ function plugIn() {
     draw(next) {
       if (point === null) length.show(allowedLength(CHARGE_MS, next.terms), next.terms);
       point = next;
-      element.hidden = shown(point.status) !== "AVAILABLE";
+      plugged.hidden = point.status !== "BLOCKED";
+      element.hidden = point.status !== "AVAILABLE" && plugged.hidden;
       showEnd();
     },
   };
