@@ -17,6 +17,7 @@ from sim.measure.vehicle_outcomes import SERVED
 from sim.report.run_files import RunFiles, read_run_files
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
+from sim.scenario.visits import follows_the_clock
 from sim.statistics.samples import Histogram, mser5
 
 SHARE, SECONDS, MILLISECONDS, PER_HOUR, KWH_PER_HOUR = "share", "s", "ms", "per_h", "kwh_per_h"
@@ -213,18 +214,7 @@ def usual_warm_up(scenario: Scenario) -> WarmUp:
     faults), else none.
     """
     breaks = bool(scenario.faults) or bool(scenario.random_faults.model_dump(exclude_none=True, exclude_defaults=True))
-    return "mser5" if scenario.has_steady_arrivals and not breaks and not _follows_the_clock(scenario) else "none"
-
-
-def _follows_the_clock(scenario: Scenario) -> bool:
-    """Whether arrivals, departures or outages have times of the day, even if the run is within one such period."""
-    fleet, sites = scenario.fleet, scenario.network.sites
-    return (
-        isinstance(fleet.arrivals, dict)
-        or any(kind.ready_by is not None for kind in fleet.classes)
-        or any(site.arrivals is not None or isinstance(site.vehicles_per_h, dict) for site in sites)
-        or any(kind.out_of_service is not None for site in sites for kind in site.charger_kinds)
-    )
+    return "mser5" if scenario.has_steady_arrivals and not breaks and not follows_the_clock(scenario) else "none"
 
 
 _STEADY_MIN_S = 86_400
