@@ -160,7 +160,7 @@ async def test_it_is_configured_by_the_environment(tmp_path: Path) -> None:
     line = (await asyncio.wait_for(process.stdout.readline(), 60)).decode()
     process.terminate()
     await process.communicate()
-    assert line == f"env-1 is ready: http://127.0.0.1:{port}/docs (epoch 1, 1 points)\n"
+    assert line == f"env-1 is ready: http://127.0.0.1:{port}/docs (epoch 1, 1 point)\n"
 
 
 async def test_loading_a_points_file_twice_changes_nothing(tmp_path: Path) -> None:
