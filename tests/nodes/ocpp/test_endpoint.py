@@ -218,6 +218,9 @@ async def test_a_flood_of_boots_writes_nothing(place: Site) -> None:
     await place.accept()
     async with connected(place.url) as station:
         await station.boot()
+        async with asyncio.timeout(30):  # the points' states follow in the background
+            while any(point.station_state is not None for point in place.node.server.points()):
+                await station.boot()
         await place.node.server.flushed()
         before = place.node.server.journal.records
         for _ in range(200):
