@@ -117,25 +117,18 @@ _SITES = (
     *("Standort", "Standortname", "Local", "Localização", "Lieu"),
 )
 _DATES = (
-    "date",
-    "day",
-    "session date",
-    "charge date",
-    "charging date",
-    "start date",
-    "Datum",
-    "Tag",
-    "Data",
-    "Dia",
-    "Jour",
+    *("start date", "arrival date", "date", "day", "session date", "charge date", "charging date"),
+    *("Startdatum", "Datum", "Tag", "Data", "Dia", "Date de début", "Date début", "Jour"),
 )
 _END_DATES = ("end date", "stop date", "departure date", "Enddatum", "Data de fim", "Date de fin", "Date fin")
 """Columns with the date, beside one with the time of day."""
+_READINGS_IN_WH = (("meter start", "meter stop"), ("start value", "stop value"))
+"""As OCPP and SteVe call them; others need a unit in their names."""
 _READINGS = (
-    *(("meter start", "meter stop"), ("meter start", "meter end"), ("start meter", "stop meter")),
-    *(("start meter", "end meter"), ("start reading", "end reading"), ("start value", "stop value")),
+    *_READINGS_IN_WH,
+    *(("meter start", "meter end"), ("start meter", "stop meter"), ("start meter", "end meter")),
+    *(("start reading", "end reading"), ("Leitura inicial", "Leitura final")),
     *(("Anfangszählerstand", "Endzählerstand"), ("Zählerstand Start", "Zählerstand Ende")),
-    ("Leitura inicial", "Leitura final"),
 )
 STEVE = SessionFormat(
     "SteVe",
@@ -426,7 +419,7 @@ def _in_any_format(table: Table, indices: Mapping[Meaning, tuple[int, ...]]) -> 
     if "energy_kwh" not in indices and "energy_wh" not in indices:
         more["energy_kwh"] = _find(table, tuple((f"{start} kWh", f"{stop} kWh") for start, stop in _READINGS))
         in_wh = _find(table, tuple((f"{start} Wh", f"{stop} Wh") for start, stop in _READINGS))
-        more["energy_wh"] = in_wh or _find(table, _READINGS[:1])  # OCPP's meterStart and meterStop
+        more["energy_wh"] = in_wh or _find(table, _READINGS_IN_WH)
     return {meaning: at for meaning, at in more.items() if at}
 
 

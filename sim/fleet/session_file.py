@@ -91,6 +91,8 @@ def read_session_file(replay: Replay) -> SessionFile:
 
 def parse_sessions(table: Table, replay: Replay) -> SessionFile:
     """Return the sessions of a table. Raises ``DocumentError`` if it has none."""
+    if not table.header:
+        raise table.error(table.header_line, None, "expected a list of sessions, found an empty one")
     table = with_nested(table.without_broken_rows(), replay.columns)
     taken = take_columns(table, replay.columns, FORMATS if replay.format == "auto" else (ACN,))
     file = SessionFile(table, taken)

@@ -183,6 +183,9 @@ class SessionTimes:
         if ":" not in text and not _TIME_AS_NUMBER.fullmatch(text):
             raise Flaw(meaning, f"expected a date with the time of day, found {found(text)}")
         if text[4:5] != "-":
+            if TIME_OF_DAY.fullmatch(text):
+                advice = f"name its column too, with fleet.replay.columns.{meaning}: [DATE, TIME]"
+                raise Flaw(meaning, f"expected a date before {found(text)}; {advice}")
             self._first_with_order.setdefault(date_order([text]), row.line)
         try:
             zone = UTC if meaning in self._in_utc else self._named_zone(row, meaning) or usual_zone or self._zone

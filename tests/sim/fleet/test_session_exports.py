@@ -62,6 +62,7 @@ def hours(sessions: list[RecordedSession]) -> list[float]:
         *((json.dumps(each), "OCPI CDRs", {}) for cdr in (CDR, CDR_211) for each in (cdr, [cdr], {"data": cdr}, {"data": [cdr]})),
         (FRENCH, "columns with usual names", {}),
         (READINGS.format("Meter start (kWh);Meter end (kWh)", "1.040,1;1.047,35"), "columns with usual names", {}),
+        (READINGS.format("Start Value;Stop Value", "100;7350"), "columns with usual names", {}),
         (READINGS.format("meterStart;meterStop", "100;7350"), "columns with usual names", {}),
         (READINGS.format("before;after", "100;7350"), "columns with usual names", {"columns": {"energy_wh": ["before", "after"]}}),
     ],
@@ -89,6 +90,8 @@ HEADER = "station,start,end,kwh\n"
         ("station,Start Date,Start Time,End Date,End Time,kwh\na,2026-03-02,8:00,2026-03-02,,5\n", "2:5: End Time: expected a time"),
         ("station,start,duration_h,kwh\na,2026-03-02 08:00,1e30,5\n", "2:3: duration_h: expected at most 30 days"),
         ("station,date,start,end,kwh\na,2026-03-02,8:00,8:00,5\n", "2:4: end: expected a time after the arrival"),
+        (HEADER + "a,22:00,06:00,5\n", "2:2: start: expected a date before '22:00'; name its column too"),
+        ('{"data": []}', "data: expected a list of sessions, found an empty one"),
         (HEADER + "a,2026-03-02 22:00,2026-03-02 06:00,5\n", "2:3: end: expected a time after the arrival"),
         (HEADER + "a,2026-12-03 22:00,2026-03-13 06:00,5\n", "; are day and month swapped?"),
     ],
@@ -165,6 +168,11 @@ def test_a_stay_over_midnight_may_have_one_date(
     assert hours(read(tmp_path, f"station,{header},kwh\na,{row},5\n", columns=columns, **BERLIN)) == [stay_h]
     [warning] = warnings(tmp_path, columns=columns, **BERLIN)
     assert warning.endswith("on the next day (line 2)")
+
+
+def test_arrival_and_departure_may_have_a_column_of_dates_each(tmp_path: Path) -> None:
+    header = "station,arrival date,arrival time,departure date,departure time,kwh\n"
+    assert hours(read(tmp_path, f"{header}a,2026-03-02,22:00,2026-03-04,06:00,5\n", **BERLIN)) == [32]
 
 
 def test_a_day_ends_at_24(tmp_path: Path) -> None:
