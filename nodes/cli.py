@@ -351,7 +351,14 @@ def _peer(text: str) -> tuple[str, str]:
 
 
 def _own_url(text: str | None) -> str | None:
-    if text is not None and any(sign in text for sign in "@?#"):
-        expected = "http://host:port without a user or query, because the address is published"
-        raise ConfigError(f"--url: expected {expected}; got {redacted_url(text)[:100]!r}")
-    return text
+    """Return ``--url`` as it is published: without a login."""
+    from nodes.cluster.peers.http_peers import without_login
+
+    if text is None or not any(sign in text for sign in "@?#"):
+        return text
+    if not is_http_url(text):
+        raise ConfigError(f"--url: expected http://host:port, got {redacted_url(text)[:100]!r}")
+    logging.getLogger(__name__).warning(
+        "--url is published, so its user and password are left out. Give them to the other nodes in --peer"
+    )
+    return without_login(text)

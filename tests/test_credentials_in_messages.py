@@ -6,6 +6,7 @@ import subprocess
 import sys
 from base64 import b64encode
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 from aiohttp import web
@@ -53,7 +54,7 @@ def _elsewhere(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         [*NODE, "--broker", "mqtt://127.0.0.1", "--broker-password-file", "{}"],
         [*NODE, "--peer", "http://me:{}@127.0.0.1"],
         [*NODE, "--peer", "b=http://me:{}@127.0.0.1:x"],
-        [*NODE, "--url", "http://me:{}@127.0.0.1"],
+        [*NODE, "--url", "http://me:{}@127.0.0.1:x"],
         [*NODE, "--web-broker", "wss://me:{}@127.0.0.1"],
         [*NODE, "--database-url", "mysql://me:{}@127.0.0.1/db"],
         ["web", "--node", "http://me:{}@127.0.0.1:x"],
@@ -88,6 +89,16 @@ def test_secrets_in_the_wrong_place_and_failed_connections(command: list[str], t
     output = output_of([each.replace("PORT", str(free_port())) for each in command])
     assert SECRET not in output
     assert not any(SECRET.encode() in file.read_bytes() for file in tmp_path.rglob("*") if file.is_file())
+
+
+def test_a_node_starts_with_a_login_in_its_url_and_does_not_publish_it(
+    monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    serve = AsyncMock(return_value=0)
+    monkeypatch.setattr("nodes.runtime.process.serve", serve)
+    CliRunner().invoke(app, [*NODE, "--url", f"http://me:{SECRET}@127.0.0.1:9"])
+    assert serve.call_args.args[0].url == "http://127.0.0.1:9"
+    assert "user and password are left out" in caplog.text
 
 
 def test_a_url_whose_option_was_forgotten() -> None:
