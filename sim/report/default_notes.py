@@ -14,6 +14,7 @@ from sim.report.wording import count, duration, money, power, share
 from sim.scenario.schema import Scenario, Time
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.visits import follows_the_clock
+from sim.wording import numeral
 
 _TERMS = {
     "max_window_s": "wanted to stay longer than the points' terms allow",
@@ -94,7 +95,7 @@ def _about_limits(scenario: Scenario, totals: Counter[str]) -> Iterator[Note]:
         "look_radius_m": (
             "fleet.look_radius_m",
             (
-                f"saw no charger, free or not, within fleet.look_radius_m ({scenario.fleet.look_radius_m:,g} m). "
+                f"saw no charger, free or not, within fleet.look_radius_m ({numeral(scenario.fleet.look_radius_m)} m). "
                 "Raise it, or change network.area."
             ),
         ),
@@ -152,8 +153,8 @@ def _about_batteries(scenario: Scenario) -> Iterator[Note]:
         return
     usual = VehicleClass().battery
     for name, words in (
-        ("capacity_wh", lambda wh: f"{wh / 1000:g} kWh"),
-        ("soc_at_arrival", lambda soc: f"{100 * soc:g} %"),
+        ("capacity_wh", lambda wh: f"{numeral(wh / 1000)} kWh"),
+        ("soc_at_arrival", lambda soc: f"{numeral(100 * soc)} %"),
     ):
         if any(kind.wanted_wh is None and not _sets(kind, f"battery.{name}") for kind in scenario.fleet.classes):
             default = " to ".join(map(words, getattr(usual, name).parameter_range()))

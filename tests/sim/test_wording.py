@@ -1,5 +1,8 @@
 """Figures as people write them."""
 
+import re
+from pathlib import Path
+
 import pytest
 
 from sim.wording import count, flow_text, numeral, percent
@@ -40,3 +43,16 @@ def test_data_is_written_as_in_a_scenario_and_not_as_in_python() -> None:
 
 def test_one_is_singular() -> None:
     assert [count(each, "try", "tries") for each in (1, 1_000)] == ["1 try", "1,000 tries"]
+
+
+def test_no_other_module_formats_a_number_in_a_way_that_has_exponents() -> None:
+    """``f"{1000.0:.3g}"`` is ``1e+03``."""
+    root = Path(__file__).parents[2]
+    files = [
+        path
+        for package in ("sim", "recarga")
+        for kind in ("py", "html")
+        for path in (root / package).rglob(f"*.{kind}")
+    ]
+    general = re.compile(r"""(?<!float\(f")\{[^{}]+:,?(\.\d+)?[ge]\}|%(\.\d+)?g\b""")
+    assert [str(path) for path in files if general.search(path.read_text(encoding="utf-8"))] == []

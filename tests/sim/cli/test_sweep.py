@@ -320,3 +320,14 @@ def test_a_setting_with_an_effect_in_some_cells_is_swept(tmp_path: Path) -> None
 def test_only_a_report_with_nodes_cites_their_databases(tmp_path: Path, mode: str) -> None:
     assert recarga("run", scenario_file(tmp_path), "--mode", mode, "--out", "run").code == 0
     assert ("database" in (tmp_path / "run" / "report.html").read_text().lower()) == (mode == "virtual")
+
+
+@pytest.mark.long
+def test_the_table_of_strategies_shows_accepted_and_undecided_requests() -> None:
+    """By refusals and p99 alone, ``row_lock`` would look best."""
+    changes = ("virtual.crowd_size=16", "network.strategy=mailbox,row_lock", "time.duration_s=120")
+    words = [word for change in changes for word in ("--set", change)]
+    said = recarga("sweep", "strategies", *words, "--replications", "2", "--workers", "1", "--out", "out")
+    (header,) = (line for line in said.out.splitlines() if "reserve latency p99" in line)
+    assert all(title in header for title in ("accepted requests", "refused requests", "undecided requests"))
+    assert "of the requests to reserve got no decision with strategy row_lock" in said.out
