@@ -68,6 +68,8 @@ class Matcher:
                 return [Match(name, report, former=named)]
         elif named is None or self._names_other_connector(named, report):
             return await self._of_unknown_id(report, named)
+        elif report.phase is Phase.UPDATED and named.is_open:
+            self._sample_ids[named.point_id] = named.id, name
         return await self._up_to_end(named, report)
 
     def id_at_station(self, session: Session) -> str | None:
@@ -192,22 +194,32 @@ class Matcher:
         rest = replace(report, readings=later)
         if report.phase is Phase.UPDATED:
             point = point if report.connector is None else self._connectors.point(report.connector) or point
-        elif not session.is_open and (other := self._ended_under_old_id(session, rest)) is not None:
+        elif not session.is_open and (other := self._ended_under_old_id(session, report, later)) is not None:
             return [Match(other.transaction_id or "", rest, other)]
         return [Match(name, own, session), self._of_samples(rest, point, session)]
 
-    def _ended_under_old_id(self, closed: Session, stop: TransactionReport) -> Session | None:
+    def _ended_under_old_id(self, closed: Session, whole: TransactionReport, later: _Readings) -> Session | None:
         """Return the running charge that a stop with the id of a closed one ends. That takes its card, or its connector's state:
-        otherwise it may be a second stop of the closed one.
+        otherwise it may be a second stop of the closed one. ``later``: its readings that the closed bill doesn't have.
         """
+        stop = replace(whole, readings=later)
         session, _ = ended_by(self._connectors, stop) if stop.seq_no is None else (None, None)
         if session is None or not session.is_open:
+            return None
+        sampled_id, name = self._sample_ids.get(session.point_id, (None, None))
+        has_other_id = sampled_id == session.id and name != stop.transaction_id
+        first_ms, first_wh = whole.readings[0]
+        has_old_start = len(whole.readings) > 1 and first_wh == closed.meter_start_wh
+        if has_other_id or (has_old_start and (first_wh != session.meter_start_wh or first_ms < session.started_ms)):
             return None
         card = None if not stop.id_tag else canonical_tag(stop.id_tag)
         if card is not None and session.id_tag != closed.id_tag:
             return session if card == session.id_tag else None
         is_idle = self._connectors.status_of(session.point_id) in ("Available", "Finishing")
-        return session if is_idle or session.point_id != closed.point_id else None
+        if is_idle and not self._cards.may_be_backlog(stop.at_ms):  # states overtake a backlog
+            return session
+        closed_at = self._node_actor.point(closed.point_id)
+        return session if closed_at is None or self._running(closed_at) is None else None
 
     def _running(self, point: Point) -> Session | None:
         """Return the charge that goes on at a point, as far as the node knows. It may be over for the point."""

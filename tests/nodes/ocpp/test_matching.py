@@ -275,6 +275,21 @@ async def test_a_station_that_never_takes_the_next_id_is_understood_by_the_card(
     assert await garage.bills() == [("ana", 1_000), ("bia", 2_500)]
 
 
+@pytest.mark.parametrize("connector", [1, 2])
+@story
+async def test_a_second_stop_does_not_end_a_charge_whose_samples_have_their_own_id(garage, connector):
+    """Although card, register and the connector's state fit."""
+    first = await garage.start("ANA1", 0)
+    await garage.stop(first, 2_000, idTag="ANA1")
+    second = await garage.start("ANA1", 0, connector)
+    await garage.sample(second, 1_000, connector)
+    stopped = await garage.later()
+    await garage.box.shows("Finishing", connector)
+    await garage.box.call("StopTransaction", transactionId=first, meterStop=3_000, timestamp=stopped, idTag="ANA1")
+    await garage.stop(second, 4_500, idTag="ANA1")
+    assert await garage.bills() + await garage.bills(SECOND) == [("ana", 2_000), ("ana", 4_500)]
+
+
 @story
 async def test_a_second_stop_without_an_id_does_not_end_the_next_drivers_charge(garage):
     await garage.one_connector()
