@@ -73,9 +73,18 @@ class Matcher:
         return await self._up_to_end(named, report)
 
     def id_at_station(self, session: Session) -> str | None:
-        """Return the id that the station itself uses for a session's transaction."""
+        """Return the id that the station itself uses for a session's transaction, unless it may also mean another running
+        charge: some stations have one id for all. Otherwise the id that it was given.
+        """
+        name = self._sample_id(session)
+        others = (self._running(point) for point in self._connectors.points() if point.id != session.point_id)
+        is_ambiguous = any(self._sample_id(each) in (None, name) for each in others if each is not None)
+        return session.transaction_id if name is None or is_ambiguous else name
+
+    def _sample_id(self, session: Session) -> str | None:
+        """Return the id that a session's last sample had, if it is known."""
         session_id, name = self._sample_ids.get(session.point_id, (None, None))
-        return name if session_id == session.id else session.transaction_id
+        return name if session_id == session.id else None
 
     async def _of_start(self, start: TransactionReport) -> Match:
         """Give a start of OCPP 1.6 its id, a positive 32-bit integer.
@@ -206,8 +215,7 @@ class Matcher:
         session, _ = ended_by(self._connectors, stop) if stop.seq_no is None else (None, None)
         if session is None or not session.is_open:
             return None
-        sampled_id, name = self._sample_ids.get(session.point_id, (None, None))
-        has_other_id = sampled_id == session.id and name != stop.transaction_id
+        has_other_id = self._sample_id(session) not in (None, stop.transaction_id)
         first_ms, first_wh = whole.readings[0]
         has_old_start = len(whole.readings) > 1 and first_wh == closed.meter_start_wh
         if has_other_id or (has_old_start and (first_wh != session.meter_start_wh or first_ms < session.started_ms)):

@@ -111,6 +111,9 @@ def _check_end(evidence: AuditInput, transaction: Transaction, row: SessionRow, 
     if free_at is not None and events and (end is None or end.witness > free_at):
         message = f"session {row.id} blocked its point three minutes after the car of {what} was reported gone"
         findings.violated("point-blocked", row.point_id, message, rows=[row], events=events)
+    if transaction.reason == "Remote" and end is not None and end.data.get("stop_reason") == "Remote":
+        message = f"the node stopped {what}, although session {row.id} was active and nobody had asked to stop it"
+        findings.violated("stopped-unasked", row.point_id, message, rows=[row], events=events)
     if (unasked_from := transaction.unasked_from) is not None:
         has_ended = end is not None and end.type == "session.stopped" and end.witness <= unasked_from
         if has_ended or transaction.stops_before:

@@ -236,6 +236,14 @@ def stop_sent_once(original: Callable[..., bool], stop: Any, status: str | None)
     return not stop.attempts
 
 
+@planted_bug("nodes.ocpp._matching:Matcher.id_at_station", "P11", budget_seeds=200, needs_stations=True)
+def stop_by_shared_id(original: Callable[..., str | None], matcher: Matcher, session: Session) -> str | None:
+    """A remote stop uses the station's own id although its other connector's charge has the same (``id-max``, ``id-zero``).
+    Reported as ``stopped-unasked`` and ``stop-not-repeated``.
+    """
+    return matcher._sample_id(session)  # noqa: SLF001 - in place of one of its methods
+
+
 @planted_bug("nodes.ocpp.station_warnings:StationWarnings.warn", "P11", budget_seeds=50, needs_stations=True)
 def rejected_reservation_unnoticed(original: Callable[..., None], warnings: StationWarnings, text: str) -> None:
     """A ``ReserveNow`` that the station rejects leaves no trace (``rejects-reservation``). Reported as ``no-warning``."""

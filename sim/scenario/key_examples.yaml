@@ -15,7 +15,8 @@
     stations:
       {per_node: 2, connectors: 1, ocpp201_share: 1, energy_wh: {uniform: [5000, 20000]}, reserve_share: 0.5, app_share: 0.5,
       breaks_per_hour: 2, offline_per_hour: 0.5, offline_s: {uniform: [600, 7200]}, restarts_per_hour: 0.5,
-      failures_per_hour: 0.1, clock_skew_s: {uniform: [-60, 60]}, forgets_share: 1}
+      failures_per_hour: 0.1, clock_skew_s: {uniform: [-60, 60]}, forgets_share: 1,
+      quirks: [no-stop, id-max], quirk_share: 0.3, idle_share: 0.2, idle_s: {uniform: [3600, 7200]}}
   fleet:
     vehicles: 150
     look_radius_m: 1000

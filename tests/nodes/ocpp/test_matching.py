@@ -290,6 +290,19 @@ async def test_a_second_stop_does_not_end_a_charge_whose_samples_have_their_own_
     assert await garage.bills() + await garage.bills(SECOND) == [("ana", 2_000), ("ana", 4_500)]
 
 
+@pytest.mark.parametrize(("other_name", "is_used"), [(7, False), (None, False), (8, True)])
+@story
+async def test_a_remote_stop_has_the_stations_id_only_if_no_other_charge_may_have_it(garage, other_name, is_used):
+    await garage.start("ANA1", 20_000)
+    await garage.sample(7, 21_000)
+    await garage.start("BIA1", 83_000, 2)
+    if other_name is not None:
+        await garage.sample(other_name, 84_000, 2)
+    await garage.place.ask(Stop(garage.place.node.server.point(POINT).session.id, None, "ana"))
+    await garage.later()
+    assert ({"transactionId": 7} in garage.box.heard("RemoteStopTransaction")) is is_used
+
+
 @story
 async def test_a_second_stop_without_an_id_does_not_end_the_next_drivers_charge(garage):
     await garage.one_connector()

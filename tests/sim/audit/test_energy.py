@@ -134,6 +134,15 @@ def test_without_a_stop_what_the_station_reported_is_due(
     assert checks(folder) == expected
 
 
+def test_a_remote_stop_of_an_active_session_is_reported(folder: Path) -> None:
+    """The station's report is what ends the session, so nothing at the node had asked for the stop."""
+    change(folder, lambda content: [each.update(reason="Remote") for each in content["stations"][0]["transactions"]])
+    with closing(sqlite3.connect(folder / "nodes" / "server1.db")) as database, database:
+        remote = "json_set(data, '$.stop_reason', 'Remote')"
+        database.execute(f"update journal set data = {remote} where data ->> 'stop_reason' is not null")
+    assert checks(folder) == {"stopped-unasked"}
+
+
 @pytest.mark.parametrize(
     ("noted", "expected"),
     [

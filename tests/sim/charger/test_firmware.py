@@ -1,6 +1,7 @@
 """The quirks of firmware: what the central system gets, while the meter counts as always."""
 
 import asyncio
+from pathlib import Path
 
 import pytest
 
@@ -201,3 +202,8 @@ def test_a_reading_is_invalid_json_at_the_first_attempt(dialect):
         assert [register_wh for *_, register_wh in reports(central)] == [50_000, 50_100, 50_200, 50_250]
 
     play(story, model(Quirk.BROKEN_JSON), dialect)
+
+
+def test_the_manual_describes_every_quirk():
+    table = Path("docs/simulated_charger.md").read_text(encoding="utf-8").partition("| quirk |")[2].partition("\n\n")[0]
+    assert [quirk for quirk in Quirk if f"`{quirk}`" not in table] == []

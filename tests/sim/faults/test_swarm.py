@@ -114,3 +114,14 @@ def test_only_scenarios_with_stations_draw_what_happens_to_them(data: Json, worl
     drawn = [swarm(with_stations, seed)["network"]["stations"] for seed in SEEDS]
     assert {each["restarts_per_hour"] for each in drawn} == {7}
     assert len({each["offline_per_hour"] for each in drawn}) > 2
+
+
+def test_only_stations_with_quirks_draw_how_common_those_are(data: Json) -> None:
+    """In some seeds all stations are well-behaved, because quirks hide other bugs."""
+
+    def shares(stations: Json) -> set[float | None]:
+        scenario = data | {"network": data["network"] | {"stations": stations}}
+        return {swarm(scenario, seed)["network"]["stations"].get("quirk_share") for seed in range(1, 25)}
+
+    assert shares({"per_node": 1}) == {None}
+    assert shares({"per_node": 1, "quirks": ["no-stop"]}) == {0, 0.1, 0.25, 0.5}

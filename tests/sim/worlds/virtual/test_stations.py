@@ -11,6 +11,7 @@ from sim.history import read_history
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from sim.scenario.quirks import Quirk
 
 _SMALL = ["time.duration_s=5400", "network.nodes=1", "fleet.vehicles=1", "network.stations.quirks=[]"]
 _CRASHES = 'faults=[{"at_s": 1200, "kind": "crash", "node": "server1"}, {"at_s": 3000, "kind": "pause", "for_s": 90, "node": "server1"}]'
@@ -57,3 +58,35 @@ def test_points_of_stations_are_read_from_every_node_in_the_end(tmp_path: Path) 
     lines = [line for line in read_history(tmp_path / "history.jsonl") if line.get("class") == "aftermath"]
     asked = {line["node"] for line in lines if line["type"] == "ok" and line["point"] == "server2.cp1-1"}
     assert asked == {"server1", "server2"}
+
+
+@pytest.mark.parametrize(
+    ("share", "quirks", "trace"),
+    [
+        (0, "samples-from-zero, id-max, no-stop, fails-stop, broken-json", '"transactionId":9223372036854775807'),
+        (0, "id-counter, refused-without-id, hangs-up, rejects-reservation", "hangs up"),
+        (0, "start-from-zero, stale-id, second-stop, ignores-stop", '"meterStart":0'),
+        (1, "start-from-zero, forgets-charge, hangs-up, rejects-stop", '"reason":"Watchdog"'),
+        (1, "samples-from-zero, stale-id, second-stop, stop-times-out, broken-json", '"sampledValue":[,'),
+    ],
+)
+def test_everything_is_billed_with_quirks(tmp_path: Path, share: int, quirks: str, trace: str) -> None:
+    """``trace`` shows in the stations' log that they were played."""
+    settings = f"quirks=[{quirks}]", f"ocpp201_share={share}", "idle_share=0"
+    transactions, _ = play(tmp_path, *(f"network.stations.{each}" for each in settings))
+    assert len(transactions) > 2
+    assert trace in (tmp_path / "nodes" / "stations.log").read_text()
+
+
+def test_stations_get_quirks_that_fit_their_version_and_each_other(tmp_path: Path) -> None:
+    """The scenario lists all, so that explorations draw each."""
+    assert load_scenario(Path("scenarios/stations.yaml")).scenario.network.stations.quirks == list(Quirk)
+    settings = f"quirks=[{', '.join(Quirk)}]", "quirk_share=0.4", "per_node=60", "connectors=1"
+    short = "time.duration_s=1", "time.drain_s=0"
+    play(tmp_path, *short, *(f"network.stations.{each}" for each in settings))
+    drawn: dict[str, set[Quirk]] = {"ocpp1.6": set(), "ocpp2.0.1": set()}
+    for station in orjson.loads((tmp_path / "stations.json").read_bytes())["stations"]:
+        quirks = [Quirk(name) for name in station["quirks"]]
+        assert not any(each.excluded_by(quirks) for each in quirks)
+        drawn[station["protocol"]].update(quirks)
+    assert drawn == {"ocpp1.6": set(Quirk), "ocpp2.0.1": {each for each in Quirk if not each.needs_ocpp16}}
