@@ -107,9 +107,10 @@ def check_privacy(evidence: AuditInput, findings: Findings) -> None:
         if routes and _is_about_one_point(received):
             _check_route(evidence, findings, routes, received, words)
     findings.checked += searched.total()
-    untested = [f"{kind}s, because nobody had one" for kind in ("card", "trip") if kind not in secrets.kinds]
-    untested += [f"the channel {each.decode()}, where nothing was received" for each in _CHANNELS if not searched[each]]
-    findings.notes += [f"not tested: {each}" for each in untested]
+    if untested := [f"{kind}s" for kind in ("card", "trip") if kind not in secrets.kinds]:
+        findings.notes.append(f"not tested: {' and '.join(untested)}, because nobody had one")
+    if silent := [each.decode() for each in _CHANNELS if not searched[each]]:
+        findings.notes.append(f"nothing was received by these channels: {', '.join(silent)}")
 
 
 _Routes = dict[bytes, dict[bytes, str]]
