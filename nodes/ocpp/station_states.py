@@ -42,8 +42,8 @@ class StationStates:
         """Stations that have just lost their connection, each with a token of that loss."""
         self._flowing: dict[str, Timer] = {}
         """Points whose last session takes energy after its end, whatever the connector's state was before."""
-        self._recovered: set[str] = set()
-        """Points that still have the state which an earlier process gave them."""
+        self._recovered: dict[tuple[str, tuple[str, int] | None], StationState | None] = {}
+        """The states that an earlier process has left, by point and its connector."""
         self._writing: set[str] = set()
         self._waiting: set[str] = set()
         """Points whose change is held back."""
@@ -55,8 +55,9 @@ class StationStates:
         for station in self._registry.stations.values():
             if station.last_seen_ms is not None:
                 self.on_disconnected(station.id)
-        self._recovered = {point.id for point in self._server.points() if point.station_state is not None}
         for point in self._server.points():
+            if point.station_state is not None:
+                self._recovered[point.id, self._registry.connectors.get(point.id)] = point.station_state
             self.update(point.id)
 
     def on_disconnected(self, station_id: str) -> None:
@@ -119,7 +120,6 @@ class StationStates:
         try:
             while (await self._ask(Request(point.id, ReportStationState(self._state_of(point))))).status >= 400:
                 await self._clock.sleep_s(_RETRY_S)  # the node is busy
-            self._recovered.discard(point.id)
         finally:
             self._writing.discard(point.id)
         self.update(point.id)
@@ -134,7 +134,7 @@ class StationStates:
             return point.station_state if station_id in self._awaited else StationState.OFFLINE
         if point.id in self._flowing:
             return StationState.OCCUPIED
-        before = point.station_state if point.id in self._recovered else None
+        before = self._recovered.get((point.id, place))
         return _of_connector(actor.status.get(connector), actor.status.get(0), before)
 
 

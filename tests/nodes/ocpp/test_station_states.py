@@ -61,6 +61,19 @@ def test_after_a_restart_states_hold_until_the_station_reports_or_stays_away(tmp
     play(tmp_path, story)
 
 
+def test_a_car_from_before_a_restart_counts_when_the_station_connects_late(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await place.box()
+        await box.shows("Finishing")
+        await place.restart()
+        await sleep(60)
+        box.connect()
+        await sleep(1)
+        assert (await state(place), await state(place, SECOND)) == (OCCUPIED, FREE)
+
+    play(tmp_path, story)
+
+
 def test_the_operators_changes_take_effect_at_once(tmp_path: Path) -> None:
     async def story(place: VirtualSite) -> None:
         await place.box()
