@@ -231,7 +231,7 @@ class Run:
         ::
 
             >>> run.headline
-            'smoke: PASS, 23 of 60 vehicles charged (38.3 %); their waiting time 4 min (median), 9 min (p95); …'
+            'smoke: PASS, 26 of 60 vehicles charged (43.3 %); half of them waited at most 3 min 58 s, …'
         """
         keys = ", ".join(dict.fromkeys(note.key for note in self.notes if note.is_warning))
         warned = f"; see notes for warnings about {keys}" if keys else ""

@@ -5,7 +5,6 @@ description: The smallest run with all parts, in seconds.
 seed: 1
 time:
   duration_s: 1200
-  drain_s: 600
   scale: 240
 network:
   nodes: 2

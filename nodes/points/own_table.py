@@ -228,7 +228,10 @@ class _Reader:
             and len(by_place := connectors_in(text, combo_at(lat, lon))) > len(known)
         ):
             known = by_place
-            self._notes.add(f"CCS is {known[0]} there", self._text(row, "id") or self._text(row, "name"))
+            self._notes.add(
+                f"CCS is taken for {known[0]}, as is usual at these coordinates",
+                self._text(row, "id") or self._text(row, "name"),
+            )
         if not known:
             self._fault(row, "connector", f"expected a connector such as Type 2 or CCS2, found {found(text)}")
         return known[0] if known else None

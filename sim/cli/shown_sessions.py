@@ -148,14 +148,9 @@ def _busiest_day(sessions: Sequence[RecordedSession], settings: dict[str, Plain]
     start = datetime.combine(day, datetime.min.time(), of_day[0].arrival.tzinfo)
     end = start + timedelta(days=1)
     period = {"from": start.isoformat(), "to": end.isoformat()}
-    last = max(session.departure for session in of_day)
     return {
         "name": "busiest_day",
-        "time": {
-            "start": start.isoformat(),
-            "duration_s": 86_400,
-            "drain_s": max(3_600, int((last - end).total_seconds()) + 1),
-        },
+        "time": {"start": start.isoformat(), "duration_s": 86_400},
         "network": {"nodes": 1},
         "fleet": {"replay": settings | period},
     }

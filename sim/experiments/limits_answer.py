@@ -103,7 +103,7 @@ def _what(limits: Sequence[str]) -> str:
     if len(limits) > 1:
         return "both limits hold" if len(limits) == 2 else f"all {len(limits)} limits hold"
     if least and least[1] in _SHARE_WORDS:
-        return f"at least {least[2]} % {_SHARE_WORDS[least[1]]}"
+        return f"{'' if float(least[2]) == 100 else 'at least '}{least[2]} % {_SHARE_WORDS[least[1]]}"
     return f"the limit {limits[0]} holds"
 
 

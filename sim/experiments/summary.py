@@ -28,6 +28,7 @@ from sim.measure.run_metadata import MODEL, VIRTUAL
 from sim.measure.simulated_latency import has_fixed_latency, is_about_latency
 from sim.report.model import Note
 from sim.report.wording import count, duration
+from sim.scenario.schema import Scenario
 from sim.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
 from sim.wording import flow_text, listed, share
 
@@ -62,7 +63,7 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
     first = schedule.cells[0].cell.loaded
     results = [result for state in schedule.cells for result in state.in_order]
     axes = [AxisRow(axis.path, list(axis.values), axis_title(axis.path, first.scenario)) for axis in varied]
-    verdict, explanation = _judge(results, len(schedule.lost), has_nodes=options.has_nodes)
+    verdict, explanation = _judge(schedule, has_nodes=options.has_nodes)
     return SweepReport(
         schema_version=SCHEMA_VERSION,
         name=first.scenario.name,
@@ -95,6 +96,7 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         ],
         assumptions=[
             *_warm_up(results),
+            *_drawn_fleet(first.scenario),
             *_later_energy(results, _LATER_ENERGY_MIN, _LATER_ENERGY_MAX),
             *_notes(schedule, is_warning=False),
         ],
@@ -115,10 +117,13 @@ def _notes(schedule: Schedule, *, is_warning: bool) -> list[str]:
         note, result, label = max(found, key=lambda each: each[0].vehicles or 0)
         text = note.text.removesuffix(".")
         if note.vehicles is not None or len(found) < runs:
-            which = ", ".join(filter(None, (label, f"seed {result.seed}")))
-            text = f"In {len(found):,} of {count(runs, 'run')}, such as that with {which}: {text}"
+            text = f"In {len(found):,} of {count(runs, 'run')}, such as that with {_run_label(label, result)}: {text}"
         texts.append(text)
     return texts
+
+
+def _run_label(cell_label: str, result: Result) -> str:
+    return ", ".join(filter(None, (cell_label, f"seed {result.seed}")))
 
 
 def _warm_up(results: Sequence[Result]) -> list[str]:
@@ -126,6 +131,16 @@ def _warm_up(results: Sequence[Result]) -> list[str]:
     mean_s = fmean(result.from_s for result in results) if results else 0.0
     text = f"The first {duration(mean_s)} of a run, on average, are left out as warm-up; --warm-up none counts all vehicles"
     return [text] if mean_s else []
+
+
+def _drawn_fleet(scenario: Scenario) -> list[str]:
+    """Return a note if vehicles that look like a depot's own come in a random number: its busiest days decide the answer."""
+    has_mean = any(site.vehicles_per_day is not None for site in scenario.visited_sites)
+    is_fleet = any(kind.ready_by is not None for kind in scenario.fleet.classes)
+    text = (
+        "vehicles_per_day is a mean, and some runs have more vehicles; a fleet of a fixed size may need fewer chargers"
+    )
+    return [text] if has_mean and is_fleet else []
 
 
 def _undecided(rows: Sequence[CellRow]) -> list[str]:
@@ -269,15 +284,19 @@ def _previous_cell(schedule: Schedule, state: CellState, varied: Sequence[Axis])
     return next(each for each in schedule.cells if each.cell.settings == wanted)
 
 
-def _judge(results: Sequence[Result], lost: int, *, has_nodes: bool) -> tuple[str, str]:
+def _judge(schedule: Schedule, *, has_nodes: bool) -> tuple[str, str]:
     """Return the verdict and a sentence that explains it."""
+    results, lost = [result for state in schedule.cells for result in state.in_order], len(schedule.lost)
     verdicts = Counter(result.verdict for result in results)
     failed = verdicts["FAIL"] + verdicts["MISTAKE"]
     played = count(len(results), "replication")
     if failed:
-        first = next(result for result in results if result.failed)
+        cell, first = next((state.cell, each) for state in schedule.cells for each in state.in_order if each.failed)
         what = "failed" if has_nodes else "did not keep the limits"
-        return "FAIL", f"{failed} of {played} {what}; the first (seed {first.seed}): {first.explanation}"
+        return (
+            "FAIL",
+            f"{failed} of {played} {what}; the first ({_run_label(label_of(cell.settings), first)}): {first.explanation}",
+        )
     if lost:
         return "ERROR", f"{count(lost, 'replication')} could not be run; the same command tries again."
     if verdicts["INVALID"] or not results:

@@ -95,7 +95,9 @@ class SweepPlan:
         report = summarise(options, schedule, lambda result: _link(results, folder, result))
         report = replace(report, warnings=[*ignored, *report.warnings])
         if no_effect:  # an answer would ascribe the result to the setting
-            report = replace(report, answer="", warnings=[*no_effect, *report.warnings])
+            named = tuple(f"{path}: has no effect" for path in varied)  # the runs say so, too
+            others = [text for text in report.warnings if not text.startswith(named)]
+            report = replace(report, answer="", warnings=[*no_effect, *others])
         write_sweep(report, folder)
         return PlayedSweep(report, folder, schedule.reused)
 

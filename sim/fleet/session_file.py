@@ -206,7 +206,7 @@ class _RowReader:
                 sites.setdefault(station, {}).setdefault(simplified(site), site)
         shared = {station: each for station, each in sites.items() if len(each) > 1}
         if shared:
-            note = f"stations with the same name at several sites get the column {cells.name('site')} before their name"
+            note = f"several sites have a station of the same name; these are kept apart by the column {cells.name('site')}"
             self._notes.add(note, named(map(found, shared)))
         return shared
 

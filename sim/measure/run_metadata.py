@@ -49,6 +49,8 @@ class RunBegin:
     """Remote runs: points of the nodes that are not the scenario's."""
     ignored: list[str] = field(default_factory=list)
     """Remote runs: keys of the scenario that had no effect."""
+    warnings: list[str] = field(default_factory=list)
+    """Probable mistakes in the files that the scenario names, and in its demand."""
 
     @property
     def has_nodes(self) -> bool:

@@ -92,10 +92,7 @@ def _nobody_waited(report: Report) -> str:
 def _when(report: Report, slot: Slot) -> str:
     period = _period(report, slot.from_ms, slot.until_ms)
     if slot.unserved:
-        return (
-            f"Chargers were scarcest {period}: {slot.served or 'none'} of the {count(slot.vehicles, 'driver')} "
-            "who decided to charge then did."
-        )
+        return f"Chargers were scarcest {period}, when {slot.served:,} of {count(slot.vehicles, 'arriving driver')} got one."
     all_did = "All drivers who wanted to charge did. " if report.drivers.outcomes.keys() <= set(GOT_ONE) else ""
     return f"{all_did}Waits were longest {period}, with a p95 of {wait_words(slot.waiting_p95_s)}."
 

@@ -1,7 +1,7 @@
 """Notes that say which limits and defaults changed the run's answer, and the keys that change them.
 
 Vehicles record the keys that limited their visits (``limited_by``). A rule that keeps drivers from charging as the scenario
-describes is a warning, whether the scenario sets it or not. What drivers do by default is an assumption.
+describes is a warning, unless the scenario sets it to cut off a few stragglers. What drivers do by default is an assumption.
 """
 
 from collections import Counter
@@ -38,6 +38,10 @@ _DEFAULTS = {
 }
 """The same for keys of a class."""
 _OUTCOMES = {"no_show_share": "no_show", "cancel_share": "canceled"}
+_FEW = 0.1
+"""Share of the vehicles that a scenario's own ``drain_s`` or ``no_show_s`` may cut off without a warning."""
+_PARKED_S = 8 * 3_600
+"""Who stays longer is at work, asleep or on a journey, and hardly comes back to unplug."""
 
 
 def default_notes(files: RunFiles) -> list[Note]:
@@ -49,9 +53,10 @@ def default_notes(files: RunFiles) -> list[Note]:
     totals = Counter({key: by_class.total() for key, by_class in limited.items()})
     if files.recording.end is None or files.recording.end.aborted_by is not None:
         del totals["drain_s"]  # something else has closed the run, and the verdict says what
+    few = _FEW * files.recording.begin.vehicles
     return [
-        *_about_terms(scenario, totals),
-        *_about_limits(scenario, totals),
+        *_about_terms(scenario, totals, few),
+        *_about_limits(scenario, totals, few),
         *_about_classes(scenario, limited),
         *_about_batteries(scenario),
         *_about_chargers(scenario),
@@ -59,7 +64,7 @@ def default_notes(files: RunFiles) -> list[Note]:
     ]
 
 
-def _about_terms(scenario: Scenario, totals: Counter[str]) -> Iterator[Note]:
+def _about_terms(scenario: Scenario, totals: Counter[str], few: float) -> Iterator[Note]:
     network = scenario.network
     for name, what in _TERMS.items():
         if not totals[name]:
@@ -72,13 +77,14 @@ def _about_terms(scenario: Scenario, totals: Counter[str]) -> Iterator[Note]:
             limit = f"{key}, which is at its maximum of 30 days"
         elif given_s is None and name != "horizon_s":
             limit = f"{key}, by default {duration(getattr(network.terms.terms(), name))}"
-        is_warning = name != "late_stop_s"  # ending an overstay is what the term is for, and costs no driver a charge
+        is_intended = name == "no_show_s" and given_s is not None and totals[name] <= few
+        is_warning = name != "late_stop_s" and not is_intended  # ending an overstay costs no driver a charge
         why = " That is a rule, not a lack of chargers:" if is_warning else " See"
         text = f"{count(totals[name], 'vehicle')} {what}.{why} {limit}."
         yield Note(key=key, text=text, vehicles=totals[name], is_warning=is_warning)
 
 
-def _about_limits(scenario: Scenario, totals: Counter[str]) -> Iterator[Note]:
+def _about_limits(scenario: Scenario, totals: Counter[str], few: float) -> Iterator[Note]:
     time = scenario.time
     is_given = "drain_s" in time.model_fields_set
     limits = {
@@ -113,7 +119,9 @@ def _about_limits(scenario: Scenario, totals: Counter[str]) -> Iterator[Note]:
     }
     for name, (key, what) in limits.items():
         if totals[name]:
-            yield Note(key=key, text=f"{count(totals[name], 'vehicle')} {what}", vehicles=totals[name])
+            is_intended = name == "drain_s" and is_given and totals[name] <= few
+            text = f"{count(totals[name], 'vehicle')} {what}"
+            yield Note(key=key, text=text, vehicles=totals[name], is_warning=not is_intended)
 
 
 def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> Iterator[Note]:
@@ -124,10 +132,14 @@ def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> I
         return
     for name, what in _DEFAULTS.items():
         by_class = limited.get(name, Counter())
-        vehicles = sum(by_class[kind.name] for kind in scenario.fleet.classes if not _sets(kind, name))
-        if vehicles:
+        kinds = [kind for kind in scenario.fleet.classes if by_class[kind.name] and not _sets(kind, name)]
+        if vehicles := sum(by_class[kind.name] for kind in kinds):
             text = f"{count(vehicles, 'vehicle')} {what}: {name} in fleet.classes is {_default(name)} by default."
-            yield Note(key=f"fleet.classes[].{name}", text=text, vehicles=vehicles, is_warning=False)
+            are_parked = name == "leaves_when_full" and any(
+                kind.stay_s.parameter_range()[1] > _PARKED_S for kind in kinds
+            )
+            advice = " If they stay parked, set it to false: they then need more chargers." if are_parked else ""
+            yield Note(key=f"fleet.classes[].{name}", text=text + advice, vehicles=vehicles, is_warning=are_parked)
 
 
 def _sets(kind: VehicleClass, name: str) -> bool:
@@ -151,15 +163,17 @@ def _about_batteries(scenario: Scenario) -> Iterator[Note]:
     """Yield the default battery, if it decides how much energy a class wants."""
     if scenario.fleet.replay is not None:
         return
-    usual = VehicleClass().battery
+    usual, defaults = VehicleClass().battery, {}
     for name, words in (
         ("capacity_wh", lambda wh: f"{numeral(wh / 1000)} kWh"),
         ("soc_at_arrival", lambda soc: f"{numeral(100 * soc)} %"),
     ):
         if any(kind.wanted_wh is None and not _sets(kind, f"battery.{name}") for kind in scenario.fleet.classes):
-            default = " to ".join(map(words, getattr(usual, name).parameter_range()))
-            text = f"The wanted energy follows from battery.{name} in fleet.classes, which is {default} by default."
-            yield Note(key=f"fleet.classes[].battery.{name}", text=text, is_warning=False)
+            defaults[f"battery.{name}"] = " to ".join(map(words, getattr(usual, name).parameter_range()))
+    if defaults:
+        named = " and ".join(f"{key} ({default})" for key, default in defaults.items())
+        text = f"The wanted energy follows from the default of {named} in fleet.classes."
+        yield Note(key=f"fleet.classes[].{next(iter(defaults))}", text=text, is_warning=False)
 
 
 def _about_start(scenario: Scenario) -> Iterator[Note]:

@@ -16,6 +16,7 @@ from markupsafe import Markup
 
 from sim.measure.columns import Outcome
 from sim.measure.latency_breakdown import WaySpread
+from sim.measure.limits import LimitVerdict
 from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
@@ -170,6 +171,7 @@ def _environment() -> Environment:
         "story": story_of,
         "meaning": meaning_of,
         "limit_value": limit_value,
+        "limit_margin": _limit_margin,
         "fate_parts": _fate_parts,
         "way_bar": _way_bar,
         "paid": lambda currency, minor: wording.money({currency: minor}) if currency else wording.NOTHING,
@@ -295,6 +297,13 @@ def _way_bar(way: WaySpread) -> list[tuple[str, float]]:
 
 def _civil_ms(report: Report, at_s: float) -> int:
     return report.timeline.civil_start_ms + round(at_s * report.run.scale * 1000)
+
+
+def _limit_margin(limit: LimitVerdict) -> str:
+    """Return the margin with its sign, in the unit of the figure and the bound."""
+    if limit.margin is not None and limit_value(limit, limit.margin).endswith("%"):
+        return f"{wording.margin(100 * limit.margin)} %"
+    return wording.margin(limit.margin)
 
 
 def _fate_parts(each: ClassOutcomes) -> list[tuple[str, int]]:

@@ -1,5 +1,6 @@
 """The notes at the head of a report: which limits and defaults changed the run's answer, and the keys that change them."""
 
+from sim.report._input_notes import input_notes
 from sim.report.default_notes import default_notes
 from sim.report.mode_notes import mode_notes
 from sim.report.model import Note
@@ -10,5 +11,6 @@ from sim.report.run_files import RunFiles
 def notes_of(files: RunFiles) -> list[Note]:
     """Return the notes about a run, warnings first."""
     return sorted(
-        [*mode_notes(files), *default_notes(files), *price_notes(files)], key=lambda note: not note.is_warning
+        [*input_notes(files), *mode_notes(files), *default_notes(files), *price_notes(files)],
+        key=lambda note: not note.is_warning,
     )

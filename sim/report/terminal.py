@@ -23,7 +23,6 @@ from sim.report.verdict import PROMISES, Promise, limit_value, promises_from, se
 from sim.report.wording import (
     decimal,
     duration,
-    figure,
     listed,
     milliseconds,
     request_name,
@@ -174,7 +173,7 @@ def _limits(report: Report) -> list[_Section]:
             limit.verdict if limit.tested else "not tested",
             limit_value(limit, limit.figure),
             limit_value(limit, limit.bound),
-            figure(limit.margin),
+            limit_value(limit, limit.margin),
         ]
         for limit in report.slo
     ]

@@ -285,7 +285,13 @@ def served_words(service: Service) -> str:
     if service.waiting_p50_s is None:
         return charged
     half, most = wait_words(service.waiting_p50_s), wait_words(service.waiting_p95_s)
-    return f"{charged} ({share(service.served, service.vehicles)}); their waiting time {half} (median), {most} (p95)"
+    if most == wait_words(0):
+        waits = "at least 95 % of them did not wait"
+    elif half == wait_words(0):
+        waits = f"at least half of them did not wait, and 95 % waited at most {most}"
+    else:
+        waits = f"half of them waited at most {half}, and 95 % at most {most}"
+    return f"{charged} ({share(service.served, service.vehicles)}); {waits}"
 
 
 def energy_words(service: Service) -> str:
@@ -326,7 +332,7 @@ def failed_words(limit: LimitVerdict) -> str:
 
 
 def limit_value(limit: LimitVerdict, value: float | None) -> str:
-    """Return a side of a limit: in per cent if the limit is, and both sides are shares."""
+    """Return a side or the margin of a limit: in per cent if the limit is, and both sides are shares."""
     sides = (limit.figure, limit.bound)
     if value is not None and "%" in limit.limit and all(side is not None and abs(side) <= 1 for side in sides):
         return percent(value, 4)

@@ -112,7 +112,8 @@ def visible(text: str) -> str:
 
 
 def typeset(text: str) -> str:
-    """Return the text with typographic apostrophes, and no line break between number and unit."""
+    """Return the text with typographic quotes and apostrophes, and no line break between number and unit."""
+    text = re.sub(r"(?<!\w)'([^']+)'", "\N{LEFT SINGLE QUOTATION MARK}\\1\N{RIGHT SINGLE QUOTATION MARK}", text)
     text = re.sub(r"(?<=\w)'", "\N{RIGHT SINGLE QUOTATION MARK}", text)
     return re.sub(r"(?<=\d) (?=(ms|s|min|h|d|kWh)\b|%)", "\N{NO-BREAK SPACE}", text)
 

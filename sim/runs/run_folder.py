@@ -178,6 +178,7 @@ class RunRecord:
             "vehicles": self._fleet.size,
             "points": len(self._fleet.city.points),
             "versions": _VERSIONS,
+            "warnings": self._fleet.city.warnings,
         }
         self._client.history.write(0, "run", "info", "begin", value=value | more)
 

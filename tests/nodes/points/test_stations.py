@@ -151,8 +151,8 @@ def test_ccs_is_the_connector_of_its_region(folder: Path) -> None:
     file = read(folder, 'id,coordinates,kw,plug,price €\na,"48.137, 11.575",150,CCS,0.5\nb,"40.7, -74.0",150,CCS,50\n')
     assert [entry.spec.connector for entry in file.entries] == [CCS2, CCS1]
     assert file.warnings == [
-        "CCS is IEC_62196_T2_COMBO there (a)",
-        "CCS is IEC_62196_T1_COMBO there (b)",
+        "CCS is taken for IEC_62196_T2_COMBO, as is usual at these coordinates (a)",
+        "CCS is taken for IEC_62196_T1_COMBO, as is usual at these coordinates (b)",
         "the price per kWh is 10 or more (b: 50.00 EUR); is it in cents?",
     ]
 

@@ -65,3 +65,20 @@ def test_a_small_share_of_energy_after_the_last_arrival_is_named_too(tmp_path: P
     report = swept(tmp_path, yard({"stay_s": 3_600}, time={"duration_s": 21_600}))
     assert report.warnings == []
     assert any("of the energy was delivered after time.duration_s" in text for text in report.assumptions)
+
+
+def test_a_depot_is_told_that_its_number_of_vans_is_drawn(tmp_path: Path) -> None:
+    scenario = yard({"ready_by": "06:00"}, slo=["satisfied_share >= 100 %"])
+    site = scenario["network"]["sites"][0]
+    del site["vehicles_per_h"]
+    site |= {"vehicles_per_day": 8, "arrivals": {"17:00-18:00": 1}}
+    report = swept(tmp_path, scenario)
+    assert any(text.startswith("vehicles_per_day is a mean") for text in report.assumptions)
+    assert "the first (chargers 2, seed 1)" in report.explanation
+    assert ": 100 % of the drivers leave" in report.answer
+
+
+def test_a_sweep_repeats_the_warnings_about_its_scenario(tmp_path: Path) -> None:
+    with pytest.warns(UserWarning, match="below 1 kW"):
+        report = swept(tmp_path, yard({"stay_s": 600}, chargers={"max_power_w": 22}))
+    assert "22 W is below 1 kW" in report.warnings[0]

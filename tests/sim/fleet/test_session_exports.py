@@ -117,7 +117,7 @@ def test_stations_of_one_name_at_two_sites_stay_apart(tmp_path: Path, column: st
     rows = "".join(f"{place},2026-03-0{day}T08:00Z,2026-03-0{day}T09:00Z,5\n" for day, place in enumerate(places, 1))
     content = f"{column},{HEADER}{rows}"
     assert stations_of(read(tmp_path, content, columns=columns)) == ["Gate", "Mill 1", "Pier 1"]
-    assert f"get the column {column} before their name ('1')" in warnings(tmp_path, columns=columns)[0]
+    assert f"kept apart by the column {column} ('1')" in warnings(tmp_path, columns=columns)[0]
     assert stations_of(read(tmp_path, content, columns=columns, to="2026-03-02T00:00:00Z")) == ["Mill 1"]
     assert f"4:1: {column}: expected a site" in refusal(tmp_path, content.replace("pier", ""), columns=columns)
     assert stations_of(read(tmp_path, content, columns={"site": "station"})) == ["1", "Gate"]

@@ -45,7 +45,7 @@ def test_the_time_and_the_place_of_the_shortage_are_named(reported: Reported) ->
     full = FullTime("server2", 8, 1_800.0, begin_ms, begin_ms + HOUR_MS // 2)
     found = Drivers(40, {"served": 10, "gave_up": 30}, shortest=slot, full=[full])
     assert shortage(_with_drivers(report, found)) == [
-        "Chargers were scarcest from 16:00 to 17:00: 4 of the 30 drivers who decided to charge then did.",
+        "Chargers were scarcest from 16:00 to 17:00, when 4 of 30 arriving drivers got one.",
         "All 8 chargers of server2 were taken at once for 30 min in total, longest from 16:00 to 16:30.",
     ]
     all_served = replace(found, outcomes={"served": 40}, shortest=replace(slot, unserved=0), full=[])

@@ -23,6 +23,7 @@ from sim.report.wording import (
     size,
     staleness,
     times,
+    typeset,
     visible,
 )
 
@@ -129,3 +130,8 @@ def test_staleness_in_the_unit_that_fits(value_ms: float | None, words: str) -> 
 
 def test_sizes_are_megabytes() -> None:
     assert (size(98_000_000), size(None)) == ("98.0 MB", "\N{EN DASH}")
+
+
+def test_both_quotes_around_a_name_are_typeset() -> None:
+    left, right = "\N{LEFT SINGLE QUOTATION MARK}", "\N{RIGHT SINGLE QUOTATION MARK}"
+    assert typeset("the points' names ('1')") == f"the points{right} names ({left}1{right})"

@@ -52,10 +52,10 @@ def warned(report: Report) -> dict[str, int | None]:
     ("kind", "mode"),
     [
         ({"stay_s": 3 * DAY_S, "leaves_when_full": False}, "model"),
-        ({"stay_s": DAY_S + 1}, "virtual"),
+        ({"stay_s": DAY_S + 1, "leaves_when_full": True}, "virtual"),
         ({"stay_s": 2 * DAY_S, "leaves_when_full": False, "open_ended_share": 1}, "model"),
-        ({"stay_s": 2 * DAY_S, **RESERVES}, "model"),
-        ({"stay_s": {"lognormal": [2 * DAY_S, 0.3]}}, "model"),
+        ({"stay_s": 2 * DAY_S, **RESERVES, "leaves_when_full": True}, "model"),
+        ({"stay_s": {"lognormal": [2 * DAY_S, 0.3]}, "leaves_when_full": True}, "model"),
         ({"stay_s": {"uniform": [20, 400]}}, "model"),
         ({"stay_s": 300}, "virtual"),
         ({"lead_s": 120 * DAY_S, **RESERVES}, "model"),
@@ -170,7 +170,7 @@ def test_what_cuts_visits_is_named(
 def test_vehicles_that_no_charger_fits_are_no_scarcity(tmp_path: Path) -> None:
     with pytest.warns(UserWarning, match="no charger that fits"):
         report = played(tmp_path, yard({"connectors": ["CHAdeMO"]}))
-    assert warned(report) == {"fleet.classes[].connectors": report.run.vehicles}
+    assert warned(report) == {"network": None, "fleet.classes[].connectors": report.run.vehicles}
     assert shortage(report) == []
 
 
@@ -178,7 +178,7 @@ def test_chargers_out_of_sight_are_no_scarcity(tmp_path: Path) -> None:
     fleet = {"vehicles": 3, "look_radius_m": 1, "classes": [{"walk_up_share": 1}]}
     with pytest.warns(UserWarning, match="a driver sees"):
         report = played(tmp_path, {"name": "far", "time": {"duration_s": 600}, "fleet": fleet})
-    assert warned(report) == {"fleet.look_radius_m": 3}
+    assert warned(report) == {"network": None, "fleet.look_radius_m": 3}
     assert shortage(report) == []
 
 
@@ -192,7 +192,7 @@ def test_a_short_stay_is_named_if_it_is_the_default(tmp_path: Path, kind: dict[s
 @pytest.mark.parametrize(
     ("kind", "key"),
     [
-        ({"stay_s": 36_000}, "fleet.classes[].leaves_when_full"),
+        ({"stay_s": 8 * 3_600}, "fleet.classes[].leaves_when_full"),
         ({"stay_s": 600, "battery": {"max_power_w": 50_000}}, "fleet.classes[].battery.capacity_wh"),
         ({"stay_s": 36_000, **RESERVES, "overstay_share": 1}, "network.terms.late_stop_s"),
     ],
@@ -246,3 +246,84 @@ def test_a_full_vehicle_is_idle_and_not_charging(tmp_path: Path, mode: Mode) -> 
     (charged,), (stood,) = report.occupancy.rows[0].charging, report.occupancy.rows[0].idle
     assert charged[1] == stood[0]
     assert {round(float(row["idle_s"]), -1) for row in rows(tmp_path)} == {21_600}
+
+
+def test_unplugging_early_in_a_long_stay_is_a_warning(tmp_path: Path) -> None:
+    """At an airport nobody comes back after four hours: the default would free the chargers for days."""
+    report = played(tmp_path, yard({"stay_s": 3 * DAY_S}))
+    assert warned(report) == {"fleet.classes[].leaves_when_full": report.run.vehicles}
+
+
+@pytest.mark.parametrize(("share", "is_warning"), [(0.03, False), (0.5, True)])
+@pytest.mark.parametrize(
+    ("kind", "sections", "key"),
+    [
+        ({"stay_s": 9_000}, {"time": {"drain_s": 3_600}}, "time.drain_s"),
+        ({**RESERVES, "lead_s": 0, "lateness_s": 400}, {"network": {"terms": {"no_show_s": 300}}}, "network.terms.no_show_s"),
+    ],
+)  # fmt: skip
+def test_a_limit_that_is_set_and_cuts_off_few_is_named_without_a_warning(
+    tmp_path: Path, kind: dict[str, Any], sections: dict[str, Any], key: str, share: float, is_warning: bool
+) -> None:
+    scenario = yard(kind | {"share": share}, chargers={"count": 80}, **sections)
+    scenario["network"]["sites"][0]["vehicles_per_h"] = 100
+    scenario["fleet"]["classes"].append({"name": "car", "stay_s": 600, "share": 1 - share})
+    assert [note.is_warning for note in played(tmp_path, scenario).notes if note.key == key] == [is_warning]
+
+
+@pytest.mark.parametrize("name", ["smoke", "supermarket", "load_knee", "one_hot_charger"])
+@pytest.mark.filterwarnings("ignore:without nodes")
+def test_shipped_scenarios_do_not_warn_about_their_settings(tmp_path: Path, name: str) -> None:
+    recarga.run(name, mode="model", out=tmp_path, progress=False)
+    assert read_report(tmp_path).warnings == []
+
+
+@both_modes
+def test_warnings_about_a_replayed_file_are_at_the_head_of_the_report(tmp_path: Path, mode: Mode) -> None:
+    file = tmp_path / "<b>.csv"
+    rows = "".join(f"s{n},2026-06-01,17:0{n},06:30,30\n" for n in range(3))
+    file.write_text(f"station,date,start time,end time,kWh\n{rows}s9,2026-06-01,17:30,18:00,\n")
+    replay = {"path": str(file), "time_zone": "Europe/Lisbon", "invalid_rows": "skip"}
+    with pytest.warns(UserWarning, match="next day|left out"):
+        report = played(tmp_path, {"name": "replay", "time": yard({})["time"], "fleet": {"replay": replay}}, mode)
+    assert warned(report) == {"fleet.replay.path": None}
+    head = (tmp_path / "run/report.html").read_text().partition("Were the drivers")[0]
+    assert "&lt;b&gt;.csv: an end at an earlier time of day" in head
+    assert "1 of 4 rows" in head
+    assert str(tmp_path) not in report.warnings[0]
+
+
+def test_probable_mistakes_in_the_scenario_are_warnings_of_the_report(tmp_path: Path) -> None:
+    scenario = yard({"stay_s": 600}, chargers={"max_power_w": 22})
+    site = scenario["network"]["sites"][0]
+    site["vehicles_per_day"] = 24 * site.pop("vehicles_per_h")
+    with pytest.warns(UserWarning, match="below 1 kW|spread evenly"):
+        power, demand = played(tmp_path, scenario).warnings
+    assert power == "network.sites[0].chargers.max_power_w: 22 W is below 1 kW; the unit is watts, not kilowatts."
+    assert demand.startswith("Yard: vehicles_per_day are spread evenly")
+
+
+def test_drivers_choose_among_more_than_50_candidates(tmp_path: Path) -> None:
+    """Drivers come one by one, see the same 80 free points, and take one at random."""
+    scenario = yard({"stay_s": 600, **RESERVES}, chargers={"count": 80}, time={"duration_s": 20 * DAY_S})
+    scenario["network"]["sites"][0].pop("vehicles_per_h")
+    scenario["network"]["area"] = {"radius_m": 100}
+    scenario["fleet"] |= {"vehicles": 150, "candidates": 80, "popularity_zipf_s": 0}
+    with pytest.warns(UserWarning, match="come anywhere"):
+        report = played(tmp_path, scenario)
+    assert sum(point.sessions > 0 for point in report.points) > 55
+
+
+def test_a_driver_waits_for_all_chargers_of_a_site_that_one_search_cannot_list(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("sim.fleet.driver._SITE_SEARCH_LIMIT", 2)
+    scenario = yard({"stay_s": 3_600, "patience_s": DAY_S}, chargers={"count": 4})
+    scenario["network"]["sites"][0]["vehicles_per_h"] = 20
+    report = played(tmp_path, scenario)
+    assert min(point.sessions for point in report.points) >= report.run.vehicles // 4 - 1
+
+
+def test_a_margin_is_in_the_unit_of_its_limit(tmp_path: Path) -> None:
+    played(tmp_path, yard({"stay_s": 600}, slo=["served_share >= 90 %"]))
+    assert '<td class="number">+10 %</td>' in (tmp_path / "run/report.html").read_text()

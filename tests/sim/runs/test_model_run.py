@@ -65,7 +65,7 @@ def test_the_report_begins_with_what_the_run_shows(tmp_path):
     service, page, summary = report.service, render(report), StringIO()
     assert service.waiting_mean_s == pytest.approx(fmean(waited_s(tmp_path)))
     assert (service.vehicles, service.served) == (40, len(waited_s(tmp_path)))
-    charged = f"{service.served} of 40 vehicles charged ({share(service.served, 40)}); their waiting time "
+    charged = f"{service.served} of 40 vehicles charged ({share(service.served, 40)}); "
     assert report.explanation.startswith(charged)
     print_report(report, tmp_path, Console(file=summary, width=1000))
     assert charged in summary.getvalue()
