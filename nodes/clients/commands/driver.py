@@ -28,6 +28,8 @@ if TYPE_CHECKING:
     from nodes.clients.objects import ApiObject, Reservation, Session, Trip
 
 B = TypeVar("B", "Reservation", "Session", "Trip")
+_ENDED_MAX = 50
+"""A driver's last sessions among which unconfirmed stops are looked for."""
 SessionArgument = Annotated[
     str, typer.Argument(metavar="SESSION|POINT", help="Id of a charging session, or of the point where it is running.")
 ]
@@ -191,8 +193,12 @@ async def stop(
 
 async def sessions(context: CommandContext, past: PastOption = False) -> None:
     """List a driver's charging sessions on all nodes."""
-    found = await context.network.sessions(await context.driver(), active=None if past else True)
+    driver_id = await context.driver()
+    found = await context.network.sessions(driver_id, active=None if past else True)
     items: list[Session] = found.items
+    if not past:  # energy may still flow after a stop
+        ended = await context.network.sessions(driver_id, active=False, most=_ENDED_MAX)
+        items = list({each.id: each for each in (*items, *ended.items) if each.is_open or each.stop_pending}.values())
     context.print_list(_ordered(context, items), found.errors, sessions_table, "no_sessions")
 
 

@@ -1,6 +1,7 @@
 """``recarga station`` and ``recarga card``, run against real nodes and simulated stations of both OCPP versions."""
 
 import asyncio
+import json
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
@@ -10,6 +11,7 @@ from unittest.mock import AsyncMock
 from urllib.parse import quote
 
 import pytest
+from websockets.sync.client import connect
 
 from nodes.clients.objects import Station
 from nodes.clients.station_api import CommandResult, Stations, restart_call, start_call, unlock_call
@@ -215,3 +217,18 @@ def test_a_report_that_fits_no_charge_is_shown_and_dismissed(station: CommandRun
     assert "connector 1, card TAG9, 6.50 kWh (the connector has no point)" in station.run("show", "STRAY").stdout
     assert "STRAY has no unbilled report no. 2" in station.run("dismiss", "STRAY", "2", code=2).stderr
     assert station.one("dismiss", "STRAY", "1")["unassigned"] == []
+
+
+def test_a_session_is_listed_while_its_stop_is_unconfirmed(nodes: Nodes) -> None:
+    url, client = nodes[0].url, CommandRunner(nodes[:1])
+    client.driver = "dora"
+    point = {"id": "deaf", "name": "Deaf", "max_power_w": 11_000, "price_per_kwh_minor": 50}
+    assert ask(f"{url}/v1/points", "POST", point).status == 201
+    ask(f"{url}/v1/stations/DEAF", "PUT", {"registration": "ACCEPTED", "connectors": {"1": "server1.deaf"}})
+    ask(f"{url}/v1/cards/DORA1", "PUT", {"driver_id": "dora"})
+    start = {"connectorId": 1, "idTag": "DORA1", "meterStart": 1_000, "timestamp": "1970-01-01T00:00:00Z"}
+    with connect(f"{url.replace('http', 'ws')}/ocpp/DEAF", subprotocols=["ocpp1.6"]) as connection:
+        connection.send(json.dumps([2, "1", "StartTransaction", start]))
+        connection.recv()
+    stopped = client.one("stop", client.one("sessions")["id"])
+    assert [(each["id"], each["stop_pending"]) for each in client.lines("sessions")] == [(stopped["id"], True)]
