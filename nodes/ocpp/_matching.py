@@ -108,12 +108,14 @@ class Matcher:
         pending = next((each for each in self._connectors.record.pending if each.id == named.transaction_id), None)
         if pending is not None and not named.is_open and pending.began_ms > named.started_ms:
             return True
-        if event.phase is not Phase.STARTED or event.at_ms < last_ms or event.at_ms <= named.started_ms:
+        if event.phase is not Phase.STARTED:
             return False
+        register_wh, start_wh = event.readings[0][1] if event.readings else 0, named.meter_start_wh or 0
+        if event.at_ms < last_ms or event.at_ms <= named.started_ms:  # the clock may stand still, or was set back
+            return not named.is_open and register_wh >= (named.meter_stop_wh or 0) > start_wh
         point = None if event.connector is None else self._connectors.point(event.connector)
         if point is not None and point.id != named.point_id:
             return True
-        register_wh, start_wh = event.readings[0][1] if event.readings else 0, named.meter_start_wh or 0
         if register_wh:  # a start that is repeated, or comes late, has the register of the beginning
             return register_wh > start_wh
         return named.energy_wh > 0 and (not named.is_open or (start_wh == 0 and bool(event.readings)))
@@ -262,6 +264,18 @@ def start_key(report: TransactionReport) -> str | None:
     return hashlib.sha256(report.wording.encode()).hexdigest()[:16] if report.wording else None
 
 
+def follows(session: Session, began_ms: int, start_wh: int | None) -> bool:
+    """Whether a charge of the same connector began after a session. Its time may not show it, because a clock stands still
+    or was set back; a total register does.
+    """
+    before_wh = session.meter_start_wh
+    if before_wh and start_wh is not None and start_wh > before_wh:
+        return True
+    if began_ms == session.started_ms:
+        return not start_wh or start_wh >= (before_wh or 0)
+    return began_ms > session.started_ms
+
+
 def _new_transaction_id(station_id: str, start: TransactionReport, attempt: int) -> str:
     return str(number_for(f"{station_id} {start.wording}" + (f" {attempt}" if attempt else "")))
 
@@ -317,14 +331,14 @@ def _before_end(closed: Session, report: TransactionReport) -> tuple[Transaction
 
 
 def _next_after(session: Session, known: Iterable[Session | None]) -> Session | None:
-    """Return the first charge that began at the point after that one, both by the station's clock and by the order of reports."""
+    """Return the first charge that began at the point after that one, both at the station and in the order of reports."""
     later = [
         each
         for each in known
         if each is not None
         and each.station_id == session.station_id
         and (each.is_open or each.energy_wh)
-        and each.started_ms >= session.started_ms
+        and follows(session, each.started_ms, each.meter_start_wh)
         and _order(each) > _order(session)
     ]
     return min(later, key=_order, default=None)

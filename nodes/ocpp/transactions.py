@@ -15,7 +15,7 @@ from nodes.domain.point import Point
 from nodes.domain.session import Session
 from nodes.domain.station import CardStatus, PendingTransaction, UnassignedCause, canonical_tag
 from nodes.domain.transaction_rules import NOT_RESERVED, gets_window, transaction_of
-from nodes.ocpp._matching import Match, Matcher, start_key
+from nodes.ocpp._matching import Match, Matcher, follows, start_key
 from nodes.ocpp._unassigned import Unassigned
 from nodes.ocpp.authorization import Authorization
 from nodes.ocpp.connectors import Connectors
@@ -265,8 +265,8 @@ class Transactions:
 
     async def _end_earlier(self, point: Point, first: PendingTransaction) -> None:
         """End what must be over when a point's next transaction begins."""
-        former = point.session
-        if former is not None and former.is_open and former.started_ms < first.began_ms:
+        former, start_wh = point.session, first.readings[0][1] if first.readings else None
+        if former is not None and former.is_open and follows(former, first.began_ms, start_wh):
             assert former.station_id is not None and former.transaction_id is not None
             if former.transaction_id != first.id:  # it has ended, and its end is still to be reported
                 over = ReportTransaction(former.station_id, former.transaction_id, ended_ms=first.began_ms)

@@ -494,3 +494,36 @@ async def test_a_cost_of_0_is_sent_only_at_the_end_and_a_huge_multiplier_is_no_r
     assert "totalCost" not in await event(garage, "Started", 0, [{"value": 1_000}], **card("ANA1"))
     assert await event(garage, "Updated", 1, [{"value": 3, "unitOfMeasure": {"multiplier": 10**7}}]) == {}
     assert await event(garage, "Ended", 2, [{"value": 1_000}]) == {"totalCost": 0}
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("set_back_s", [0, 3_600])
+@story
+async def test_the_next_charge_ends_a_forgotten_one_although_the_clock_stands_still_or_was_set_back(garage, set_back_s):
+    box, at_ms = garage.box, garage.place.clock.now_ms()
+    box._time = lambda _ago_s: time_text(at_ms)
+    await box.begin("ANA1", 50_000)
+    await box.meter(53_000)
+    first = box.transaction
+    at_ms -= set_back_s * 1_000
+    assert await box.begin("BIA1", 57_000) == "Accepted"
+    await box.meter(58_000)
+    second, box.transaction = box.transaction, first
+    await box.end(58_500)  # with the register of the moment
+    box.transaction = second
+    await box.end(60_000)
+    assert sorted(await garage.bills()) == [("ana", 7_000), ("bia", 3_000)]
+    assert (await garage.place.point())["session_id"] is None
+
+
+@pytest.mark.parametrize("version", [Version.V2_0_1])
+@story
+async def test_an_id_is_used_again_while_the_clock_stands_still(garage):
+    box, at = garage.box, await garage.later()
+    box._time, box.transaction = lambda _ago_s: at, "1"
+    for card, start_wh, stop_wh in ("ANA1", 50_000, 57_000), ("BIA1", 57_000, 60_000):
+        for _ in range(2):
+            more = {"idToken": {"idToken": card, "type": "Central"}, "evse": {"id": 1}}
+            await box._event("Started", "Authorized", start_wh, 0, **more)
+            await box.end(stop_wh)
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 7_000), ("bia", 3_000)], [])
