@@ -60,6 +60,8 @@ class NodeActor:
         """Whether a point has a charging station at which nothing can be started now."""
         self.why_not_ready: Callable[[Point], str | None] = lambda _point: None
         """Returns why nothing can be started at a point's charging station although it is connected, if so."""
+        self.on_start_repeated: Callable[[Point], None] = lambda _point: None
+        """Called when a driver starts the session that a point already has."""
         self._clock = clock
         self._deadlines = Deadlines(clock)
         self._store = store
@@ -103,6 +105,7 @@ class NodeActor:
             on_point=lambda point_id: self.on_point(point_id),  # noqa: PLW0108 - the index sets it later
             is_offline=lambda point_id: self.is_offline(point_id),  # noqa: PLW0108 - the gateway sets it later
             why_not_ready=lambda point: self.why_not_ready(point),  # noqa: PLW0108 - the gateway sets it later
+            on_start_repeated=lambda point: self.on_start_repeated(point),  # noqa: PLW0108 - the gateway sets it later
         )
         for point_id, point in recovered.points.items():
             point.restored_ms = now_ms  # nobody could charge while the node was down

@@ -63,6 +63,8 @@ class ActorContext:
     """Whether a point has a charging station at which nothing can be started now."""
     why_not_ready: Callable[[Point], str | None] = lambda _point: None
     """Returns why nothing can be started at a point's charging station although it is connected, if so."""
+    on_start_repeated: Callable[[Point], None] = lambda _point: None
+    """Called when a driver starts the session that a point already has."""
 
 
 class PointActor:
@@ -202,7 +204,8 @@ class PointActor:
                 return refusal_answer(UnknownPoint(self.point.id), None)
             return query_answer(action, self.point, self._subject(envelope), self.witness, now_ms)
         assert not is_trip_action(action), "the trip coordinator executes these"
-        if isinstance(action, (PlugIn, StartReservation)) and (refusal := self._station_refusal()) is not None:
+        is_start = isinstance(action, (PlugIn, StartReservation))
+        if is_start and (refusal := self._station_refusal()) is not None:
             return refusal
         decision = decide(envelope.assumed or self.point, action, now_ms)
         if isinstance(decision, Refusal):
@@ -210,6 +213,8 @@ class PointActor:
             if isinstance(decision, (UnknownReservation, UnknownSession)):
                 ended = self._subject(envelope)
             return refused_answer(action, decision, ended, self.witness, now_ms)
+        if is_start and not decision:
+            self._context.on_start_repeated(self.point)
         subject = self._change(decision, now_ms, request.key)
         if isinstance(action, POINT_COMMANDS):
             subject = self.point

@@ -100,6 +100,12 @@ class Connectors:
                 concerned.append(point)
         return concerned
 
+    def on_boot(self) -> None:
+        """Forget that the whole station was unavailable or faulty: some report only their connectors after a restart."""
+        if self.status.get(0) in ("Unavailable", "Faulted"):
+            self.status[0] = "Available"
+            self._faults.pop(0, None)
+
     async def _drop_unused(self, point: Point) -> None:
         """End a session that was started by app, and for which the station waits no longer."""
         session = point.session

@@ -42,6 +42,8 @@ PLUG_IN_S = 180.0
 """How long a driver who starts by app has to plug in. Stations wait one or two minutes (``ConnectionTimeOut``)."""
 QUIET_MS = 10_000
 """A station that connects again needn't boot. One that says nothing for that time is ready to take calls."""
+_REPORT_S = 5.0
+"""How long a station may take to send a state that it was asked for."""
 
 
 class StationGateway:
@@ -83,6 +85,7 @@ class StationGateway:
         self._calls = 0
         self._is_closed = False
         server.why_not_ready = self._why_not_ready
+        server.on_start_repeated = self.instructions.on_start_repeated
 
     def start(self) -> None:
         """Give stations the time to connect, and drivers who had started by app the time to plug in."""
@@ -96,7 +99,12 @@ class StationGateway:
 
     def await_plug_in(self, point: Point, session: Session) -> None:
         """End a session that was started by app unless its station begins it in time."""
-        self.later(PLUG_IN_S, partial(self.drop, point, session))
+        self.later(PLUG_IN_S, partial(self._end_wait, point, session))
+
+    async def _end_wait(self, point: Point, session: Session) -> None:
+        while (left_s := PLUG_IN_S - self.instructions.since_repeated_s(session)) > 0:
+            await self._clock.sleep_s(max(left_s, 1))
+        await self.drop(point, session)
 
     async def drop(self, point: Point, session: Session) -> None:
         """End a session that the station hasn't begun."""
@@ -147,7 +155,10 @@ class StationGateway:
                 return
             is_missing = connector not in actor.status
             if is_missing and await self.outcome(actor.id, actor.dialect.ask_status(connector)) is None:
-                return  # each call without a response delays the others
+                break  # each call without a response delays the others
+        await self._clock.sleep_s(_REPORT_S)
+        if not connection.ended.done():
+            self._states.on_reported(actor.id)
 
     def disconnected(self, station_id: str, connection: Connection) -> None:
         """A connection has ended."""
@@ -223,9 +234,8 @@ class StationGateway:
 
     def on_boot(self, station: Station) -> None:
         """See ``StationHost.on_boot``."""
-        if self.actor(station.id).status.get(0) == "Unavailable":  # as it was for the restart
-            self.actor(station.id).status[0] = "Available"
-            self._states.update_station(station.id)
+        self.actor(station.id).connectors.on_boot()
+        self._states.on_reported(station.id)
         for each in station.connectors:
             if (place := self._connector_of(each.point_id)) is not None and place[0].id == station.id:
                 self._forgotten.on_boot(*place)

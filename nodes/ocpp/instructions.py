@@ -1,11 +1,13 @@
 """What stations have to do when something happens to their points: start, stop, keep a connector, switch it off."""
 
+import math
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.session import Session
 from nodes.ocpp.app_tags import AppTags
 from nodes.ocpp.messages import ACCEPTING, number_for
 from nodes.ocpp.remote_stops import RemoteStops
@@ -17,6 +19,8 @@ if TYPE_CHECKING:
 
 RESERVE_AHEAD_MS = 900_000
 """A station learns of a reservation this long before its start. Until then everybody may charge there."""
+_REPEAT_S = 2.0
+"""A driver's repeated starts reach the station at most that often."""
 
 
 @dataclass(slots=True)
@@ -54,6 +58,8 @@ class Instructions:
         """By point that is being updated: whether it has changed again meanwhile."""
         self._maybe_started: dict[str, str] = {}
         """By point, the last session whose start the station may have received."""
+        self._repeated: dict[str, tuple[str, float]] = {}
+        """By point, the last session that its driver has started again, and the process time of that."""
 
     def on_recovered(self, point_id: str, session_id: str) -> None:
         """An earlier process of the node may have sent the start of a session."""
@@ -67,6 +73,21 @@ class Instructions:
         self._told[point_id] = _Told(is_inoperative, reservation=told.reservation, may_have_forgotten=True)
         self.stops.end_pause(point_id)
         self.update(point_id)
+
+    def on_start_repeated(self, point: Point) -> None:
+        """A driver has started the point's session again. If the station hasn't begun it, it may have stopped waiting."""
+        session, told = point.session, self._told.get(point.id)
+        if session is None or session.station_id is not None or told is None:
+            return
+        if self.since_repeated_s(session) >= _REPEAT_S:
+            self._repeated[point.id] = session.id, self._clock.monotonic_s()
+            told.session_id = None
+            self.update(point.id)
+
+    def since_repeated_s(self, session: Session) -> float:
+        """Return how long ago a session's driver has started it again; infinity if never."""
+        session_id, at_s = self._repeated.get(session.point_id, (None, 0.0))
+        return self._clock.monotonic_s() - at_s if session_id == session.id else math.inf
 
     def on_status(self, point_id: str) -> None:
         """A connector has a new state, so it may be able to keep a reservation now, or be charging after all."""

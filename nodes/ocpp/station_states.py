@@ -44,6 +44,8 @@ class StationStates:
         """Points whose last session takes energy after its end, whatever the connector's state was before."""
         self._recovered: dict[tuple[str, tuple[str, int] | None], StationState | None] = {}
         """The states that an earlier process has left, by point and its connector."""
+        self._unreported: set[str] = set()
+        """Stations of an earlier process that have neither booted nor been asked for their connectors' states."""
         self._writing: set[str] = set()
         self._waiting: set[str] = set()
         """Points whose change is held back."""
@@ -54,6 +56,7 @@ class StationStates:
         """Give the stations of an earlier process the time to connect."""
         for station in self._registry.stations.values():
             if station.last_seen_ms is not None:
+                self._unreported.add(station.id)
                 self.on_disconnected(station.id)
         for point in self._server.points():
             if point.station_state is not None:
@@ -69,6 +72,11 @@ class StationStates:
         if self._awaited.get(station_id) is loss:
             del self._awaited[station_id]
             self.update_station(station_id)
+
+    def on_reported(self, station_id: str) -> None:
+        """A station has booted, or has had the time to report the states that it was asked for."""
+        self._unreported.discard(station_id)
+        self.update_station(station_id)
 
     def on_late_reading(self, point: Point, session_id: str) -> None:
         """A session that has ended at its point has a new reading, or its station has reported its end."""
@@ -135,6 +143,8 @@ class StationStates:
         if point.id in self._flowing:
             return StationState.OCCUPIED
         before = self._recovered.get((point.id, place))
+        if before is StationState.OFFLINE and station_id in self._unreported and connector not in actor.status:
+            return before  # a car may be there
         return _of_connector(actor.status.get(connector), actor.status.get(0), before)
 
 

@@ -138,3 +138,24 @@ def test_a_boot_ends_the_session_unless_the_station_resumes_it(tmp_path: Path, v
         assert (await place.session(session_id))["status"] == ("ACTIVE" if resumes else "COMPLETED")
 
     play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("reply", ["Accepted", "Rejected"])
+def test_a_start_that_its_driver_repeats_reaches_the_station(tmp_path: Path, version: Version, reply: str) -> None:
+    """A station may stop waiting for the car without a word."""
+
+    async def story(place: VirtualSite) -> None:
+        box = await place.box(version)
+        session = await place.ask(PlugIn("bia"))
+        await sleep(170)
+        box.replies[box.start_action] = reply
+        for _ in range(2):
+            await place.ask(PlugIn("bia"), status=200)
+        assert len(box.heard(box.start_action)) == 2
+        await sleep(170)
+        assert (await place.point())["session_id"] == session["id"]
+        await sleep(15)
+        assert (await place.point())["session_id"] is None
+
+    play(tmp_path, story)

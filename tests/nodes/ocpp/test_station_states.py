@@ -74,6 +74,40 @@ def test_a_car_from_before_a_restart_counts_when_the_station_connects_late(tmp_p
     play(tmp_path, story)
 
 
+@pytest.mark.parametrize("status", ["Finishing", None])
+def test_a_point_that_was_offline_at_a_restart_is_not_free_before_its_station_was_asked(
+    tmp_path: Path, status: str | None
+) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await place.box()
+        box.disconnect()
+        await sleep(60)
+        await place.restart()
+        box.connect()
+        await sleep(11)
+        assert box.heard("TriggerMessage")
+        assert await state(place) == OFFLINE
+        if status is not None:
+            await box.shows(status)
+        await sleep(5)
+        assert await state(place) == (FREE if status is None else OCCUPIED)
+
+    play(tmp_path, story)
+
+
+@both_versions
+def test_a_fault_of_the_whole_station_ends_with_its_restart(tmp_path: Path, version: Version) -> None:
+    async def story(place: VirtualSite) -> None:
+        box = await place.box(version)
+        await box.shows("Faulted", 0)
+        await box.boot()
+        assert await state(place) == ("OUTOFORDER", None)
+        await box.shows("Available")
+        assert await state(place) == FREE
+
+    play(tmp_path, story)
+
+
 def test_the_operators_changes_take_effect_at_once(tmp_path: Path) -> None:
     async def story(place: VirtualSite) -> None:
         await place.box()
