@@ -40,6 +40,10 @@ def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
         at_ms = last_ms
     step_wh, rise_wh = _step_limit_wh(session, at_ms - last_ms), register_wh - last_wh
     energy_wh, peak_wh = session.energy_wh, session.meter_peak_wh
+    if (
+        last_wh == 0 and peak_wh is None
+    ):  # after a start at 0, a large value is more likely the total register than energy
+        step_wh = min(step_wh, max(_STEP_WH, _deliverable_wh(session, at_ms - last_ms)))
     is_jump = last_wh == 0 or rise_wh > _deliverable_wh(session, at_ms - last_ms)
     if peak_wh is not None and is_jump and 0 <= register_wh - peak_wh <= step_wh:
         energy_wh, peak_wh = max(0, energy_wh - last_wh) + register_wh - peak_wh, None  # it had not been reset
@@ -107,7 +111,8 @@ def _is_plausible_stop(session: Session, at_ms: int, stop_wh: int) -> bool:
         has_charged = 0 < sampled_wh <= _deliverable_wh(session, at_ms - session.started_ms)
         return stop_wh == start_wh and not has_charged
     shown_wh = session.meter_stop_wh + (session.implausible_wh or 0)
-    if start_wh == 0 and stop_wh >= shown_wh > sampled_wh:
+    is_untimed = at_ms - session.started_ms < _CLOCK_MS and stop_wh <= _CHARGE_WH
+    if start_wh == 0 and stop_wh >= shown_wh > sampled_wh and not is_untimed:
         return False  # the stop is on the scale of the samples, and the start isn't: it had not been read
     if sampled_wh and session.meter_stop_wh == start_wh + sampled_wh:  # the samples are on the scale of the start
         return stop_wh - session.meter_stop_wh <= _step_limit_wh(session, at_ms - _last_ms(session))

@@ -134,6 +134,10 @@ def _suffices(
     is_unread = register_wh in (0, start_wh)
     if stop.at_ms < session.started_ms - _CLOCK_MS and (register_wh <= start_wh or start_wh == 0):
         return False  # it is older than the charge
+    may_be_repeated = any(each.meter_stop_wh == register_wh and _card(stop, each) >= 0 for each in closed)
+    has_just_begun = session.reason is None and stop.at_ms < session.started_ms + _CLOCK_MS
+    if may_be_repeated and has_just_begun and not evidence.end_is_due:
+        return False  # closing it in error would lose its energy; leaving it open loses none
     is_only = session.reason is None and connectors.point(None) is not None
     if evidence.card < 0:  # a card of the same group may stop a charge
         is_of_other = stop.reason == _REFUSED or any(_card(stop, each) > 0 for each in closed)

@@ -191,6 +191,8 @@ class Transactions:
             known = replace(known, reason=None)  # the report with the card may still come: the session stays open
         if len(known.readings) > 1 or is_over:
             await self._report(point, known, report.stop_wh)
+        if is_over and known.next_seq_no is None and counted_wh(known):
+            self._warnings.warn(f"transaction {known.id} is billed from its first sample: its start was not reported")
         return card, None
 
     async def _go_on(

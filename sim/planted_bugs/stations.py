@@ -35,7 +35,7 @@ _numbers = count(1)
 
 @planted_bug("nodes.ocpp._matching:_new_transaction_id", "P11", budget_seeds=50, needs_stations=True)
 def second_session_for_repeated_start(
-    original: Callable[..., str], station_id: str, start: TransactionReport, attempt: int
+    original: Callable[..., str], station_id: str, report: TransactionReport, attempt: int = 0
 ) -> str:
     """A ``StartTransaction`` that a station repeats, because it got no response, begins another session. Reported as
     ``second-session``.

@@ -38,10 +38,8 @@ _ANSWERED_SHARE = 0.7
 """Share of broken connections on which the node has handled the last message. The station sends it again."""
 _WITHOUT_CARD = 3
 """Every third driver has no card."""
-_USED_WH = (20_000, 150_000)
+_USED_WH = (26_000, 150_000)
 """Register of a meter that has counted a few charges. Below that, its readings can't be told from those that count from 0."""
-_BELIEVED_WH = 100_000
-"""After a start at 0, nodes take a first sample up to this for energy if the station's times are unusable (docs/billing.md)."""
 
 
 class VirtualStations:
@@ -115,7 +113,7 @@ class VirtualStations:
             register_wh = rng.choice((0, rng.randint(1, 50_000_000)))
             quirks = self._draw_quirks(place, is_201=is_201)
             if any(each.counts_from_zero for each in quirks):
-                register_wh += rng.randint(*_USED_WH) + (_BELIEVED_WH if Quirk.START_FROM_ZERO in quirks else 0)
+                register_wh += rng.randint(*_USED_WH)
             model = Model(place.id, len(place.points), place.points[0].max_power_w, register_wh, quirks=quirks)
             skew_ms = 1000 * self._settings.clock_skew_s.draw(rng)
             clock = VirtualClock(self._loop, client.start_ms, rng, skew_ms=skew_ms)

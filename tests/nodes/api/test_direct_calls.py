@@ -151,7 +151,7 @@ async def test_unusual_and_invalid_requests_are_answered_alike(tmp_path: Path, m
 async def test_callers_are_authenticated_alike(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     ring = Ring(tmp_path / "keys.json")
     ana, reader, operator = (
-        ring.bearer(role, "ana", age_s=600)  # the nodes' time has stood still since these tests were loaded
+        ring.bearer(role, "ana", age_s=int(time.time()) - NOW_MS // 1000 + 1)  # the nodes' time stands still
         for role in ("driver", "reader", "operator")
     )
     async with pair(tmp_path, monkeypatch, ring) as both:

@@ -148,7 +148,7 @@ async def test_a_reservation_at_another_server_is_forwarded(tmp_path: Path) -> N
         {"potencia_maxima": "nan"},
         {"preco_kwh": -0.5},
         {"nome": ""},
-        {"nome": "x" * 10_000},
+        {"nome": "x" * 8_000},
         {"tipo_conector": ""},
     ],
 )

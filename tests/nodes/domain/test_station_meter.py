@@ -98,6 +98,11 @@ def test_without_a_stop_the_samples_count_on_their_own_scale(start_wh, samples_w
     assert session_of(charged(start_wh, counting(samples_wh, NIGHT), None)).energy_wh == billed_wh
 
 
+@pytest.mark.parametrize(("stop_wh", "billed_wh"), [(None, 8_000), (9_000, 9_000), (79_000, 79_000)])
+def test_a_large_first_sample_without_usable_times_is_billed_only_if_the_stop_confirms_it(stop_wh, billed_wh):
+    assert session_of(charged(0, counting(70_000), stop_wh, step_minutes=0)).energy_wh == billed_wh
+
+
 def test_a_register_that_is_reset_during_the_charge_counts_on():
     assert session_of(charged(312_000, [313_000, 314_000, 500, 1_500], 2_000)).energy_wh == 4_000
 

@@ -367,6 +367,19 @@ async def test_a_charge_whose_start_was_lost_is_shown_until_its_stop_names_the_c
     assert garage.unassigned() == [("no-charge", 2_000)]
     await garage.stop(4_711, 3_500, idTag="ANA1")
     assert (await garage.bills(), garage.unassigned()) == ([("ana", 2_500)], [])
+    assert garage.place.warning() == "transaction 4711 is billed from its first sample: its start was not reported"
+
+
+@pytest.mark.parametrize("start_wh", [1_000, 700_000])
+@story
+async def test_a_stop_that_is_repeated_after_the_next_start_without_a_usable_time_ends_nothing(garage, start_wh):
+    await garage.one_connector()
+    await garage.start("ANA1", start_wh)
+    stop = await garage.stop(1, start_wh + 2_000, timestamp="1970-01-01T00:20:00Z")
+    await garage.start("BIA1", start_wh + 2_000)
+    await garage.box.call("StopTransaction", **stop)
+    await garage.stop(1, start_wh + 5_000)
+    assert await garage.bills() == [("ana", 2_000), ("bia", 3_000)]
 
 
 @pytest.mark.parametrize("version", VERSIONS)

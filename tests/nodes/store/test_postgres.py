@@ -222,14 +222,22 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
         store_at(url, "server2").open(NOW)
 
 
-AS_SCHEMA_5 = "alter table station drop lenient; alter table card drop concurrent; update node set schema_version = 5;"
+AS_SCHEMA_6 = """
+    alter table station drop unassigned, drop app_tags;
+    alter table session drop start_key;
+    alter table charging_point drop station_state;
+    update node set schema_version = 6;"""
+AS_SCHEMA_5 = f"""{AS_SCHEMA_6}
+    alter table station drop lenient;
+    alter table card drop concurrent;
+    update node set schema_version = 5;"""
 AS_SCHEMA_4 = f"""{AS_SCHEMA_5}
     alter table station drop certificate_name, drop pending, drop inoperative;
     alter table card drop is_deleted, drop deletions;
     update node set schema_version = 4;"""
 
 
-@pytest.mark.parametrize("as_older", [AS_SCHEMA_4, AS_SCHEMA_5], ids=["4", "5"])
+@pytest.mark.parametrize("as_older", [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6], ids=["4", "5", "6"])
 async def test_stations_and_cards_of_older_schemas_stay_as_they_are(
     postgres_server: Postgres, url: URL, as_older: str
 ) -> None:

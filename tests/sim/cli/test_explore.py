@@ -1,6 +1,7 @@
 """``recarga explore``: what it prints for people and programs, what it leaves, its exit codes."""
 
 import json
+import re
 import signal
 from collections.abc import Iterator
 from pathlib import Path
@@ -40,7 +41,7 @@ def test_seeds_that_keep_their_promises(tiny: Path, tmp_path: Path) -> None:
     assert "x real time per CPU-second" in sums[1]
     assert sums[2].startswith("12 views agreed with their owners after ")
     assert sums[3].startswith("36 vehicles, ")
-    assert " crashes, " in sums[4]
+    assert re.match(r"\d+ crash(es)?, \d+ partitions?; ", sums[4])
     assert [path.name for path in tmp_path.iterdir()] == ["tiny.yaml"]
 
 

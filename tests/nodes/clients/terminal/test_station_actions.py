@@ -1,5 +1,7 @@
 """The pane of charging stations driven by keys, with a simulated station."""
 
+import re
+
 import pytest
 from textual.widgets import Select
 
@@ -88,4 +90,5 @@ async def test_a_driver_sees_which_station_measures(nodes: Nodes) -> None:
             await terminal.press("2")
             await terminal.until(lambda: terminal.app.state.sessions, "charging")
             await terminal.press("enter")
-            await terminal.shows("measured by station EVAS", "0.01 kWh")
+            await terminal.shows("measured by station EVAS")
+            await terminal.until(lambda: re.search(r"(?!0\.00)\d\.\d\d kWh ·", terminal.text), "energy")
