@@ -12,12 +12,12 @@ from typing import Annotated, Any
 
 import typer
 
+from nodes._redaction import is_http_url, redacted_url
 from nodes.auth import commands as auth_commands
 from nodes.auth.permissions import LegacyApi
 from nodes.command_line import Json, checked_node_id, errors, say
 from nodes.config import Metering, NodeConfig, Strategy
 from nodes.errors import ConfigError
-from nodes.redaction import is_http_url, redacted_url
 from nodes.store import commands as store_commands
 from nodes.util.logs import LogFormat, set_up
 

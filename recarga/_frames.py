@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any, Literal, TypeAlias, overload
 
 from recarga._errors import Error
+from sim._wording import numeral
 from sim.report.row_tables import ROW_TABLES
-from sim.wording import numeral
 
 Library: TypeAlias = Literal["pandas", "polars", "plain"]
 Columns: TypeAlias = Mapping[str, list[Any]]

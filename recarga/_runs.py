@@ -17,6 +17,7 @@ from recarga._frames import Library, read_frame
 from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._scenarios import ScenarioLike, overrides, scenario_file
+from sim._wording import count
 from sim.measure.vehicle_outcomes import Service
 from sim.report.audited import audit_and_report
 from sim.report.files import read_report
@@ -24,7 +25,6 @@ from sim.report.row_tables import ROW_TABLES, write_requests, write_row_tables
 from sim.report.verdict import energy_words, served_words
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
-from sim.wording import count
 
 if TYPE_CHECKING:
     from sim.report.model import Note, Report

@@ -19,13 +19,13 @@ from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._runs import TemporaryFolder
 from recarga._scenarios import ScenarioLike, plain, scenario_file
+from sim._wording import count
 from sim.experiments.measuring import MEASURES
 from sim.experiments.page import HTML_FILE
 from sim.experiments.running import OnProgress
 from sim.experiments.schedule import Schedule
 from sim.experiments.sweeping import SweepInterrupted, SweepPlan, cores, settings_of
 from sim.scenario.sweep import Sweep as SweepSettings
-from sim.wording import count
 
 if TYPE_CHECKING:
     from sim.experiments.model import CellRow, SweepReport

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Annotated, Any, NoReturn
 
 import typer
 
+from nodes._redaction import redacted
 from nodes.auth.algorithm import Algorithm
 from nodes.command_line import checked_node_id
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError
 from nodes.principal import SIGNED_IN, Role
-from nodes.redaction import redacted
 
 if TYPE_CHECKING:
     from nodes.auth.revocations import Revocation

@@ -5,6 +5,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from nodes._redaction import is_http_url, redacted, redacted_url
 from nodes.auth.algorithm import Algorithm
 from nodes.auth.key_file import KeyFile, write_key_file
 from nodes.auth.keys import new_key
@@ -14,7 +15,6 @@ from nodes.domain.ids import is_node_id, point_id
 from nodes.errors import ConfigError
 from nodes.points import read_points
 from nodes.principal import SIGNED_IN, Role
-from nodes.redaction import is_http_url, redacted, redacted_url
 from nodes.util.clocks import LiveClock
 from nodes.util.process import stop_signals
 

@@ -12,6 +12,7 @@ import aiohttp
 import orjson
 from yarl import URL
 
+from nodes._redaction import redacted_url
 from nodes.clients.errors import (
     OUTCOME_UNKNOWN,
     TEMPORARY_STATUSES,
@@ -23,7 +24,6 @@ from nodes.clients.errors import (
     Unreachable,
     problem_from,
 )
-from nodes.redaction import redacted_url
 from nodes.version import VERSION
 
 Query = Mapping[str, str | int | float | bool | None]

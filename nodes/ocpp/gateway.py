@@ -21,15 +21,15 @@ from nodes.domain.point import Point, StationState
 from nodes.domain.session import Session
 from nodes.domain.station import Registration, Station, canonical_tag
 from nodes.errors import NodeBusy, RequestError, StoreError
-from nodes.ocpp.app_tags import AppTags
+from nodes.ocpp._app_tags import AppTags
+from nodes.ocpp._forgotten_charges import ForgottenCharges
+from nodes.ocpp._instructions import RESERVE_AHEAD_MS, Instructions
+from nodes.ocpp._station_states import StationStates
 from nodes.ocpp.connection import Connection, Disconnected, Link, TryLater
-from nodes.ocpp.forgotten_charges import ForgottenCharges
-from nodes.ocpp.instructions import RESERVE_AHEAD_MS, Instructions
 from nodes.ocpp.messages import ACCEPTING, Call, Dialect, status_in
 from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.schemas import CallFailed, Json, Version
 from nodes.ocpp.station import StationActor
-from nodes.ocpp.station_states import StationStates
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
 from nodes.ports import Clock, Store

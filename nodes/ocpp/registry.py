@@ -159,7 +159,7 @@ class StationRegistry:
     async def card_of(self, driver_id: str, chars_max: int = 36) -> Card:
         """Return a card with which the driver may charge, and whose identifier has at most that length.
 
-        For a driver who has none it is a new, random one. That isn't stored here: see ``nodes.ocpp.app_tags``.
+        For a driver who has none it is a new, random one. That isn't stored here: see ``nodes.ocpp._app_tags``.
         """
         now_ms = self._clock.now_ms()
         if (id_tag := self._by_driver.get(driver_id)) is not None:

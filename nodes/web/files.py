@@ -22,9 +22,9 @@ from starlette.requests import Request
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
+from nodes._redaction import redacted_url
 from nodes.errors import ConfigError
 from nodes.problem_types import PROBLEM_TYPES
-from nodes.redaction import redacted_url
 from nodes.util.http_headers import accepts_gzip, is_unmodified
 from nodes.web.modules import join_modules
 

@@ -7,11 +7,11 @@ from urllib.parse import urlsplit
 
 from starlette.types import ASGIApp
 
+from nodes._redaction import is_http_url, redacted_url
 from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
 from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
-from nodes.redaction import is_http_url, redacted_url
 from nodes.util.process import is_loopback, stop_signals
 from nodes.web.proxy import Proxy, Upstream, create_proxy
 

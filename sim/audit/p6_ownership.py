@@ -6,6 +6,7 @@ existed. (P2 and P5 check the owner itself.)
 
 from collections.abc import Iterable, Iterator
 
+from sim._wording import count
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.history import TOLD, Operation
@@ -13,7 +14,6 @@ from sim.audit.rows import ReservationRow, SessionRow
 from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
-from sim.wording import count
 
 
 def check_ownership(evidence: AuditInput, findings: Findings) -> None:

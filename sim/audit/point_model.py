@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from itertools import islice
 
+from sim._wording import count
 from sim.audit.point_prices import wrong_prices
 from sim.audit.rows import (
     BLOCKING,
@@ -20,7 +21,6 @@ from sim.audit.rows import (
 )
 from sim.audit.violation_story import civil, span
 from sim.audit.windows import Windows
-from sim.wording import count
 
 SETTLED_WITHIN_MS = 86_400_000
 """How long after a session's end a reading may complete its bill."""

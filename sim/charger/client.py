@@ -21,7 +21,7 @@ from websockets.exceptions import (
 )
 from websockets.typing import Subprotocol
 
-from nodes.redaction import redacted_url
+from nodes._redaction import redacted_url
 from sim.charger.station import ABNORMAL_CLOSURE, Station
 from sim.errors import LaboratoryError
 

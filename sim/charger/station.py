@@ -7,13 +7,13 @@ from typing import Any
 
 from nodes.ocpp.connection import Connection, Link
 from nodes.ports import Clock
+from sim.charger._firmware import Firmware
 from sim.charger.cards import Cards
 from sim.charger.charging import Charging
 from sim.charger.configuration import Configuration
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect
 from sim.charger.energy import Vehicle
-from sim.charger.firmware import Firmware
 from sim.charger.memory import Charge, Memory
 from sim.charger.statuses import Statuses
 from sim.charger.timers import Timers

@@ -10,8 +10,8 @@ from functools import partial
 from nodes.ocpp.connection import Connection, Disconnected, Link
 from nodes.ocpp.schemas import CallFailed, ErrorCode
 from nodes.ports import Clock
+from sim.charger._firmware import FirmwareLink
 from sim.charger.dialect import Call, Dialect
-from sim.charger.firmware import FirmwareLink
 from sim.charger.memory import Json, Memory, StoredMessage, Transaction
 from sim.charger.timers import Timers
 

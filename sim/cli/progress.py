@@ -17,8 +17,8 @@ from rich.progress import (
     TimeRemainingColumn,
 )
 
+from sim._wording import count
 from sim.cli.terminal import console, say
-from sim.wording import count
 
 if TYPE_CHECKING:
     from sim.experiments.replication import Result, Task

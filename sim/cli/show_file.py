@@ -43,9 +43,9 @@ def show_file(path: Path, changes: list[str], *, json: bool) -> None:
 
 def _kind_of(path: Path) -> _Kind:
     """Recognise a file by its keys or columns."""
+    from nodes.documents._workbooks import is_workbook
     from nodes.documents.table_json import is_json
     from nodes.documents.tables import encoding_of, read_content
-    from nodes.documents.workbooks import is_workbook
 
     content = read_content(str(path))
     if is_workbook(content):
@@ -74,8 +74,8 @@ def _json_keys(text: str) -> set[str]:
 
 def _kind_of_workbook(path: Path) -> _Kind:
     """Recognise a workbook by all its sheets; sessions come first. Raises ``DocumentError``."""
+    from nodes.documents._workbooks import tables_in
     from nodes.documents.tables import read_content
-    from nodes.documents.workbooks import tables_in
     from nodes.points.source import has_places
     from sim.fleet.session_columns import has_sessions
     from sim.scenario.schema import ReplayColumns

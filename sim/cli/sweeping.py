@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from rich.table import Table
 from rich.text import Text
 
+from sim._wording import flow_text
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
 from sim.experiments.figures import format_estimate, format_range
@@ -17,7 +18,6 @@ from sim.experiments.running import OnProgress
 from sim.experiments.schedule import Schedule
 from sim.experiments.sweeping import PlayedSweep, SweepInterrupted, SweepPlan, cores, settings_of
 from sim.report.wording import listed
-from sim.wording import flow_text
 
 __all__ = ["Sweeping", "cores", "settings_of"]
 

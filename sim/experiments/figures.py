@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from markupsafe import Markup
 
 from nodes.domain.tariff import minor_digits
+from sim._wording import count, flow_text, numeral, percent
 from sim.experiments.measuring import KWH_PER_HOUR, MILLISECONDS, MINOR_PER_HOUR, PER_HOUR, SECONDS, SHARE, Measure
 from sim.experiments.model import CellRow, Interval
 from sim.report.figures.canvas import Scale, Size, element, figure_svg, joined, line, number, round_ticks, text
 from sim.report.wording import NOTHING, milliseconds, share
-from sim.wording import count, flow_text, numeral, percent
 
 _KEY_WIDTH, _KEY_HEIGHT = 36, 18
 

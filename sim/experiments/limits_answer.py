@@ -4,11 +4,11 @@ import re
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 
+from sim._wording import numeral, power
 from sim.experiments.model import AxisRow, CellRow, Interval
 from sim.report.wording import listed
 from sim.scenario.limits import parse_limit
 from sim.scenario.schema import Scenario
-from sim.wording import numeral, power
 
 _COUNTED = ("chargers", "nodes", "points", "vehicles")
 """First words of settings that are numbers of things: ``7 chargers``, but ``rate per h 7``."""

@@ -15,9 +15,9 @@ from sim.measure.points import use_by_point
 from sim.measure.recording import Recording
 from sim.measure.vehicle_outcomes import SERVED
 from sim.report.run_files import RunFiles, read_run_files
+from sim.scenario._visits import follows_the_clock
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
-from sim.scenario.visits import follows_the_clock
 from sim.statistics.samples import Histogram, mser5
 
 SHARE, SECONDS, MILLISECONDS, PER_HOUR, KWH_PER_HOUR = "share", "s", "ms", "per_h", "kwh_per_h"

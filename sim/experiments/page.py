@@ -15,6 +15,7 @@ from jinja2 import Environment, FunctionLoader, StrictUndefined
 from markupsafe import Markup
 from pydantic import TypeAdapter
 
+from sim._wording import flow_text, percent
 from sim.errors import ExperimentError
 from sim.experiments.figures import Series, format_difference, format_estimate, format_range, key, sweep_figure
 from sim.experiments.grid import yaml_text
@@ -24,7 +25,6 @@ from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
 from sim.report import wording
 from sim.report.tables import write_csv
-from sim.wording import flow_text, percent
 
 SERIES_MAX = 6
 """Curves in a chart. More can't be told apart; the table has them."""

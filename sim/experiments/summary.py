@@ -10,6 +10,7 @@ from statistics import fmean
 from typing import Any
 
 from nodes.version import VERSION
+from sim._wording import flow_text, listed, share
 from sim.experiments.grid import Axis
 from sim.experiments.limits_answer import axis_title, limits_answer, setting_name
 from sim.experiments.measuring import REVENUE, UNDECIDED, UNDECIDED_MAX, Measure
@@ -30,7 +31,6 @@ from sim.report.model import Note
 from sim.report.wording import count, duration
 from sim.scenario.schema import Scenario
 from sim.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
-from sim.wording import flow_text, listed, share
 
 _LATER_ENERGY_MAX = 1 / 3
 """Share of the energy that may be delivered after the measured time without a warning."""

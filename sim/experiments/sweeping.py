@@ -12,6 +12,7 @@ from pathlib import Path
 import orjson
 
 from nodes.documents import Plain
+from sim._wording import numeral
 from sim.errors import BadSweep
 from sim.experiments.engines import engine_of
 from sim.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
@@ -28,7 +29,6 @@ from sim.scenario.modes import warnings_without_nodes, without_effect
 from sim.scenario.overridden import overriding
 from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
-from sim.wording import numeral
 
 Warn = Callable[[Iterable[str]], None]
 Display = Callable[[Schedule, int], AbstractContextManager[OnProgress]]

@@ -21,7 +21,7 @@ import orjson
 from sim.audit import audit
 from sim.child_python import child_environment, module_command
 from sim.errors import ExperimentError, LaboratoryError
-from sim.experiments.margins import margins_of
+from sim.experiments._margins import margins_of
 from sim.experiments.measuring import Measured, measure, records_of
 from sim.experiments.replication import Result, Task
 from sim.measure.recording import SharedReading

@@ -13,11 +13,11 @@ from typing import IO, Self
 
 import orjson
 
+from sim._wording import figure
 from sim.child_python import child_environment, module_command
 from sim.errors import ExploreError, WorkerDied
 from sim.explore.outcome import SeedOutcome
 from sim.explore.task import Task
-from sim.wording import figure
 
 _STDERR_LINES = 12
 """Lines of a dead worker's stderr that its error shows."""

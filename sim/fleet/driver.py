@@ -9,14 +9,14 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.request import Request
+from sim.fleet._giving_up import reason_to_give_up
 from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
-from sim.fleet.giving_up import reason_to_give_up
 from sim.fleet.plan import Plan
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.target import PointSearch
 from sim.history import Json
+from sim.scenario._visits import TERMS_BY_ERROR
 from sim.scenario.vehicle_class import VehicleClass
-from sim.scenario.visits import TERMS_BY_ERROR
 
 _RETRY_S = 0.2
 """First pause before a retry, in wall-clock seconds; exponential backoff with jitter."""

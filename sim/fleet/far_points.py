@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator, Sequence
 
+from sim._wording import count
 from sim.fleet.generated_points import Place
 from sim.scenario.schema import Area
-from sim.wording import count
 
 
 def far_points_warnings(area: Area, look_radius_m: float, places: Sequence[Place]) -> Iterator[str]:

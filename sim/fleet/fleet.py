@@ -24,8 +24,8 @@ from sim.fleet.recorded_sessions import (
     stations_of,
 )
 from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
+from sim.scenario._visits import VisitBounds
 from sim.scenario.schema import Scenario
-from sim.scenario.visits import VisitBounds
 
 if TYPE_CHECKING:
     from sim.fleet.client import FleetClient

@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from sim._wording import duration, numeral, percent
 from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.staleness import Staleness
-from sim.wording import duration, numeral, percent
 
 _NAMES = {
     "broker_crash": "crash of the broker",

@@ -222,7 +222,7 @@ def stop_before_hang_up_dropped(original: Callable[..., None], connection: Conne
     original(connection, keeps_calls=False)
 
 
-@planted_bug("nodes.ocpp.forgotten_charges:_is_forgotten", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.ocpp._forgotten_charges:_is_forgotten", "P11", budget_seeds=50, needs_stations=True)
 def forgotten_charge_blocks_point(original: Callable[..., bool], doubt: Any) -> bool:
     """A session whose station never reports its end (``no-stop``, ``forgets-charge``) lasts until its window is over.
     Reported as ``point-blocked``.
@@ -230,7 +230,7 @@ def forgotten_charge_blocks_point(original: Callable[..., bool], doubt: Any) -> 
     return False
 
 
-@planted_bug("nodes.ocpp.remote_stops:_needs_stop", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.ocpp._remote_stops:_needs_stop", "P11", budget_seeds=50, needs_stations=True)
 def stop_sent_once(original: Callable[..., bool], stop: Any, status: str | None) -> bool:
     """A remote stop that fails, is rejected or has no effect is never repeated. Reported as ``stop-not-repeated``."""
     return not stop.attempts

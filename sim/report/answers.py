@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
+from sim._wording import numeral
 from sim.measure.columns import Tally
 from sim.measure.drivers import UNFINISHED, Slot
 from sim.measure.latency import ALL
@@ -25,7 +26,6 @@ from sim.report.wording import (
     wait_words,
     whole,
 )
-from sim.wording import numeral
 
 OUTCOMES: Mapping[str, str] = {
     "served": "charged",

@@ -29,9 +29,9 @@ from sim.measure.run_metadata import INVALID, VIRTUAL, generator_health
 from sim.measure.simulated_latency import has_fixed_latency
 from sim.measure.staleness import refused_by_view, staleness, staleness_figures
 from sim.measure.timeline import heatmap, timeline
-from sim.report.mode_notes import ignored_in_run
+from sim.report._mode_notes import ignored_in_run
+from sim.report._notes import notes_of
 from sim.report.model import SCHEMA_VERSION, Report, Run
-from sim.report.notes import notes_of
 from sim.report.random_day import sweep_command, vehicles_expected
 from sim.report.run_files import RunFiles, read_run_files
 from sim.report.verdict import explain, explain_model, judge, promises_from

@@ -7,12 +7,12 @@ from typing import Any
 import orjson
 from pydantic import BaseModel, ConfigDict
 
+from sim._wording import percent
 from sim.measure.columns import Tally
 from sim.measure.limits import LimitVerdict
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS, GeneratorHealth
 from sim.measure.vehicle_outcomes import Service
 from sim.report.wording import count, figure, listed, sentence, share, times, wait_words
-from sim.wording import percent
 
 _TITLES = ("title", "message", "text", "summary", "check")
 _STORIES = ("story", "lines", "steps")

@@ -1,4 +1,4 @@
-"""The report's glossary, explanations of errors, times and money; and the figures of ``sim.wording``."""
+"""The report's glossary, explanations of errors, times and money; and the figures of ``sim._wording``."""
 
 import re
 from collections.abc import Mapping
@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta, tzinfo
 
 from nodes.domain.tariff import minor_digits
 from nodes.problem_types import PROBLEM_TYPES
-from sim.wording import (
+from sim._wording import (
     NOTHING,
     count,
     decimal,

@@ -15,10 +15,10 @@ from nodes.domain.ids import owner_of
 from nodes.request import ReadPoint, Request
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
+from sim.fleet._pooled_client import PooledClient
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
-from sim.fleet.pooled_client import PooledClient
 from sim.history import HistoryWriter
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress, Progress

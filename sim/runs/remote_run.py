@@ -9,7 +9,7 @@ import orjson
 
 from nodes.documents import DocumentError
 from nodes.points import read_points_file
-from sim.runs.leftovers import give_back
+from sim.runs._leftovers import give_back
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder

@@ -9,11 +9,11 @@ from pydantic import BaseModel
 
 from nodes.documents import DocumentError
 from nodes.documents.problems import Problem
+from sim._wording import listed, numeral
 from sim.scenario.faults import LOCAL_KINDS
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Client, Scenario
 from sim.scenario.virtual import Virtual
-from sim.wording import listed, numeral
 
 _ONLY_VIRTUAL = "happens in virtual runs only"
 _NO_REMOTE_FAULTS = "a remote run injects no faults: it has no control over the nodes"

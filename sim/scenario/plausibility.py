@@ -4,9 +4,9 @@ from collections.abc import Iterator
 
 from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
+from sim._wording import count, numeral
 from sim.scenario.limits import SCALARS, Comparison, Figure, Number
 from sim.scenario.schema import Scenario
-from sim.wording import count, numeral
 
 _SHORT_S = 60
 """Durations below this are mostly minutes or hours."""

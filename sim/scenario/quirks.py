@@ -1,4 +1,4 @@
-"""Names of the quirks of real stations' firmware, for scenarios and ``recarga charger``. ``sim.charger.firmware`` plays them."""
+"""Names of the quirks of real stations' firmware, for scenarios and ``recarga charger``. ``sim.charger._firmware`` plays them."""
 
 from collections.abc import Iterable
 from enum import StrEnum

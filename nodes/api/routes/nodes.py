@@ -16,7 +16,7 @@ from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.fields import NodeId, PointId
 from nodes.api.schemas.requests import PingBody
 from nodes.api.schemas.responses import NodeList, RemovedAnswer
-from nodes.cluster.event_reader import read_events
+from nodes.cluster._event_reader import read_events
 from nodes.cluster.event_stream import EVENTS_MISSED, NextItem, StreamItem, resume_ver
 from nodes.config import Limits
 from nodes.node import Node

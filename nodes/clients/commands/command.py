@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Any, Concatenate, NoReturn, ParamSp
 
 import typer
 
+from nodes._redaction import redacted
 from nodes.clients.errors import (
     OUTCOME_UNKNOWN,
     PROBLEM_PREFIX,
@@ -30,7 +31,6 @@ from nodes.clients.errors import (
 from nodes.clients.input import parse_thousandths, resolve_driver
 from nodes.clients.output import LANGUAGES, Localizer, json_line, language_of_user, plain
 from nodes.clients.times import now_ms
-from nodes.redaction import redacted
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network

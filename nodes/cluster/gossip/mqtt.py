@@ -7,12 +7,12 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from nodes.cluster.gossip.broker_refusals import RefusalTracker
+from nodes._redaction import redacted_url
+from nodes.cluster.gossip._broker_refusals import RefusalTracker
 from nodes.cluster.gossip.mqtt_connection import LoginRefused, MqttConnection, MqttError
 from nodes.config import Limits
 from nodes.errors import BusError, ConfigError
 from nodes.ports import BrokerRefusal, BusListener, Clock, Message, Rng
-from nodes.redaction import redacted_url
 from nodes.util.tasks import end
 
 _PORTS = {"mqtt": 1883, "mqtts": 8883}

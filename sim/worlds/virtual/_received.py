@@ -12,7 +12,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from nodes.actors.answers import POINT_COMMANDS
-from nodes.cluster.event_reader import read_events
+from nodes.cluster._event_reader import read_events
 from nodes.cluster.event_stream import StreamItem
 from nodes.domain.ids import is_trip_id, point_of
 from nodes.node import Node

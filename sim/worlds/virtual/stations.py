@@ -21,11 +21,11 @@ from sim.fleet.station_drivers import StationDriver, StationDrivers
 from sim.history import Json
 from sim.scenario.quirks import Quirk
 from sim.scenario.schema import Scenario
+from sim.worlds.virtual._station_watch import StationWatch
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.network import Network
 from sim.worlds.virtual.station_connections import StationConnections
-from sim.worlds.virtual.station_watch import StationWatch
 
 _REGISTER_S = 5.0
 """How long the operator waits for a response before asking again."""

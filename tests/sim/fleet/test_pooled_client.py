@@ -5,8 +5,8 @@ from dataclasses import fields
 
 from nodes.records import Answer
 from nodes.request import ReadPoint, Request
+from sim.fleet._pooled_client import PooledClient
 from sim.fleet.client import FleetClient, Identity
-from sim.fleet.pooled_client import PooledClient
 from tests.sim.fleet.examples import scenario
 from tests.sim.fleet.scripted_city import ScriptedCity
 

@@ -11,8 +11,8 @@ import pytest
 
 from nodes.clients.objects import KnownNode
 from nodes.clients.output import Localizer
-from nodes.cluster.gossip import broker_refusals, mqtt
-from nodes.cluster.gossip.broker_refusals import RefusalTracker
+from nodes.cluster.gossip import _broker_refusals, mqtt
+from nodes.cluster.gossip._broker_refusals import RefusalTracker
 from nodes.cluster.gossip.embedded_broker import EmbeddedBroker
 from nodes.config import Limits
 from nodes.ports import Message
@@ -49,7 +49,7 @@ async def shown(client: Client) -> tuple[Any, list[str]]:
 
 
 def warnings(caplog: pytest.LogCaptureFixture) -> list[str]:
-    own = [each for each in caplog.records if each.name == broker_refusals.__name__]
+    own = [each for each in caplog.records if each.name == _broker_refusals.__name__]
     return [each.getMessage() for each in own if each.levelno >= logging.WARNING]
 
 
@@ -101,7 +101,7 @@ async def test_an_access_list_of_mosquitto_that_forbids_everything(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Mosquitto acknowledges the subscriptions and messages all the same."""
-    monkeypatch.setattr(broker_refusals, "_ECHO_S", 0.1)
+    monkeypatch.setattr(_broker_refusals, "_ECHO_S", 0.1)
     mosquitto, acl, config = new_broker("mosquitto", tmp_path), tmp_path / "acl", tmp_path / "mosquitto.conf"
     acl.write_text("topic read nothing\n")
     config.write_text(f"{config.read_text()}acl_file {acl}\n")

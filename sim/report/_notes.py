@@ -1,10 +1,10 @@
 """The notes at the head of a report: which limits and defaults changed the run's answer, and the keys that change them."""
 
+from sim.report._default_notes import default_notes
 from sim.report._input_notes import input_notes
-from sim.report.default_notes import default_notes
-from sim.report.mode_notes import mode_notes
+from sim.report._mode_notes import mode_notes
+from sim.report._price_notes import price_notes
 from sim.report.model import Note
-from sim.report.price_notes import price_notes
 from sim.report.run_files import RunFiles
 
 

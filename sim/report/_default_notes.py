@@ -8,13 +8,13 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from operator import attrgetter
 
+from sim._wording import numeral
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import count, duration, money, power, share
+from sim.scenario._visits import follows_the_clock
 from sim.scenario.schema import Scenario, Time
 from sim.scenario.vehicle_class import VehicleClass
-from sim.scenario.visits import follows_the_clock
-from sim.wording import numeral
 
 _TERMS = {
     "max_window_s": "wanted to stay longer than the points' terms allow",

@@ -9,8 +9,8 @@ from collections import deque
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from sim.charger._firmware import BROKEN_JSON
 from sim.charger.connector import Connector, Status
-from sim.charger.firmware import BROKEN_JSON
 from sim.charger.memory import Charge
 from sim.charger.station import Station
 from sim.fleet.city import CityStation

@@ -8,9 +8,9 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
-from nodes.ocpp.app_tags import AppTags
+from nodes.ocpp._app_tags import AppTags
+from nodes.ocpp._remote_stops import RemoteStops
 from nodes.ocpp.messages import ACCEPTING, number_for
-from nodes.ocpp.remote_stops import RemoteStops
 from nodes.ocpp.station import StationActor
 from nodes.ports import Clock, Timer
 

@@ -2,13 +2,13 @@
 
 from collections.abc import Iterator
 
+from sim._wording import count, duration, sentence, share
 from sim.measure.columns import Outcome
 from sim.measure.intervals import length
 from sim.measure.run_metadata import connection_wait_words
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.scenario.modes import ignored_keys, ignored_without_nodes, ignored_words, is_of_clocks
-from sim.wording import count, duration, sentence, share
 
 _LATENCIES = ("latency_ms", "sent_latency_ms")
 _UNDECIDED_COUNTS = ("goodput", "unavailable", "unknown")

@@ -17,7 +17,7 @@ from nodes.documents.tables import (
     time_zone,
 )
 from nodes.points.context import Notes
-from sim.fleet.session_cells import Flaw, SessionCells
+from sim.fleet._session_cells import Flaw, SessionCells
 from sim.fleet.session_columns import TIME_OF_DAY, Meaning, SessionFormat
 from sim.scenario.schema import Replay
 
