@@ -72,8 +72,10 @@ class ForgottenCharges:
 
     def on_started(self, actor: StationActor, connector: int, point: Point) -> None:
         """A transaction has begun. If it is from the backlog, the connector's state is newer."""
-        is_backlog = point.session is not None and actor.cards.may_be_backlog(point.session.started_ms)
-        if is_backlog and actor.status.get(connector) == "Available":
+        if point.session is None or actor.status.get(connector) != "Available":
+            return
+        has_no_time = point.session.started_ms == actor.reported_ms  # its clock is wrong, so the arrival counts
+        if actor.cards.may_be_backlog(0 if has_no_time else point.session.started_ms):
             self._doubt(actor, connector, point, "Available")
 
     def _doubt(self, actor: StationActor, connector: int, point: Point, status: str | None) -> None:

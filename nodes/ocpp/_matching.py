@@ -13,7 +13,7 @@ from nodes.domain.point import Point
 from nodes.domain.session import Session
 from nodes.domain.station import UnassignedCause, canonical_tag
 from nodes.domain.station_meter import continues
-from nodes.domain.transaction_rules import transaction_of
+from nodes.domain.transaction_rules import NOT_RESERVED, transaction_of
 from nodes.ocpp.authorization import Authorization
 from nodes.ocpp.connectors import Connectors
 from nodes.ocpp.messages import Phase, TransactionReport, number_for
@@ -54,6 +54,8 @@ class Matcher:
         self._store = store
         self._sample_ids: dict[str, tuple[str, str]] = {}
         """By point: the session that was sampled last, and the id that the sample had."""
+        self._knows_ids = False
+        """Whether the station has used an id that it was given."""
 
     async def match(self, report: TransactionReport) -> list[Match]:
         """Return what a report belongs to. It has a second part if it goes on beyond the end of the charge that it names."""
@@ -68,8 +70,10 @@ class Matcher:
                 return [Match(name, report, former=named)]
         elif named is None or self._names_other_connector(named, report):
             return await self._of_unknown_id(report, named)
-        elif report.phase is Phase.UPDATED and named.is_open:
-            self._sample_ids[named.point_id] = named.id, name
+        elif named.is_open:
+            self._knows_ids = True
+            if report.phase is Phase.UPDATED:
+                self._sample_ids[named.point_id] = named.id, name
         return await self._up_to_end(named, report)
 
     def id_at_station(self, session: Session) -> str | None:
@@ -85,6 +89,14 @@ class Matcher:
         """Return the id that a session's last sample had, if it is known."""
         session_id, name = self._sample_ids.get(session.point_id, (None, None))
         return name if session_id == session.id else None
+
+    def _used_ids(self) -> dict[str, str | None]:
+        """Return, by session, the id that the station uses for it. Some that know ids forget those of refused charges."""
+        used: dict[str, str | None] = {}
+        for point in self._connectors.points() if self._knows_ids else ():
+            for session in filter(None, (point.session, *point.open_sessions.values())):
+                used[session.id] = None if session.reason == NOT_RESERVED else session.transaction_id
+        return used | dict(self._sample_ids.values())
 
     async def _of_start(self, start: TransactionReport) -> Match:
         """Give a start of OCPP 1.6 its id, a positive 32-bit integer.
@@ -145,7 +157,7 @@ class Matcher:
             found = self._of_samples(report, point)
         else:
             point, closed = self._connectors.point(None), await self._closed_at(self._connectors.points())
-            session, _ = ended_by(self._connectors, report, closed, dict(self._sample_ids.values()))
+            session, _ = ended_by(self._connectors, report, closed, self._used_ids())
             if (pending := self._pending_ended_by(report, session)) is not None:
                 return [Match(pending, report)]
             if (session := session or named) is not None:
@@ -205,8 +217,14 @@ class Matcher:
         rest = replace(report, readings=later)
         if report.phase is Phase.UPDATED:
             point = point if report.connector is None else self._connectors.point(report.connector) or point
-        elif not session.is_open and (other := self._ended_under_old_id(session, report, later)) is not None:
-            return [Match(other.transaction_id or "", rest, other)]
+        elif not session.is_open:
+            if (other := self._ended_under_old_id(session, report, later)) is not None:
+                return [Match(other.transaction_id or "", rest, other)]
+            running = self._running(point)
+            if running is not None and self._is_second_stop(report, session, running):
+                return [
+                    Match(name, own, session)
+                ]  # the running charge reports that energy itself, maybe on another scale
         return [Match(name, own, session), self._of_samples(rest, point, session)]
 
     def _ended_under_old_id(self, closed: Session, whole: TransactionReport, later: _Readings) -> Session | None:
@@ -215,12 +233,7 @@ class Matcher:
         """
         stop = replace(whole, readings=later)
         session, _ = ended_by(self._connectors, stop) if stop.seq_no is None else (None, None)
-        if session is None or not session.is_open:
-            return None
-        has_other_id = self._sample_id(session) not in (None, stop.transaction_id)
-        first_ms, first_wh = whole.readings[0]
-        has_old_start = len(whole.readings) > 1 and first_wh == closed.meter_start_wh
-        if has_other_id or (has_old_start and (first_wh != session.meter_start_wh or first_ms < session.started_ms)):
+        if session is None or not session.is_open or self._is_second_stop(whole, closed, session):
             return None
         card = None if not stop.id_tag else canonical_tag(stop.id_tag)
         if card is not None and session.id_tag != closed.id_tag:
@@ -230,6 +243,14 @@ class Matcher:
             return session
         closed_at = self._node_actor.point(closed.point_id)
         return session if closed_at is None or self._running(closed_at) is None else None
+
+    def _is_second_stop(self, stop: TransactionReport, closed: Session, running: Session) -> bool:
+        """Whether a stop is of the closed charge beyond doubt: the running one has another id, or another start."""
+        if stop.seq_no is not None or self._sample_id(running) not in (None, stop.transaction_id):
+            return True
+        first_ms, first_wh = stop.readings[0]
+        has_old_start = len(stop.readings) > 1 and first_wh == closed.meter_start_wh
+        return has_old_start and (first_wh != running.meter_start_wh or first_ms < running.started_ms)
 
     def _running(self, point: Point) -> Session | None:
         """Return the charge that goes on at a point, as far as the node knows. It may be over for the point."""

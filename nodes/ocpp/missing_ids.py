@@ -25,14 +25,16 @@ class _Evidence(NamedTuple):
     """What speaks for a stop being that of a charge, the strongest first."""
 
     has_its_start: bool
-    """The stop's own samples begin with the charge's start register, which isn't 0."""
+    """The stop's own samples begin with the charge's start."""
     register_fits: bool
     card: int
     """1: the same; -1: another; 0: the stop has none."""
     is_latest: bool
     """No other charge began at its connector between its start and the stop."""
-    has_same_id: bool
-    """As the charge's samples."""
+    is_timely: bool
+    """The node had not found the charge to be over before the stop's time."""
+    id: int
+    """1: the station uses the stop's id for the charge; -1: another; 0: unknown."""
     register_is_equal: bool
     refusal_agrees: bool
     """A refused charge ends as ``DeAuthorized`` or without energy; others don't."""
@@ -60,7 +62,7 @@ def ended_by(
 ) -> tuple[Session, Point] | tuple[None, None]:
     """Return the session that a stop ends, or has ended before, if there is no doubt which it is.
 
-    ``closed``: recent sessions that are no longer in memory. ``sample_ids``: by session, the id that its samples had.
+    ``closed``: recent sessions that are no longer in memory. ``sample_ids``: by session, the id that the station uses for it.
     """
     points = {point.id: point for point in connectors.points()}
     in_memory = (each for point in points.values() for each in (point.session, *point.open_sessions.values()))
@@ -78,11 +80,13 @@ def ended_by(
 
 
 def _repeated(stop: TransactionReport, closed: Sequence[Session], running: Sequence[Session]) -> Session | None:
-    """Return the session that this stop has closed before. Low registers may be equal by chance, and the next charge of the
+    """Return the closed session that a stop is of, by its start or its register. Low registers may be equal by chance, and the next charge of the
     connector begins at the same register: then the time has to be equal, too.
     """
     register_wh = _register_of(stop)
     for session in closed:
+        if _has_start_of(stop, session) and not any(_has_start_of(stop, each) for each in running):
+            return session
         if register_wh is None or register_wh != session.meter_stop_wh:
             continue
         is_followed = any(each.meter_start_wh == register_wh and _card(stop, each) >= 0 for each in running)
@@ -100,27 +104,34 @@ def _evidence(
 ) -> _Evidence:
     register_wh, start_wh = _register_of(stop), session.meter_start_wh or 0
     took_nothing = register_wh is not None and 0 <= register_wh - start_wh <= STANDBY_WH
+    is_timely = session.reason != "station" or stop.at_ms <= (session.ended_ms or 0) + _CLOCK_MS
+    used_id = sample_ids.get(session.id)
     starts_ms = (each.started_ms for each in known if each.point_id == session.point_id)
     return _Evidence(
-        has_its_start=len(stop.readings) > 1 and 0 < start_wh == stop.readings[0][1],
+        has_its_start=_has_start_of(stop, session),
         register_fits=register_wh is not None and continues(session, stop.at_ms, register_wh, by_the_clock=False),
         card=_card(stop, session),
         is_latest=not any(session.started_ms < each < stop.at_ms for each in starts_ms),
-        has_same_id=sample_ids.get(session.id) == stop.transaction_id,
+        is_timely=is_timely,
+        id=0 if used_id is None else 1 if used_id == stop.transaction_id else -1,
         register_is_equal=register_wh == session.meter_stop_wh,
         refusal_agrees=(session.reason == NOT_RESERVED) == (stop.reason == _REFUSED or took_nothing),
-        end_is_due=_is_due(connectors, stop, session),
+        end_is_due=is_timely and _is_due(connectors, session),
         register_fits_the_time=register_wh is not None
         and continues(session, stop.at_ms, register_wh, by_the_clock=True),
     )
 
 
-def _is_due(connectors: Connectors, stop: TransactionReport, session: Session) -> bool:
-    """Whether a charge's end is expected: its connector is no longer in use, or the node has ended it. One that the node found
-    to be over had ended by then.
-    """
-    if session.reason == "station":
-        return stop.at_ms <= (session.ended_ms or 0) + _CLOCK_MS
+def _has_start_of(stop: TransactionReport, session: Session) -> bool:
+    """Whether a stop's own samples begin with a charge's start. Many charges begin at 0: then the time has to be equal, too."""
+    if len(stop.readings) < 2:
+        return False
+    at_ms, register_wh = stop.readings[0]
+    return register_wh == session.meter_start_wh and (register_wh > 0 or at_ms == session.started_ms)
+
+
+def _is_due(connectors: Connectors, session: Session) -> bool:
+    """Whether a charge's end is expected: its connector is no longer in use, or the node has ended it."""
     if session.reason not in (None, NOT_RESERVED):
         return True
     return connectors.status_of(session.point_id) not in (None, *IN_USE)
@@ -134,20 +145,25 @@ def _suffices(
     is_unread = register_wh in (0, start_wh)
     if stop.at_ms < session.started_ms - _CLOCK_MS and (register_wh <= start_wh or start_wh == 0):
         return False  # it is older than the charge
+    if not (evidence.is_latest or evidence.has_its_start or evidence.register_is_equal):
+        return False
     may_be_repeated = any(each.meter_stop_wh == register_wh and _card(stop, each) >= 0 for each in closed)
     has_just_begun = session.reason is None and stop.at_ms < session.started_ms + _CLOCK_MS
     if may_be_repeated and has_just_begun and not evidence.end_is_due:
         return False  # closing it in error would lose its energy; leaving it open loses none
     is_only = session.reason is None and connectors.point(None) is not None
+    is_of_refused_card = stop.reason == _REFUSED and session.reason != NOT_RESERVED
+    if is_of_refused_card and not (is_only or evidence.has_its_start or evidence.end_is_due):
+        return False  # the same card may have been refused at another connector
     if evidence.card < 0:  # a card of the same group may stop a charge
         is_of_other = stop.reason == _REFUSED or any(_card(stop, each) > 0 for each in closed)
         if is_of_other and not (evidence.end_is_due and evidence.register_fits and stop.reason != _REFUSED):
             return False
-        return is_only or (evidence.register_fits and (evidence.end_is_due or evidence.has_same_id))
+        return is_only or (evidence.register_fits and (evidence.end_is_due or evidence.id > 0))
     if is_only or evidence.has_its_start or evidence.register_fits_the_time:
         return True
     if evidence.register_fits:
-        return evidence.card > 0 or evidence.end_is_due or evidence.has_same_id
+        return evidence.card > 0 or evidence.end_is_due or evidence.id > 0
     return evidence.end_is_due and (is_unread or evidence.card > 0)
 
 

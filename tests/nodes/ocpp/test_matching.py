@@ -213,6 +213,16 @@ async def test_the_stop_of_a_refused_card_leaves_its_charge_at_the_other_connect
     assert (await garage.bills(), garage.unassigned()) == ([("ana", 7_000)], [])
 
 
+@story
+async def test_a_second_stop_of_a_refused_card_leaves_its_charge_although_the_register_fits(garage):
+    running = await garage.start("ANA1", 20_000)
+    await garage.start("ANA1", 22_000, 2)
+    for register in 22_000, 22_900:
+        await garage.stop(-1, register, idTag="ANA1", reason="DeAuthorized")
+    await garage.stop(running, 27_000)
+    assert (await garage.bills(), await garage.bills(SECOND)) == ([("ana", 7_000)], [("ana", 0)])
+
+
 @pytest.mark.parametrize("other", ["has no point", "never started"])
 @story
 async def test_the_stop_of_a_charge_without_a_session_leaves_the_same_cards_charge(garage, other):
@@ -252,14 +262,15 @@ async def test_a_closed_bill_takes_nothing_of_the_next_charge(garage, late, rest
     first = await garage.start("ANA1", 1_000)
     await garage.later()
     await garage.box.end(1_010)
-    second = await garage.start("BIA1", 1_010)
+    second, version = await garage.start("BIA1", 1_010), Version.V1_6 if garage.box.is_16 else Version.V2_0_1
     if restarts:
         await garage.place.restart()
         garage.box.connect()
     await garage.later()
     garage.box.transaction = first
     await (garage.box.meter if late == "reading" else garage.box.end)(1_200)
-    assert await garage.bills() == [("ana", 10), ("bia", 190, "open")]
+    is_sample = late == "reading" or version is Version.V1_6
+    assert await garage.bills() == [("ana", 10), ("bia", 190 if is_sample else 0, "open")]
     garage.box.transaction = second
     await garage.box.end(1_300)
     assert (await garage.bills(), garage.unassigned()) == ([("ana", 10), ("bia", 290)], [])
