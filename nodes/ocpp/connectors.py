@@ -16,6 +16,8 @@ from nodes.request import Ask, Request
 _FAULT = "station: "
 """Begins the description of a fault that a station reported, and takes back."""
 _TRIES = 5
+_END_TRIES = 20
+"""About a minute at a busy point. A station that hangs up after its stop doesn't repeat it."""
 _PAUSE_S = 0.2
 IN_USE = ("Charging", "SuspendedEV", "SuspendedEVSE", "Occupied")
 """States of a connector that may have a transaction."""
@@ -158,10 +160,11 @@ class Connectors:
     ) -> Answer:
         """Send a command to a point. A busy node is asked again; then the station has to repeat its message."""
         answer = await self._ask(Request(point_id, command))
-        for attempt in range(_TRIES):
-            if answer.status not in (429, 503, 504):
+        is_end = isinstance(command, ReportTransaction) and command.reason is not None
+        for attempt in range(_END_TRIES if is_end else _TRIES):
+            if answer.status not in ((429, 503, 504) if attempt < _TRIES else (429,)):
                 break
-            await self._clock.sleep_s(_PAUSE_S * 2**attempt)
+            await self._clock.sleep_s(_PAUSE_S * 2 ** min(attempt, _TRIES - 1))
             answer = await self._ask(Request(point_id, command))
         if answer.status >= 400:
             raise TryLater(answer.body.decode())

@@ -84,9 +84,13 @@ def _repeated(stop: TransactionReport, closed: Sequence[Session], running: Seque
     connector begins at the same register: then the time has to be equal, too.
     """
     register_wh = _register_of(stop)
+    has_running_start = any(_has_start_of(stop, each) for each in running)
     for session in closed:
-        if _has_start_of(stop, session) and not any(_has_start_of(stop, each) for each in running):
+        has_its_start = _has_start_of(stop, session)
+        if has_its_start and not has_running_start:
             return session
+        if has_running_start and not has_its_start:
+            continue
         if register_wh is None or register_wh != session.meter_stop_wh:
             continue
         is_followed = any(each.meter_start_wh == register_wh and _card(stop, each) >= 0 for each in running)

@@ -14,6 +14,7 @@ from nodes.domain.station import Card
 from nodes.metrics import NodeMetrics
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
+from nodes.records import Answer
 from nodes.request import BookingKind, ReadBookings
 from sim.worlds.virtual.store import VirtualStore
 from tests.nodes.ocpp.virtual_site import POINT, SECOND, VERSIONS, play
@@ -221,6 +222,60 @@ async def test_a_second_stop_of_a_refused_card_leaves_its_charge_although_the_re
         await garage.stop(-1, register, idTag="ANA1", reason="DeAuthorized")
     await garage.stop(running, 27_000)
     assert (await garage.bills(), await garage.bills(SECOND)) == ([("ana", 7_000)], [("ana", 0)])
+
+
+@story
+async def test_the_stop_of_a_refused_charge_ends_none_whose_id_the_station_knows(garage):
+    """Both count from 0 and have the same card."""
+    await garage.stop(await garage.start("BIA1", 0), 500)
+    running = await garage.start("ANA1", 0)
+    await garage.start("ANA1", 0, 2)
+    await garage.stop(-1, 600, idTag="ANA1", reason="EVDisconnected")
+    await garage.stop(running, 7_000)
+    assert (await garage.bills(), await garage.bills(SECOND)) == ([("bia", 500), ("ana", 7_000)], [("ana", 600)])
+
+
+@story
+async def test_a_forgotten_charge_does_not_take_a_later_stop_of_the_other_connector(garage):
+    await garage.start("ANA1", 5_000)
+    await garage.sample(-1, 9_000)
+    await garage.box.shows("Available")
+    await garage.start("BIA1", 15_000, 2)
+    await garage.stop(-1, 15_600)
+    assert (await garage.bills(), await garage.bills(SECOND)) == ([("ana", 4_000, "open")], [("bia", 600)])
+
+
+@story
+async def test_a_second_stop_is_no_sample_of_a_charge_whose_samples_count_from_0(garage):
+    first = await garage.start("ANA1", 700_000)
+    await garage.stop(first, 702_000)
+    second = await garage.start("BIA1", 702_000)
+    await garage.sample(second, 800)
+    await garage.stop(first, 702_800)
+    await garage.sample(second, 2_000)
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 2_000), ("bia", 2_000, "open")], [])
+
+
+@story
+async def test_a_stop_waits_for_a_point_that_is_busy_for_half_a_minute(garage):
+    name = await garage.start("ANA1", 1_000)
+    connectors, free_s = garage.place.node.stations.actor("CP1").connectors, garage.place.clock.monotonic_s() + 630
+    ask = connectors._ask
+
+    async def busy(request):
+        return await ask(request) if garage.place.clock.monotonic_s() > free_s else Answer(429, b"{}")
+
+    connectors._ask = busy
+    await garage.stop(name, 4_000)
+    assert await garage.bills() == [("ana", 3_000)]
+
+
+@story
+async def test_a_forgotten_charge_from_a_backlog_without_usable_times_frees_its_point(garage):
+    await garage.box.shows("Available")
+    await garage.box.begin("ANA1", 1_000, ago_s=-7_200)
+    await asyncio.sleep(60)
+    assert (await garage.place.point())["status"] == "AVAILABLE"
 
 
 @pytest.mark.parametrize("other", ["has no point", "never started"])
