@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
 RESERVE_AHEAD_MS = 900_000
 """A station learns of a reservation this long before its start. Until then everybody may charge there."""
+_DRIVER_WAITS_S = 180.0
+"""After that, a start isn't sent again: its driver may have left, and would pay for the next car."""
 _REPEAT_S = 2.0
 """A driver's repeated starts reach the station at most that often."""
 
@@ -160,6 +162,10 @@ class Instructions:
         if session is None or session.station_id is not None or told.session_id == session.id:
             return
         told.session_id = session.id
+        waited_s = min((self._clock.now_ms() - session.started_ms) / 1000, self.since_repeated_s(session))
+        if waited_s > _DRIVER_WAITS_S and self._maybe_started.get(point.id) == session.id:
+            self._gateway.await_plug_in(point, session)  # the station may have begun it, and still report that
+            return
         card = await self._app_tags.card_for(actor, point, session.reservation_id, session.driver_id, starts=True)
         if point.session is not session:  # it was stopped meanwhile
             return

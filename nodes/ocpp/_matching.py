@@ -82,7 +82,7 @@ class Matcher:
         """
         name = self._sample_id(session)
         others = (self._running(point) for point in self._connectors.points() if point.id != session.point_id)
-        is_ambiguous = any(self._sample_id(each) in (None, name) for each in others if each is not None)
+        is_ambiguous = any(self._sample_id(each) in (None, name, *NO_IDS) for each in others if each is not None)
         return session.transaction_id if name is None or is_ambiguous else name
 
     def _sample_id(self, session: Session) -> str | None:

@@ -34,8 +34,8 @@ class _Stop:
     was_accepted: bool = False
     is_unknown: bool = False
     """Whether the station has said that it has no such transaction."""
-    energy_wh: int = 0
-    """The session's energy after the last attempt."""
+    reading_wh: int = 0
+    """The session's last reading after the last attempt, also if that isn't billed."""
 
 
 class RemoteStops:
@@ -81,7 +81,7 @@ class RemoteStops:
     async def _pause(self, actor: StationActor, connector: int, stop: _Stop, status: str | None) -> None:
         """Wait until the next attempt is due. A station that has rejected the stop may not know the transaction."""
         session = stop.session
-        stop.energy_wh = session.energy_wh
+        stop.reading_wh = session.reading_wh
         if status == "Rejected" and session.is_open:
             stop.is_unknown = await self._gateway.is_running(actor, connector, session) is False
         await self._clock.sleep_s(_PAUSES_S[min(stop.attempts, len(_PAUSES_S)) - 1] - _SETTLE_S)
@@ -107,7 +107,7 @@ def _needs_stop(stop: _Stop, status: str | None) -> bool:
 
     A station of OCPP 2.0.1 may keep a transaction that it has stopped until the cable is pulled, and is ``Occupied`` meanwhile.
     """
-    if not stop.attempts or stop.session.energy_wh > stop.energy_wh:
+    if not stop.attempts or stop.session.reading_wh != stop.reading_wh:
         return True
     has_stopped = status in IDLE or stop.is_unknown or (status == "Occupied" and stop.was_accepted)
     return not has_stopped

@@ -17,7 +17,7 @@ _FAULT = "station: "
 """Begins the description of a fault that a station reported, and takes back."""
 _TRIES = 5
 _END_TRIES = 20
-"""About a minute at a busy point. A station that hangs up after its stop doesn't repeat it."""
+"""About a minute, while point or node are busy. A station that hangs up after its stop doesn't repeat it."""
 _PAUSE_S = 0.2
 IN_USE = ("Charging", "SuspendedEV", "SuspendedEVSE", "Occupied")
 """States of a connector that may have a transaction."""
@@ -162,7 +162,8 @@ class Connectors:
         answer = await self._ask(Request(point_id, command))
         is_end = isinstance(command, ReportTransaction) and command.reason is not None
         for attempt in range(_END_TRIES if is_end else _TRIES):
-            if answer.status not in ((429, 503, 504) if attempt < _TRIES else (429,)):
+            is_busy = answer.status in (429, 504) or (answer.status == 503 and b"node-busy" in answer.body)
+            if not is_busy and (answer.status != 503 or attempt >= _TRIES):
                 break
             await self._clock.sleep_s(_PAUSE_S * 2 ** min(attempt, _TRIES - 1))
             answer = await self._ask(Request(point_id, command))

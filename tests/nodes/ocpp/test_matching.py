@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from nodes.domain.commands import Stop
+from nodes.domain.commands import PlugIn, Stop
 from nodes.domain.station import Card
 from nodes.metrics import NodeMetrics
 from nodes.ocpp.schemas import Version
@@ -257,13 +257,39 @@ async def test_a_second_stop_is_no_sample_of_a_charge_whose_samples_count_from_0
 
 
 @story
-async def test_a_stop_waits_for_a_point_that_is_busy_for_half_a_minute(garage):
+async def test_a_start_by_app_is_not_sent_again_when_its_driver_may_have_left(garage):
+    await garage.place.ask(PlugIn("ana"))
+    garage.box.disconnect()
+    await garage.place.node.stop()
+    await asyncio.sleep(300)
+    await garage.place.start()
+    box = await garage.place.box()
+    await asyncio.sleep(200)
+    assert (len(garage.box.heard(box.start_action)), box.heard(box.start_action)) == (1, [])
+    assert (await garage.place.point())["status"] == "AVAILABLE"
+
+
+@pytest.mark.parametrize("version", [Version.V2_0_1])
+@story
+async def test_an_ignored_stop_is_repeated_after_a_reading_that_is_not_billed(garage):
+    await garage.start("ANA1", 0)
+    await garage.place.ask(Stop((await garage.place.point())["session_id"]))
+    await garage.later()
+    assert len(garage.box.heard("RequestStopTransaction")) == 1
+    await garage.box.meter(700_000)
+    await asyncio.sleep(1)
+    assert len(garage.box.heard("RequestStopTransaction")) == 2
+
+
+@pytest.mark.parametrize("refusal", [Answer(429, b"point-busy"), Answer(503, b"node-busy"), Answer(504, b"")], ids=str)
+@story
+async def test_a_stop_waits_for_a_node_that_is_busy_for_half_a_minute(garage, refusal):
     name = await garage.start("ANA1", 1_000)
     connectors, free_s = garage.place.node.stations.actor("CP1").connectors, garage.place.clock.monotonic_s() + 630
     ask = connectors._ask
 
     async def busy(request):
-        return await ask(request) if garage.place.clock.monotonic_s() > free_s else Answer(429, b"{}")
+        return await ask(request) if garage.place.clock.monotonic_s() > free_s else refusal
 
     connectors._ask = busy
     await garage.stop(name, 4_000)
