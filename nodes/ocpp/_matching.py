@@ -297,8 +297,8 @@ def follows(session: Session, began_ms: int, start_wh: int | None) -> bool:
     return began_ms > session.started_ms
 
 
-def _new_transaction_id(station_id: str, start: TransactionReport, attempt: int) -> str:
-    return str(number_for(f"{station_id} {start.wording}" + (f" {attempt}" if attempt else "")))
+def _new_transaction_id(station_id: str, report: TransactionReport, attempt: int = 0) -> str:
+    return str(number_for(f"{station_id} {report.wording}" + (f" {attempt}" if attempt else "")))
 
 
 def _is_start_of(session: Session, start: TransactionReport) -> bool:

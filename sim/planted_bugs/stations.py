@@ -196,8 +196,8 @@ async def second_stop_grows_closed_bill(
     return await _named_charge_takes(report.reason is not None, original, matcher, session, report)
 
 
-def _few_ids(original: Callable[..., str], station_id: str, start: TransactionReport, attempt: int) -> str:
-    return str(int(original(station_id, start, attempt)) % _FEW_IDS + 1)
+def _few_ids(original: Callable[..., str], station_id: str, report: TransactionReport, attempt: int) -> str:
+    return str(int(original(station_id, report, attempt)) % _FEW_IDS + 1)
 
 
 @planted_bug(
