@@ -194,6 +194,7 @@ def test_keys_are_for_their_owner_only_and_are_kept(certificates: Path) -> None:
         (["--tls-cert", __file__, "--tls-key", __file__], "PEM"),
     ],
 )
+@pytest.mark.long
 async def test_what_is_no_certificate_is_refused(
     tmp_path: Path, served: list[str], given: list[str], said: str
 ) -> None:

@@ -36,6 +36,7 @@ def look(url: str) -> dict[str, Any]:
 
 @pytest.mark.system
 @pytest.mark.timeout(600)
+@pytest.mark.long
 async def test_a_browser_shows_the_page_and_requests_no_other_host(tmp_path: Path) -> None:
     """Nodes in closed networks have their documentation, too. Behind a proxy everything is below its path."""
     async with running_node(tmp_path, root_path="/charging") as client:

@@ -90,6 +90,7 @@ async def test_it_stops_when_its_session_is_ended_though_nobody_asks_anything(
         ("x", "--database-url"),
     ],
 )
+@pytest.mark.long
 def test_a_wrong_url_is_said_in_one_line_without_the_password(url: str, words: str) -> None:
     """Also at the log level of people who look for the mistake."""
     said = refused(url.replace("127.0.0.1:1", refusing.ADDRESS))

@@ -90,6 +90,7 @@ def any_answer(run: RunFolder, rng: Random) -> None:
     line["value"][name] = bend(line["value"][name])
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("mutation", "promise"),
     [

@@ -56,6 +56,7 @@ def test_the_same_in_json(tiny: Path) -> None:
     assert summary["figures"]["vehicles"] == 24
 
 
+@pytest.mark.long
 def test_a_planted_bug_is_found_kept_shrunk_and_told(tiny: Path, tmp_path: Path) -> None:
     """Exit code 99; what is printed suffices to replay it, and both folders replay to the same hash."""
     options = ["--seeds", "1..5", "--planted", "cost-off-by-one", "--out", "found", "--shrink-s", "60"]

@@ -71,6 +71,7 @@ def test_a_cluster_comes_to_the_same_sweep_as_this_machine(tmp_path: Path) -> No
     assert (tmp_path / "far" / one["cells"][0]["runs"][0]["report"]).exists()
 
 
+@pytest.mark.long
 def test_a_cluster_that_is_not_there_is_said_so(tmp_path: Path) -> None:
     """In one line, after a few seconds."""
     said = recarga(

@@ -28,6 +28,7 @@ def swept(folder: Path, scenario: dict[str, Any]) -> SweepReport:
         ({"stay_s": 1_800}, DAY_S, "mser5"),
     ],
 )
+@pytest.mark.long
 def test_only_runs_with_a_steady_state_have_a_warm_up(
     tmp_path: Path, kind: dict[str, Any], duration_s: int, warm_up: str
 ) -> None:

@@ -15,6 +15,7 @@ EXPLORATION = Path("scenarios/exploration.yaml")
 THROUGH_API_SHARE = 0.25
 
 
+@pytest.mark.long
 def test_a_sample_of_seeds_breaks_nothing_and_repeats() -> None:
     """Every seed runs in two processes with different hash seeds, a quarter of them through the HTTP API."""
     plan = Plan(load_scenario(EXPLORATION).resolved, SEEDS, through_api_share=THROUGH_API_SHARE)

@@ -34,6 +34,7 @@ def played(world, data, path):
 
 
 @pytest.mark.parametrize("name", SCENARIOS)
+@pytest.mark.long
 def test_vehicles_fare_as_with_nodes(name):
     with_nodes, without = (
         [figures(world, SCENARIOS[name] | {"seed": seed}) for seed in SEEDS] for world in (VirtualRun, ModelRun)
