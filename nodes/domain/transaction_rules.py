@@ -137,7 +137,9 @@ def _with_readings(session: Session, command: ReportTransaction, now_ms: int) ->
             session = with_register(session, min(at_ms, now_ms), register_wh)
     if command.stop_wh is None or command.ended_ms is None:
         return session
-    return with_stop(session, min(command.ended_ms, now_ms), command.stop_wh)
+    closed = with_stop(session, min(command.ended_ms, now_ms), command.stop_wh)
+    # It may have ended here later than at the station. No sample from between may follow the stop.
+    return replace(closed, metered_ms=max(closed.metered_ms or 0, session.ended_ms or 0))
 
 
 def _new_readings(session: Session, readings: Sequence[tuple[int, int]]) -> list[tuple[int, int]]:

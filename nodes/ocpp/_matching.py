@@ -15,7 +15,7 @@ from nodes.domain.station import UnassignedCause, canonical_tag
 from nodes.domain.station_meter import continues
 from nodes.domain.transaction_rules import NOT_RESERVED, transaction_of
 from nodes.ocpp.authorization import Authorization
-from nodes.ocpp.connectors import Connectors
+from nodes.ocpp.connectors import IN_USE, Connectors
 from nodes.ocpp.messages import Phase, TransactionReport, number_for
 from nodes.ocpp.missing_ids import NO_IDS, begun_again, ended_by
 from nodes.ocpp.pending import STANDBY_WH
@@ -81,8 +81,13 @@ class Matcher:
         charge: some stations have one id for all. Otherwise the id that it was given.
         """
         name = self._sample_id(session)
-        others = (self._running(point) for point in self._connectors.points() if point.id != session.point_id)
-        is_ambiguous = any(self._sample_id(each) in (None, name, *NO_IDS) for each in others if each is not None)
+
+        def may_have_it(point: Point) -> bool:
+            if (other := self._running(point)) is None:  # a charge may still be in the backlog
+                return self._connectors.status_of(point.id) in IN_USE
+            return self._sample_id(other) in (None, name, *NO_IDS)
+
+        is_ambiguous = any(may_have_it(point) for point in self._connectors.points() if point.id != session.point_id)
         return session.transaction_id if name is None or is_ambiguous else name
 
     def _sample_id(self, session: Session) -> str | None:

@@ -127,11 +127,14 @@ def _evidence(
 
 
 def _has_start_of(stop: TransactionReport, session: Session) -> bool:
-    """Whether a stop's own samples begin with a charge's start. Many charges begin at 0: then the time has to be equal, too."""
+    """Whether a stop's own samples begin with a charge's start. Many charges begin at 0: then the time has to be equal, too,
+    or they include its last sample.
+    """
     if len(stop.readings) < 2:
         return False
     at_ms, register_wh = stop.readings[0]
-    return register_wh == session.meter_start_wh and (register_wh > 0 or at_ms == session.started_ms)
+    has_last_sample = session.energy_wh > 0 and (session.metered_ms, session.meter_stop_wh) in stop.readings
+    return register_wh == session.meter_start_wh and (register_wh > 0 or at_ms == session.started_ms or has_last_sample)
 
 
 def _is_due(connectors: Connectors, session: Session) -> bool:

@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from nodes.domain.commands import ReportTransaction
+from nodes.domain.commands import ReportFault, ReportTransaction
 from nodes.domain.station_meter import with_register
 from tests.nodes.domain.examples import accepted, at, new_point, spec
 from tests.nodes.domain.test_station_transactions import begun, session_of
@@ -113,6 +113,14 @@ def test_a_closed_bill_does_not_grow(minute, reason):
     point = charged(1_000, counting(1_000), 10_000)
     end = (None, None, None) if reason is None else (at(minute), reason, 10_200)
     assert not accepted(point, ReportTransaction("CP1", "t1", ((at(minute), 10_200),), *end), at(200))
+
+
+def test_a_bill_that_ended_here_later_than_at_the_station_takes_no_sample_from_between():
+    point = charged(1_000, [2_000], None)
+    accepted(point, ReportFault("GroundFailure"), at(50))
+    accepted(point, ReportTransaction("CP1", "t1", ((at(20), 2_500),), at(20), "Local", 2_500), at(60))
+    assert not accepted(point, ReportTransaction("CP1", "t1", ((at(40), 900),)), at(60))
+    assert session_of(point).energy_wh == 1_500
 
 
 def test_a_late_sample_completes_a_bill_whose_end_had_no_reading():

@@ -236,6 +236,32 @@ async def test_the_stop_of_a_refused_charge_ends_none_whose_id_the_station_knows
 
 
 @story
+async def test_a_stop_that_repeats_a_charges_last_sample_is_that_charges(garage):
+    await garage.start("BIA1", 1_000, 2)
+    await garage.start("ANA1", 0)
+    await garage.sample(-1, 2_000, 2)
+    await garage.sample(-1, 2_100)
+    sampled = (await garage.place.session((await garage.place.point())["session_id"]))["metered_ms"]
+    data = [
+        {"timestamp": time_text(at_ms), "sampledValue": [{"value": value}]}
+        for at_ms, value in ((sampled - 900_000, "0"), (sampled, "2100"))
+    ]
+    await garage.stop(-1, 3_000, transactionData=data)
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 3_000)], [])
+
+
+@story
+async def test_no_stop_has_the_stations_own_id_while_an_unreported_charge_may_have_it(garage):
+    given = await garage.start("ANA1", 1_000)
+    await garage.sample(-1, 2_000)
+    await garage.box.shows("Charging", 2)
+    garage.box.replies["RemoteStopTransaction"] = "Rejected"
+    await garage.place.ask(Stop((await garage.place.point())["session_id"]))
+    await garage.later()
+    assert {each["transactionId"] for each in garage.box.heard("RemoteStopTransaction")} == {given}
+
+
+@story
 async def test_a_forgotten_charge_does_not_take_a_later_stop_of_the_other_connector(garage):
     await garage.start("ANA1", 5_000)
     await garage.sample(-1, 9_000)
