@@ -18,6 +18,8 @@ _FAULT = "station: "
 _TRIES = 5
 _END_TRIES = 20
 """About a minute, while point or node are busy. A station that hangs up after its stop doesn't repeat it."""
+_BUSY = (b"node-busy", b"deadline-passed")
+"""The problems with status 503 that pass."""
 _PAUSE_S = 0.2
 IN_USE = ("Charging", "SuspendedEV", "SuspendedEVSE", "Occupied")
 """States of a connector that may have a transaction."""
@@ -162,7 +164,9 @@ class Connectors:
         answer = await self._ask(Request(point_id, command))
         is_end = isinstance(command, ReportTransaction) and command.reason is not None
         for attempt in range(_END_TRIES if is_end else _TRIES):
-            is_busy = answer.status in (429, 504) or (answer.status == 503 and b"node-busy" in answer.body)
+            is_busy = answer.status in (429, 504) or (
+                answer.status == 503 and any(each in answer.body for each in _BUSY)
+            )
             if not is_busy and (answer.status != 503 or attempt >= _TRIES):
                 break
             await self._clock.sleep_s(_PAUSE_S * 2 ** min(attempt, _TRIES - 1))

@@ -307,7 +307,11 @@ async def test_an_ignored_stop_is_repeated_after_a_reading_that_is_not_billed(ga
     assert len(garage.box.heard("RequestStopTransaction")) == 2
 
 
-@pytest.mark.parametrize("refusal", [Answer(429, b"point-busy"), Answer(503, b"node-busy"), Answer(504, b"")], ids=str)
+@pytest.mark.parametrize(
+    "refusal",
+    [Answer(429, b"point-busy"), Answer(503, b"node-busy"), Answer(503, b"deadline-passed"), Answer(504, b"")],
+    ids=str,
+)
 @story
 async def test_a_stop_waits_for_a_node_that_is_busy_for_half_a_minute(garage, refusal):
     name = await garage.start("ANA1", 1_000)
