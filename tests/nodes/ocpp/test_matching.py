@@ -262,6 +262,17 @@ async def test_no_stop_has_the_stations_own_id_while_an_unreported_charge_may_ha
 
 
 @story
+async def test_the_second_stop_of_a_refused_charge_leaves_the_next_one_where_each_counts_from_0(garage):
+    await garage.stop(await garage.start("BIA1", 0), 900)
+    await garage.start("STRANGER", 0)
+    await garage.stop(-1, 500)
+    running = await garage.start("ANA1", 0)
+    await garage.stop(-1, 2_300)
+    await garage.stop(running, 7_000)
+    assert await garage.bills() == [("bia", 900), ("card:STRANGER", 500), ("ana", 7_000)]
+
+
+@story
 async def test_a_forgotten_charge_does_not_take_a_later_stop_of_the_other_connector(garage):
     await garage.start("ANA1", 5_000)
     await garage.sample(-1, 9_000)
