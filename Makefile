@@ -73,20 +73,20 @@ check: $(VENV)/.dev ## run ruff, mypy and the import rules; look for outdated ge
 	$(BIN)/python -P -m sim.scenario.json_schema | diff -u scenarios/scenario.schema.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m sim.scenario.reference_page | diff -u docs/scenario_reference.md - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m sim.report.json_schema | diff -u docs/report.schema.json - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -P -m nodes.openapi | diff -q docs/openapi.json - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -P -m nodes.asyncapi | diff -u docs/asyncapi.json - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m nodes.api_documents.openapi | diff -q docs/openapi.json - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m nodes.api_documents.asyncapi | diff -u docs/asyncapi.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m nodes.store.sqlite.schema | diff -u nodes/store/sqlite/schema.sql - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -P -m nodes.problems | diff -u docs/problems.md - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m nodes.api_documents.problems_page | diff -u docs/problems.md - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -m tests.vulnerabilities
 
 schemas: $(VENV)/.dev ## write the generated documents: JSON and SQL schemas, OpenAPI, AsyncAPI, two pages of docs
 	$(BIN)/python -P -m sim.scenario.json_schema > scenarios/scenario.schema.json
 	$(BIN)/python -P -m sim.scenario.reference_page > docs/scenario_reference.md
 	$(BIN)/python -P -m sim.report.json_schema > docs/report.schema.json
-	$(BIN)/python -P -m nodes.openapi > docs/openapi.json
-	$(BIN)/python -P -m nodes.asyncapi > docs/asyncapi.json
+	$(BIN)/python -P -m nodes.api_documents.openapi > docs/openapi.json
+	$(BIN)/python -P -m nodes.api_documents.asyncapi > docs/asyncapi.json
 	$(BIN)/python -P -m nodes.store.sqlite.schema > nodes/store/sqlite/schema.sql
-	$(BIN)/python -P -m nodes.problems > docs/problems.md
+	$(BIN)/python -P -m nodes.api_documents.problems_page > docs/problems.md
 
 explore: $(VENV)/.run ## run 2,000 seeds with random faults (or SEEDS=A..B), on all cores
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds $(SEEDS)

@@ -17,7 +17,8 @@ from bench.servers import running
 from nodes.domain.events import PointCreated, ReservationReserved
 from nodes.domain.ids import reservation_id
 from nodes.domain.point import Connector, Location, PointSpec
-from nodes.records import Answer, Batch, CachedResponse, JournalEvent
+from nodes.ports import Batch, JournalEvent
+from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.sql_store import SqlStore
 from sim.worlds.process import free_port
 

@@ -17,8 +17,8 @@ from simpy import Environment
 from nodes.domain.commands import Cancel, Reserve
 from nodes.node import Node
 from nodes.ports import Message
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet

@@ -22,7 +22,7 @@ from bench.machine import memory_mb, peak_memory_mb
 from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.config import Limits
 from nodes.points import read_points
-from nodes.records import Answer, CachedResponse
+from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.backup import back_up
 from nodes.store.export import ExportedTable, export_lines
 from nodes.util.infrequent_gc import infrequent_gc

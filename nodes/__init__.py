@@ -4,6 +4,6 @@ Dependencies point one way: ``api -> node -> actors -> domain``; ``domain`` impo
 Nothing in this package imports ``sim``.
 """
 
-from nodes import deprecated_names
+from nodes.deprecated import import_hook
 
-deprecated_names.install()
+import_hook.install()

@@ -17,10 +17,8 @@ from nodes.driver_bookings import DriverBookings
 from nodes.errors import Draining, EnergyForbidden, Forked, PeerTimeout, PeerUnreachable, RecargaError, StoreError
 from nodes.points.index import PointIndex
 from nodes.ports import Buggify, Clock, Peers, Store
-from nodes.principal import Principal, Role
-from nodes.problems import FORKED, MISDIRECTED, UNKNOWN_NODE, error_answer, is_problem, problem
-from nodes.records import Answer
-from nodes.request import (
+from nodes.requests.principal import Principal, Role
+from nodes.requests.request import (
     Action,
     FindPoints,
     Ping,
@@ -33,6 +31,8 @@ from nodes.request import (
     is_trip_action,
     reports_energy,
 )
+from nodes.responses.answer import Answer
+from nodes.responses.problems import FORKED, MISDIRECTED, UNKNOWN_NODE, error_answer, is_problem, problem
 from nodes.trips.trips import Trips
 
 

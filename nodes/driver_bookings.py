@@ -17,12 +17,12 @@ from nodes.domain.ids import owner_of
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
-from nodes.ports import Clock, Store
-from nodes.principal import Caller
-from nodes.problems import error_answer
-from nodes.records import Answer, DriverBooking
-from nodes.representation import Json, reservation_json, session_json
-from nodes.request import Ask, BookingKind, NodeState, ReadBookings, Request
+from nodes.ports import Clock, DriverBooking, Store
+from nodes.requests.principal import Caller
+from nodes.requests.request import Ask, BookingKind, NodeState, ReadBookings, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import error_answer
+from nodes.responses.record_json import Json, reservation_json, session_json
 from nodes.trips.answers import trip_json
 
 _MADE_MS = {BookingKind.RESERVATIONS: "created_ms", BookingKind.SESSIONS: "started_ms", BookingKind.TRIPS: "created_ms"}

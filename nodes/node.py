@@ -22,7 +22,7 @@ from nodes.cluster.membership.points_summary import PointsSummary
 from nodes.cluster.peers.circuit_breaker import CircuitBreakerPeers
 from nodes.cluster.peers.fencing import FencingState
 from nodes.config import NodeConfig
-from nodes.deprecated_names import accept_released_methods
+from nodes.deprecated.import_hook import accept_released_methods
 from nodes.dispatcher import Dispatcher
 from nodes.domain.ids import owner_of
 from nodes.domain.point import PointSpec
@@ -33,8 +33,8 @@ from nodes.ocpp.gateway import StationGateway
 from nodes.points.importer import PointsImporter
 from nodes.points.index import Filters, PointIndex, PointSearch
 from nodes.ports import Buggify, Bus, Clock, Peers, Store, never
-from nodes.records import Answer
-from nodes.request import Claim, NodeState, Request
+from nodes.requests.request import Claim, NodeState, Request
+from nodes.responses.answer import Answer
 
 _log = logging.getLogger(__name__)
 

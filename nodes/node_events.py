@@ -12,8 +12,7 @@ from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.membership.membership import Membership
 from nodes.errors import StoreError
 from nodes.points.index import PointIndex
-from nodes.ports import Clock, Message
-from nodes.records import JournalEvent
+from nodes.ports import Clock, JournalEvent, Message
 
 P = ParamSpec("P")
 

@@ -6,15 +6,19 @@ Each port has a live adapter (``nodes.util.clocks``, ``nodes.store``, ``nodes.cl
 """
 
 from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Protocol, runtime_checkable
 
+from nodes.domain.events import Event
 from nodes.domain.frozen import statically_frozen
+from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.domain.trip import Trip
-from nodes.records import Answer, Batch, CachedResponse, DriverBooking, JournalEvent, Recovered
-from nodes.request import ReadBookings, Request
+from nodes.domain.station import Card, Station
+from nodes.domain.trip import Trip, TripEvent
+from nodes.requests.request import ReadBookings, Request
+from nodes.responses.answer import Answer, CachedResponse
 
 
 def never(_place: str) -> bool:
@@ -74,6 +78,59 @@ class Buggify(Protocol):
 
     def __call__(self, place: str, /) -> bool:
         """Whether the fault happens this time."""
+
+
+DriverBooking = Reservation | Session | Trip
+"""A driver's booking."""
+
+
+@statically_frozen
+class JournalEvent:
+    """An event with its position in the node's journal. ``ver`` increases without gaps over all points and epochs."""
+
+    ver: int
+    epoch: int
+    point_id: str
+    """The point, or the trip's id."""
+    point_seq: int
+    at_ms: int
+    event: Event | TripEvent
+    key: str | None = None
+    """The idempotency key of the request that caused it, if it had one."""
+
+
+@dataclass(slots=True)
+class Batch:
+    """The records of one transaction."""
+
+    events: list[JournalEvent] = field(default_factory=list)
+    answers: list[CachedResponse] = field(default_factory=list)
+    registered: dict[tuple[type, str], Station | Card] = field(default_factory=dict)
+    """Stations and cards in their new state, by type and id. One that changes often is written once."""
+
+    def __len__(self) -> int:
+        return len(self.events) + len(self.answers) + len(self.registered)
+
+    def register(self, record: Station | Card) -> None:
+        """Add a station or card, in place of its former state."""
+        self.registered[type(record), record.id if isinstance(record, Station) else record.id_tag] = record
+
+
+@dataclass(slots=True)
+class Recovered:
+    """The content of a store when it was opened."""
+
+    epoch: int
+    """The epoch of this process: durable, and above every earlier one."""
+    ver: int
+    """The last event's ``ver``."""
+    points: dict[str, Point]
+    keys: list[str]
+    """The idempotency keys with a stored response."""
+    trips: list[Trip] = field(default_factory=list)
+    """Trips that this node coordinates and that aren't finished."""
+    stations: list[Station] = field(default_factory=list)
+    cards: list[Card] = field(default_factory=list)
 
 
 class Store(Protocol):

@@ -3,6 +3,6 @@
 Data flows one way: scenario -> world -> fleet -> history -> audit and measure -> report.
 """
 
-from nodes import deprecated_names
+from nodes.deprecated import import_hook
 
-deprecated_names.install()
+import_hook.install()

@@ -70,4 +70,6 @@ sys.argv = ["recarga", "validate", "{ROOT}/scenarios/rush_hour.yaml"]
 with suppress(SystemExit):
     main()
 """
-    assert _imported(program, "nodes.request", "nodes.points.points_file", "rich.console", "sqlalchemy") == set()
+    assert (
+        _imported(program, "nodes.requests.request", "nodes.points.points_file", "rich.console", "sqlalchemy") == set()
+    )

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from pydantic import BaseModel
 
-from nodes.deprecated_names import (
+from nodes.deprecated.import_hook import (
     ARGUMENTS,
     MODULES,
     NAMES,

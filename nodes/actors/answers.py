@@ -25,10 +25,10 @@ from nodes.domain.refusals import Refusal, ReservationOver, SessionOver, Unknown
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.reservation_rules import may_cancel
 from nodes.domain.session import Session
-from nodes.problems import KEY_REUSED, problem, refusal_answer
-from nodes.records import Answer, CachedResponse, Witness
-from nodes.representation import affected_json, encode, json_bytes, point_json, windows_json
-from nodes.request import Action, Query, ReadCalendar, ReadReservation, ReadSession
+from nodes.requests.request import Action, Query, ReadCalendar, ReadReservation, ReadSession
+from nodes.responses.answer import Answer, CachedResponse, Witness
+from nodes.responses.problems import KEY_REUSED, problem, refusal_answer
+from nodes.responses.record_json import affected_json, encode, json_bytes, point_json, windows_json
 
 POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault, ReportStationState)
 """Commands whose response is the point itself."""

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from nodes.config import Limits
 from nodes.domain.frozen import statically_frozen
 from nodes.ports import Buggify
-from nodes.records import CachedResponse
+from nodes.responses.answer import CachedResponse
 
 _LEFT_MAX = 4_096
 """Recently evicted keys to remember: more than are evicted while a request waits in a mailbox."""

@@ -11,8 +11,8 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.errors import DeadlineExceeded
 from nodes.ports import Buggify
-from nodes.records import Answer, CachedResponse, Timing
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer, CachedResponse, Timing
 
 
 @dataclass(slots=True)

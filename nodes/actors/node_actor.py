@@ -18,10 +18,10 @@ from nodes.domain.ids import is_session_id
 from nodes.domain.point import Point
 from nodes.domain.refusals import UnknownPoint
 from nodes.errors import Draining, NodeBusy, PointBusy, StoreError
-from nodes.ports import Buggify, Clock, Store
-from nodes.problems import refusal_answer
-from nodes.records import Answer, JournalEvent
-from nodes.request import Request
+from nodes.ports import Buggify, Clock, JournalEvent, Store
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import refusal_answer
 from nodes.store.journal import Journal
 
 _DRAIN_POLL_S = 0.01

@@ -34,9 +34,9 @@ from nodes.domain.session import Session
 from nodes.domain.transaction_rules import transaction_of
 from nodes.errors import DeadlineExceeded, StoreError, StoreFailed
 from nodes.ports import Buggify, Clock
-from nodes.problems import PRECONDITION_FAILED, STATION_NOT_READY, STATION_OFFLINE, problem, refusal_answer
-from nodes.records import Answer, CachedResponse, Witness
-from nodes.request import is_query, is_trip_action
+from nodes.requests.request import is_query, is_trip_action
+from nodes.responses.answer import Answer, CachedResponse, Witness
+from nodes.responses.problems import PRECONDITION_FAILED, STATION_NOT_READY, STATION_OFFLINE, problem, refusal_answer
 from nodes.store.journal import Journal
 
 _TICK = Tick()

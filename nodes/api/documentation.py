@@ -5,8 +5,8 @@ from typing import Any
 from nodes.api.middleware.caller import COOKIE
 from nodes.api.schemas.responses import ProblemAnswer
 from nodes.auth.permissions import permitted
-from nodes.principal import Role
-from nodes.problems import PROBLEMS, ProblemType
+from nodes.requests.principal import Role
+from nodes.responses.problems import PROBLEMS, ProblemType
 
 Responses = dict[int | str, dict[str, Any]]
 

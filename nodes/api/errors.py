@@ -12,7 +12,7 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api.request_handler import respond
 from nodes.errors import RecargaError
-from nodes.problems import (
+from nodes.responses.problems import (
     BAD_REQUEST,
     BODY_TOO_LARGE,
     INTERNAL_ERROR,

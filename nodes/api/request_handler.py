@@ -1,4 +1,4 @@
-"""Converts HTTP requests to ``nodes.request.Request``, and answers to HTTP responses. On the hot path, so without
+"""Converts HTTP requests to ``nodes.requests.request.Request``, and answers to HTTP responses. On the hot path, so without
 FastAPI's help.
 """
 
@@ -23,9 +23,18 @@ from nodes.http_server.http_protocol import write_response
 from nodes.http_server.root_path import PREFIX_HEADER
 from nodes.node import Node
 from nodes.ports import Clock
-from nodes.problems import KEY_INVALID, KEY_MISSING, PRECONDITION_INVALID, ProblemType, problem
-from nodes.records import Answer, Witness
-from nodes.request import Action, ReadCalendar, ReadPoint, ReadReservation, ReadSession, Request, TripQuery, is_query
+from nodes.requests.request import (
+    Action,
+    ReadCalendar,
+    ReadPoint,
+    ReadReservation,
+    ReadSession,
+    Request,
+    TripQuery,
+    is_query,
+)
+from nodes.responses.answer import Answer, Witness
+from nodes.responses.problems import KEY_INVALID, KEY_MISSING, PRECONDITION_INVALID, ProblemType, problem
 from nodes.util.http_headers import is_unmodified
 
 

@@ -8,7 +8,7 @@ from nodes.auth.keys import KeySet
 from nodes.auth.tokens import Grant, key_of, sign, verify
 from nodes.errors import Unauthenticated
 from nodes.ports import Clock
-from nodes.principal import Principal, Role
+from nodes.requests.principal import Principal, Role
 
 OWN_TOKEN_S = 600
 """Lifetime of a node's own token, and so the longest time that a node with a revoked key is still trusted."""

@@ -13,7 +13,7 @@ from nodes.auth.algorithm import Algorithm
 from nodes.command_line import checked_node_id
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError
-from nodes.principal import SIGNED_IN, Role
+from nodes.requests.principal import SIGNED_IN, Role
 
 if TYPE_CHECKING:
     from nodes.auth.revocations import Revocation

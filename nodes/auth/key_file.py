@@ -12,7 +12,7 @@ from nodes.auth.keys import KEYS_MAX, Key, KeySet, read_keys
 from nodes.auth.revocations import REVOKED_MAX, REVOKED_MEMBER, Revocation, read_revocations
 from nodes.errors import ConfigError
 from nodes.ports import Clock
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from nodes.util.files import durable_draft, sync_folder
 
 _LOOK_AGAIN_S = 1.0

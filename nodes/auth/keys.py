@@ -18,7 +18,7 @@ from nodes.auth.algorithm import Algorithm
 from nodes.auth.revocations import NOTHING_REVOKED, REVOKED_MEMBER, Revoked, read_revocations
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError
-from nodes.principal import SIGNED_IN, Role
+from nodes.requests.principal import SIGNED_IN, Role
 
 KEYS_MAX = 256
 """Most keys of a set: a rotation needs two, and every node may have its own."""

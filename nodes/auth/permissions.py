@@ -8,7 +8,7 @@ That drivers see only their own reservations, sessions and trips is checked wher
 from enum import StrEnum
 from types import MappingProxyType
 
-from nodes.principal import SIGNED_IN, Role
+from nodes.requests.principal import SIGNED_IN, Role
 
 
 class LegacyApi(StrEnum):

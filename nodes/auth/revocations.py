@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from nodes.errors import ConfigError
-from nodes.principal import SIGNED_IN, Role
+from nodes.requests.principal import SIGNED_IN, Role
 
 REVOKED_MEMBER = "recarga_revoked"
 REVOKED_MAX = 10_000

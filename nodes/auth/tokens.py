@@ -13,7 +13,7 @@ from nodes.auth.keys import Key, KeySet
 from nodes.auth.revocations import NOTHING_REVOKED, Revoked
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError, Unauthenticated
-from nodes.principal import SIGNED_IN, Principal, Role
+from nodes.requests.principal import SIGNED_IN, Principal, Role
 
 ISSUER = "recarga"
 TOKEN_BYTES_MAX = 4_096

@@ -14,7 +14,7 @@ from nodes.broker_acl.sync import ACL_SYNC_ROLE, AclSync, NodeKeys, ServiceToken
 from nodes.domain.ids import is_node_id, point_id
 from nodes.errors import ConfigError
 from nodes.points import read_points
-from nodes.principal import SIGNED_IN, Role
+from nodes.requests.principal import SIGNED_IN, Role
 from nodes.util.clocks import LiveClock
 from nodes.util.process import stop_signals
 

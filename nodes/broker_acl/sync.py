@@ -19,7 +19,7 @@ from nodes.auth.tokens import Grant, sign
 from nodes.broker_acl.files import AccessFolder, is_own
 from nodes.errors import ConfigError
 from nodes.ports import Clock
-from nodes.principal import Role
+from nodes.requests.principal import Role
 
 Jwk = dict[str, Any]
 

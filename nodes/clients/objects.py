@@ -8,7 +8,7 @@ from pydantic import BaseModel, ConfigDict, PrivateAttr, ValidationError
 from nodes.clients.errors import PROBLEM_PREFIX, InvalidResponse, Refused
 from nodes.domain import point, reservation, session, trip
 from nodes.domain.fields import Member
-from nodes.record_models import ModelOf, TypedAs, or_none
+from nodes.responses.record_models import ModelOf, TypedAs, or_none
 
 Json = dict[str, Any]
 RESERVATION_OPEN = frozenset({"PENDING", "RESERVED", "ACTIVE"})

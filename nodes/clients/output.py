@@ -13,7 +13,7 @@ from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Problem
 from nodes.clients.texts import find_text
 from nodes.clients.times import find_zone, local_time, midnight_ms, moments_of, next_minute_ms
 from nodes.domain.tariff import cost_minor, minor_digits
-from nodes.problem_types import PROBLEM_TYPES
+from nodes.responses.problem_types import PROBLEM_TYPES
 
 if TYPE_CHECKING:
     from nodes.clients.objects import (

@@ -6,10 +6,9 @@ from contextlib import aclosing
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.event_stream import NextItem, StreamItem, missed_item, own_event_item, restricted_event_item
 from nodes.domain.trip import TripBegun
-from nodes.ports import Store
-from nodes.principal import Principal, Role
-from nodes.records import JournalEvent
-from nodes.request import BookingKind, ReadBookings
+from nodes.ports import JournalEvent, Store
+from nodes.requests.principal import Principal, Role
+from nodes.requests.request import BookingKind, ReadBookings
 
 _REPLAY_AT_ONCE = 500
 _EARLIER_TRIPS_MAX = 100

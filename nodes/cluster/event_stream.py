@@ -12,8 +12,8 @@ from nodes.cluster.gossip.view import NodeView
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.ids import is_trip_id, owner_of
 from nodes.errors import NodeBusy, TooManyRequests
-from nodes.records import JournalEvent
-from nodes.representation import Json, json_bytes, public_fault, spec_json
+from nodes.ports import JournalEvent
+from nodes.responses.record_json import Json, json_bytes, public_fault, spec_json
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,8 +1,8 @@
 """Metadata of record fields: unit, range, example, column and JSON member.
 
 A record is a dataclass. Each of its fields is declared once, there; everything that repeats its fields derives from
-``members``: the columns of its table and its rows (``nodes.store``), its JSON (``nodes.representation``), and the
-pydantic models of the API, of gossip, of points files and of clients (``nodes.record_models``).
+``members``: the columns of its table and its rows (``nodes.store``), its JSON (``nodes.responses.record_json``), and the
+pydantic models of the API, of gossip, of points files and of clients (``nodes.responses.record_models``).
 """
 
 from dataclasses import MISSING, dataclass, fields

@@ -20,7 +20,7 @@ from nodes.ocpp.messages import Phase, TransactionReport, number_for
 from nodes.ocpp.missing_ids import NO_IDS, begun_again, ended_by
 from nodes.ocpp.pending import STANDBY_WH
 from nodes.ports import Store
-from nodes.request import BookingKind, ReadBookings
+from nodes.requests.request import BookingKind, ReadBookings
 
 _CLOCK_MS = 60_000
 """How far two times of one station may contradict their order."""

@@ -11,7 +11,7 @@ from nodes.domain.commands import ReportStationState
 from nodes.domain.point import Point, StationState
 from nodes.ocpp.connectors import IN_USE
 from nodes.ports import Clock, Timer
-from nodes.request import Ask, Request
+from nodes.requests.request import Ask, Request
 
 if TYPE_CHECKING:
     from nodes.ocpp.gateway import StationGateway

@@ -10,8 +10,8 @@ from nodes.ocpp.messages import (
 )
 from nodes.ocpp.registry import StationRegistry
 from nodes.ports import Clock
-from nodes.records import Answer
-from nodes.request import Ask, Request
+from nodes.requests.request import Ask, Request
+from nodes.responses.answer import Answer
 
 _FAULT = "station: "
 """Begins the description of a fault that a station reported, and takes back."""

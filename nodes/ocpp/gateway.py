@@ -32,9 +32,8 @@ from nodes.ocpp.schemas import CallFailed, Json, Version
 from nodes.ocpp.station import StationActor
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
-from nodes.ports import Clock, Store
-from nodes.records import JournalEvent
-from nodes.request import Ask, Request
+from nodes.ports import Clock, JournalEvent, Store
+from nodes.requests.request import Ask, Request
 
 CALL_TIMEOUT_S = 30.0
 """Stations answer within seconds, even over a bad mobile network."""

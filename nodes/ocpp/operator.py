@@ -15,7 +15,8 @@ from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, check
 from nodes.ocpp.station import PENDING_S, StationActor
 from nodes.ocpp.station_warnings import MAKE_LENIENT, NEEDS_RESTART
 from nodes.ports import Clock
-from nodes.problems import (
+from nodes.responses.answer import Answer
+from nodes.responses.problems import (
     CARD_IN_USE,
     INVALID_REQUEST,
     REPORTS_OUTSTANDING,
@@ -26,8 +27,7 @@ from nodes.problems import (
     UNKNOWN_STATION,
     problem,
 )
-from nodes.records import Answer
-from nodes.representation import compiled, dict_display, json_items
+from nodes.responses.record_json import compiled, dict_display, json_items
 
 BOOT_AGAIN_S = 3.0 * PENDING_S
 """Stations ask again by themselves after ``PENDING_S``; some don't, and are triggered."""

@@ -38,7 +38,7 @@ from nodes.ocpp.times import UnreadableTime
 from nodes.ocpp.transactions import Transactions
 from nodes.ocpp.v16 import Dialect16
 from nodes.ports import Clock, Store
-from nodes.request import Ask
+from nodes.requests.request import Ask
 
 HEARTBEAT_S = 300
 PENDING_S = 10

@@ -11,8 +11,8 @@ from nodes.domain.point import PointSpec
 from nodes.errors import DeadlineExceeded, NodeBusy, PointBusy
 from nodes.points.points_file import digest_of
 from nodes.ports import Clock
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 
 _POINTS_AT_ONCE = 200
 """Commands in flight at once: fewer than a journal segment holds, so that one fsync serves many."""

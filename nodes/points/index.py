@@ -13,9 +13,9 @@ from nodes.domain.ids import owner_of
 from nodes.domain.point import Connector, Point, PointStatus
 from nodes.points.places import Near, Places
 from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
-from nodes.records import Answer, Timing
-from nodes.representation import Json, point_json
-from nodes.request import NodeState
+from nodes.requests.request import NodeState
+from nodes.responses.answer import Answer, Timing
+from nodes.responses.record_json import Json, point_json
 
 __all__ = ["Filters", "Near", "PointIndex", "PointSearch"]
 

@@ -12,7 +12,7 @@ from nodes.domain.fields import MAX_ADDRESS_CHARS, Member
 from nodes.domain.ids import is_slug, slug_from
 from nodes.domain.point import Connector, Location, PointSpec, Terms
 from nodes.points.draft import DEFAULTS_KEY, Draft
-from nodes.record_models import ModelOf, described, field, or_none
+from nodes.responses.record_models import ModelOf, described, field, or_none
 from nodes.util.time_zones import checked_time_zone
 
 

@@ -26,7 +26,7 @@ from nodes.points.registers import read_register
 from nodes.points.source import DEFAULTS_ADVICE, NEAR_ADVICE, Source, open_points_file
 from nodes.points.stations import usual_power_w
 from nodes.points.table_document import TableDocument
-from nodes.representation import spec_json
+from nodes.responses.record_json import spec_json
 
 MAX_POINTS = 20_000  # twice what a node was measured with
 DIGEST_CHARS = 16  # 64 bits: among 20,000 entries, one mistaken match in 10^11 files

@@ -19,7 +19,7 @@ from nodes.config import NodeConfig
 from nodes.errors import ConfigError
 from nodes.http_server.uvicorn_server import url_of
 from nodes.node import Node
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from nodes.store.sql_store import SqlStore
 from nodes.util.clocks import LaboratoryTime, LiveClock
 

@@ -13,8 +13,8 @@ from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapProp
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from nodes.ports import Peers
-from nodes.records import Answer
-from nodes.request import Ping, Request
+from nodes.requests.request import Ping, Request
+from nodes.responses.answer import Answer
 from nodes.util.logs import logged_path, request_context
 from nodes.version import VERSION
 

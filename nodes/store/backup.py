@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from nodes.errors import StoreCorrupt, StoreFailed, StoreForeign, StoreFurther, StoreTooNew
-from nodes.records import Witness
+from nodes.responses.answer import Witness
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sqlite.process_lock import ENDING_S, ProcessLock
 from nodes.util.files import sync_folder

@@ -38,8 +38,9 @@ from nodes.domain.trip import (
     TripStatus,
     is_canceled,
 )
-from nodes.records import Batch, CachedResponse, JournalEvent
-from nodes.representation import compiled, dict_display
+from nodes.ports import Batch, JournalEvent
+from nodes.responses.answer import CachedResponse
+from nodes.responses.record_json import compiled, dict_display
 from nodes.store.batch_sql import POINT_CHANGED, POINT_CREATED, Rows
 from nodes.store.codec import encode_event, json_text
 from nodes.store.rows import Row, new_row, row_items

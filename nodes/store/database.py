@@ -15,8 +15,9 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip
 from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, StoreTooNew
-from nodes.records import Batch, CachedResponse, DriverBooking, JournalEvent, Recovered
-from nodes.request import ReadBookings
+from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
+from nodes.requests.request import ReadBookings
+from nodes.responses.answer import CachedResponse
 from nodes.store import queries
 from nodes.store.batch_rows import batch_rows
 from nodes.store.export import ExportedTable, export_lines

@@ -15,8 +15,8 @@ from nodes.domain.events import Event
 from nodes.domain.station import Card, Station
 from nodes.domain.trip import TripEvent
 from nodes.errors import StoreError, StoreFailed
-from nodes.ports import Buggify, Store
-from nodes.records import Answer, Batch, CachedResponse, JournalEvent
+from nodes.ports import Batch, Buggify, JournalEvent, Store
+from nodes.responses.answer import Answer, CachedResponse
 
 Reply = asyncio.Future[Answer]
 

@@ -14,8 +14,9 @@ from nodes.domain.reservation import IN_FORCE, Reservation, ReservationStatus
 from nodes.domain.session import Session, SessionStatus
 from nodes.domain.station import Card, Station
 from nodes.domain.trip import Trip
-from nodes.records import Answer, CachedResponse, DriverBooking, JournalEvent
-from nodes.request import BookingKind, ReadBookings
+from nodes.ports import DriverBooking, JournalEvent
+from nodes.requests.request import BookingKind, ReadBookings
+from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.codec import decode_event
 from nodes.store.rows import row_reader
 from nodes.store.tables import ANSWERS, CARDS, JOURNAL, OF_SETTINGS, POINTS, RESERVATIONS, SESSIONS, STATIONS, TRIPS

@@ -8,8 +8,8 @@ from typing import Any, get_origin
 import orjson
 
 from nodes.domain.fields import Member, members
-from nodes.records import JournalEvent
-from nodes.representation import compiled, dict_display
+from nodes.ports import JournalEvent
+from nodes.responses.record_json import compiled, dict_display
 from nodes.store.codec import decoder, json_text
 
 Row = dict[str, Any]

@@ -12,8 +12,9 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip
 from nodes.errors import NodeBusy, StoreError, StoreFailed
-from nodes.records import Batch, CachedResponse, DriverBooking, JournalEvent, Recovered
-from nodes.request import ReadBookings
+from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
+from nodes.requests.request import ReadBookings
+from nodes.responses.answer import CachedResponse
 from nodes.store.database import Database, SqliteDatabase
 from nodes.store.export import ExportedTable
 from nodes.store.postgres.connection_watch import SessionWatch

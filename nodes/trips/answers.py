@@ -8,9 +8,9 @@ from nodes.domain.fields import members
 from nodes.domain.ids import owner_of
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.trip import CancelOutcome, HeldStop, Trip, TripStatus
-from nodes.problems import TRIP_ABORTED, UNKNOWN_NODE, is_problem, problem
-from nodes.records import Answer
-from nodes.representation import Json, compiled, dict_display, json_bytes, json_items
+from nodes.responses.answer import Answer
+from nodes.responses.problems import TRIP_ABORTED, UNKNOWN_NODE, is_problem, problem
+from nodes.responses.record_json import Json, compiled, dict_display, json_bytes, json_items
 
 PENDING_RETRY_S = 1
 """``Retry-After`` of a trip without a decision."""

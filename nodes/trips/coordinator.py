@@ -32,9 +32,9 @@ from nodes.domain.trip import (
 )
 from nodes.errors import DeadlineExceeded, Draining, StoreError, StoreFailed
 from nodes.ports import Clock, Store
-from nodes.problems import STOPS_OVERLAP, TRIP_OVER, TRIP_PENDING, UNKNOWN_TRIP, is_refusal, problem
-from nodes.records import Answer
-from nodes.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request
+from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import STOPS_OVERLAP, TRIP_OVER, TRIP_PENDING, UNKNOWN_TRIP, is_refusal, problem
 from nodes.trips.answers import aborted_answer, is_final, refused_answer, slug_of, trip_answer
 from nodes.trips.preparation import Candidates, Failure, Preparation
 from nodes.trips.timing import Part, TripTiming

@@ -20,9 +20,8 @@ from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.trip import TripStatus
 from nodes.domain.trip_stop_rules import TRIP_ABORTED
 from nodes.errors import StoreFailed
-from nodes.ports import Clock, Store
-from nodes.records import JournalEvent
-from nodes.request import Ask, ReadDecision, ReadStop, Request
+from nodes.ports import Clock, JournalEvent, Store
+from nodes.requests.request import Ask, ReadDecision, ReadStop, Request
 from nodes.util.tasks import end
 
 _ANSWER_MS = 2_000

@@ -13,9 +13,9 @@ from nodes.domain.trip import HeldStop, Trip, WantedStop
 from nodes.errors import DeadlineExceeded, TokenForOtherNodes
 from nodes.points.index import Filters, Near, PointIndex
 from nodes.ports import Clock
-from nodes.problems import NO_POINT_FITS, error_answer, problem
-from nodes.records import Answer
-from nodes.request import Ask, PlanTrip, Request, StopWish
+from nodes.requests.request import Ask, PlanTrip, Request, StopWish
+from nodes.responses.answer import Answer
+from nodes.responses.problems import NO_POINT_FITS, error_answer, problem
 from nodes.trips.answers import held_from, is_busy, is_final, is_unknown
 from nodes.trips.timing import TripTiming
 from nodes.util.tasks import end

@@ -10,7 +10,7 @@ from nodes.domain.ids import is_trip_id, trip_id
 from nodes.domain.trip import Trip, TripBegun, TripEvent, TripStatus, advance, begin
 from nodes.errors import NodeBusy
 from nodes.ports import Clock, Store
-from nodes.records import Answer, CachedResponse
+from nodes.responses.answer import Answer, CachedResponse
 from nodes.trips.timing import Part, TripTiming
 
 

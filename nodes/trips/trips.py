@@ -8,9 +8,9 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.points.index import PointIndex
-from nodes.ports import Clock, Store
-from nodes.records import Answer, JournalEvent
-from nodes.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request, TripAction
+from nodes.ports import Clock, JournalEvent, Store
+from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request, TripAction
+from nodes.responses.answer import Answer
 from nodes.trips.coordinator import Coordinator
 from nodes.trips.participant import InDoubtStops
 from nodes.trips.preparation import candidates

@@ -24,7 +24,7 @@ from starlette.routing import Route
 
 from nodes._redaction import redacted_url
 from nodes.errors import ConfigError
-from nodes.problem_types import PROBLEM_TYPES
+from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.util.http_headers import accepts_gzip, is_unmodified
 from nodes.web.modules import join_modules
 
@@ -108,7 +108,7 @@ _MEDIA_TYPES = {
     ".html": "text/html; charset=utf-8",
 }
 _PROBLEM_TEXTS = "js/problem_texts.js"
-"""The only generated module; its texts come from ``nodes/problem_types.json``."""
+"""The only generated module; its texts come from ``nodes/responses/problem_types.json``."""
 
 _SCRIPT, _STYLE = "js/joined.js", "joined.css"
 """All modules, and all style sheets in the page's order. The single files are served, too."""

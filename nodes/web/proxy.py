@@ -20,8 +20,8 @@ from yarl import URL
 from nodes._redaction import redacted, redacted_url
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, EPOCH_HEADER, FORWARDED_HEADER, MET_HEADER
 from nodes.cluster.peers.http_peers import open_session
-from nodes.problem_types import PROBLEM_TYPES, ProblemType
-from nodes.problems import BAD_REQUEST, BODY_TOO_LARGE, NOT_FOUND, problem
+from nodes.responses.problem_types import PROBLEM_TYPES, ProblemType
+from nodes.responses.problems import BAD_REQUEST, BODY_TOO_LARGE, NOT_FOUND, problem
 from nodes.web.files import web_routes
 
 REQUESTS_MAX = 1_024

@@ -124,7 +124,7 @@ def _show_points(path: Path, *, json: bool) -> None:
     from rich.table import Table as Grid
 
     from nodes.points import read_points_file
-    from nodes.representation import spec_json
+    from nodes.responses.record_json import spec_json
     from sim.report.wording import count
 
     file = read_points_file(path, assumes=True)

@@ -4,7 +4,7 @@ from collections import deque
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Future, wait
 
-from nodes.deprecated_names import accept_released_methods
+from nodes.deprecated.import_hook import accept_released_methods
 from sim._wording import count
 from sim.errors import ExperimentError
 from sim.experiments.engines import Engine

@@ -41,7 +41,7 @@ import math
 from random import Random
 from typing import Any
 
-from nodes.fault_points import FAULT_POINTS
+from nodes.util.fault_points import FAULT_POINTS
 from sim.engine.randomness import Randomness
 from sim.faults.plan import plan_faults
 from sim.scenario.faults import plain_fault

@@ -5,8 +5,8 @@ from collections.abc import Coroutine
 from dataclasses import dataclass, field
 from typing import Any
 
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json

@@ -11,7 +11,7 @@ from simpy.events import Event
 from nodes.domain.commands import Meter, StartReservation, Stop
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.point import Connector
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.fleet.driver import Driver
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json

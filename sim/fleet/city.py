@@ -129,7 +129,7 @@ def build_city(
         if node_id in network.points_files:
             file = network.points_files[node_id]
             from nodes.points import read_points_file  # the readers of all formats take long to import
-            from nodes.representation import spec_json
+            from nodes.responses.record_json import spec_json
 
             read = read_points_file(Path(file), at=at, assumes=True)
             warnings += (f"{file}: {warning}" for warning in read.warnings)

@@ -8,10 +8,10 @@ from typing import Any, ClassVar, Protocol
 from simpy import Environment
 from simpy.events import Event, Timeout
 
-from nodes.deprecated_names import accept_released_methods
+from nodes.deprecated.import_hook import accept_released_methods
 from nodes.domain.frozen import replaced
-from nodes.records import Answer
-from nodes.request import CancelTrip, PlanTrip, ReadTrip, Request
+from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
+from nodes.responses.answer import Answer
 from sim.engine.pacing import Lateness
 from sim.engine.randomness import Randomness
 from sim.fleet.city import City

@@ -8,7 +8,7 @@ from simpy.events import AllOf, Event
 
 from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.point import Terms
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.fleet.background_client import BackgroundClient
 from sim.fleet.city import City
 from sim.fleet.client import FleetClient

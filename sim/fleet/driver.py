@@ -8,7 +8,7 @@ from typing import Any
 
 from simpy.events import Event
 
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.fleet._giving_up import reason_to_give_up
 from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
 from sim.fleet.plan import Plan

@@ -11,8 +11,8 @@ from typing import Any, ClassVar
 from simpy.events import Event
 
 from nodes.domain.commands import Cancel, Reserve, ReserveNow, StartReservation
-from nodes.records import Witness
-from nodes.request import ReadCalendar, ReadReservation, Request
+from nodes.requests.request import ReadCalendar, ReadReservation, Request
+from nodes.responses.answer import Witness
 from sim.fleet.background_client import BackgroundClient
 from sim.fleet.client import FleetClient
 from sim.fleet.request_outcome import RequestOutcome

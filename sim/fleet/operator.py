@@ -10,7 +10,7 @@ from simpy.events import Event
 
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.domain.ids import owner_of
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
 from sim.fleet.background_client import BackgroundClient
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.outages import Outage

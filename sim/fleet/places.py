@@ -1,6 +1,6 @@
 """Names and positions of places in Recife and Olinda, for points that people look at. The positions are approximate."""
 
-from nodes.representation import Json
+from nodes.responses.record_json import Json
 from sim.fleet.city import City
 
 _PLACES = (

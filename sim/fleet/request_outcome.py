@@ -5,7 +5,7 @@ from typing import Any
 import orjson
 
 from nodes.domain.frozen import statically_frozen
-from nodes.records import Answer, Witness
+from nodes.responses.answer import Answer, Witness
 from sim.history import Json
 
 _UNKNOWN_OUTCOMES = frozenset({"owner-timeout", "deadline-exceeded", "store-failed", "internal-error"})

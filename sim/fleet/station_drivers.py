@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from random import Random
 
 from nodes.domain.commands import Cancel, PlugIn, Reserve, Stop
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.charger.connector import Connector
 from sim.charger.energy import MJ_PER_WH, Vehicle
 from sim.charger.station import Station

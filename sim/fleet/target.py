@@ -4,8 +4,8 @@ from typing import Protocol
 
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.point import Connector
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 
 
 class NotSentError(Exception):

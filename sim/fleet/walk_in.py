@@ -6,7 +6,7 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.domain.commands import PlugIn
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.driver import Driver
 from sim.fleet.point_queue import QueuePosition

@@ -26,8 +26,8 @@ if TYPE_CHECKING:
     from nodes.config import Limits
     from nodes.dispatcher import Dispatcher
     from nodes.ports import Clock, Peers
-    from nodes.records import Answer, Witness
-    from nodes.request import Claim, Request
+    from nodes.requests.request import Claim, Request
+    from nodes.responses.answer import Answer, Witness
     from nodes.store.database import Database
 
 
@@ -44,7 +44,7 @@ async def dead_owner_taken_over(
     """
     from nodes.domain.commands import CreatePoint
     from nodes.domain.point import Location, PointSpec, Terms
-    from nodes.request import NodeState, Request
+    from nodes.requests.request import NodeState, Request
 
     view, server = dispatcher._view, dispatcher._server
     known = view.points.get(request.point_id)
@@ -190,7 +190,7 @@ def dead_never_asked_again(original: Callable[..., None], prober: Prober, node_i
     """Dead nodes are not probed any more. After a partition in which each side declared the other dead, nobody probes
     anybody. Reported as ``members-differ``.
     """
-    from nodes.request import NodeState
+    from nodes.requests.request import NodeState
 
     if prober._members.state(node_id) is not NodeState.DEAD:
         original(prober, node_id)

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from nodes.config import Limits
     from nodes.domain.reservation import Reservation
     from nodes.domain.session import Session
-    from nodes.ports import Buggify, Store
-    from nodes.records import Answer, Batch
+    from nodes.ports import Batch, Buggify, Store
+    from nodes.responses.answer import Answer
     from nodes.store.database import Database
     from nodes.store.journal import Journal, Reply
     from nodes.store.rows import Row

@@ -21,8 +21,8 @@ if TYPE_CHECKING:
     from nodes.domain.reservation import Reservation
     from nodes.domain.session import Session
     from nodes.errors import RecargaError
-    from nodes.records import Answer, Witness
-    from nodes.request import Query
+    from nodes.requests.request import Query
+    from nodes.responses.answer import Answer, Witness
 
 
 def _next_free_one_ms_early(
@@ -110,8 +110,8 @@ _copies: dict[int, tuple[Point, Answer]] = {}
 
 
 def _apply_and_copy(original: Callable[..., Subject], point: Point, event: Event, at_ms: int) -> Subject:
-    from nodes.records import Answer
-    from nodes.representation import encode
+    from nodes.responses.answer import Answer
+    from nodes.responses.record_json import encode
 
     subject = original(point, event, at_ms)
     if point.seq % 8 == 1:
@@ -131,7 +131,7 @@ def read_from_old_copy(
     now_ms: int,
 ) -> Answer:
     """Reads of a point return a copy that is renewed only every eight changes. Reported as ``real-time``."""
-    from nodes.request import ReadPoint
+    from nodes.requests.request import ReadPoint
 
     copied, answer = _copies.get(id(point), (None, None))
     if answer is None or copied is not point or not isinstance(query, ReadPoint):
@@ -223,7 +223,7 @@ def mailbox_unbounded(
     original(mailbox, handle, backpressure, call_soon, capacity=2**62, burst=burst)
 
 
-@planted_bug("nodes.problems:error_answer", "P10", budget_seeds=20)
+@planted_bug("nodes.responses.problems:error_answer", "P10", budget_seeds=20)
 def retry_after_missing(original: Callable[..., Answer], error: RecargaError) -> Answer:
     """Requests that are rejected because a point, a node or an owner is overloaded or unreachable get no
     ``Retry-After``. Reported as ``retry-after``.

@@ -14,8 +14,9 @@ if TYPE_CHECKING:
     from nodes.domain.point import Point
     from nodes.domain.reservation import Reservation
     from nodes.domain.session import Session
-    from nodes.records import Answer, JournalEvent, Witness
-    from nodes.request import Query
+    from nodes.ports import JournalEvent
+    from nodes.requests.request import Query
+    from nodes.responses.answer import Answer, Witness
 
 _PUBLIC_EVENT = "nodes.cluster.event_stream:own_event_item"
 

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from nodes.ocpp.schemas import CallFailed
     from nodes.ocpp.station import StationActor
     from nodes.ocpp.station_warnings import StationWarnings
-    from nodes.records import Answer
+    from nodes.responses.answer import Answer
     from nodes.store.journal import Journal, Reply
 
 _LATE_MS = 60_000

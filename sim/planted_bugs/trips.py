@@ -12,8 +12,8 @@ if TYPE_CHECKING:
     from nodes.domain.decide import Decision
     from nodes.domain.point import Point
     from nodes.domain.trip import TripStatus
-    from nodes.records import Answer
-    from nodes.request import ReadDecision
+    from nodes.requests.request import ReadDecision
+    from nodes.responses.answer import Answer
     from nodes.trips.coordinator import Coordinator
     from nodes.trips.participant import InDoubtStops
     from nodes.trips.trip_store import ActiveTrip, TripStore

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta, tzinfo
 
 from nodes.domain.tariff import minor_digits
-from nodes.problem_types import PROBLEM_TYPES
+from nodes.responses.problem_types import PROBLEM_TYPES
 from sim._wording import (
     NOTHING,
     count,

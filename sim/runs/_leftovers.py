@@ -6,7 +6,7 @@ from pathlib import Path
 
 from nodes.domain.commands import Cancel, Stop
 from nodes.domain.ids import owner_of
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.databases import open_read_only
 from sim.fleet.target import NoAnswerError, NotSentError
 from sim.worlds.http_target import HttpTarget

@@ -11,7 +11,7 @@ from typing import Any
 
 from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.ids import owner_of
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
 from sim.fleet.client import LONG_TIMEOUT_MS, FleetClient, Identity, SingleUseIdentities, UnknownOutcome
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json

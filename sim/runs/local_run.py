@@ -12,7 +12,7 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.domain.ids import owner_of
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.fleet._pooled_client import PooledClient

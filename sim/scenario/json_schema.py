@@ -8,8 +8,8 @@ import json
 import sys
 from typing import Any
 
+from nodes.api_documents.json_schema import DescribedJsonSchema, attribute_docstrings
 from nodes.domain.point import TERMS_RANGES, Terms
-from nodes.json_schema import DescribedJsonSchema, attribute_docstrings
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario, TermsModel, Time
 

@@ -14,7 +14,7 @@ from nodes.documents.table_cells import written_time
 from nodes.domain.fields import Member
 from nodes.domain.point import Terms
 from nodes.domain.tariff import CURRENCY_PATTERN
-from nodes.record_models import ModelOf
+from nodes.responses.record_models import ModelOf
 from nodes.util.time_zones import checked_time_zone, is_time_zone
 from sim.scenario.faults import BaseFault, Fault
 from sim.scenario.limits import Limit

@@ -7,7 +7,7 @@ from pydantic import Field, model_validator
 
 from nodes.config import Limits
 from nodes.documents.problems import suggestion
-from nodes.fault_points import FAULT_POINTS
+from nodes.util.fault_points import FAULT_POINTS
 from sim.scenario.distribution import Distribution, DurationMs, DurationS
 from sim.scenario.quantities import Hosts, PerHour, ScenarioModel, Seconds, Share
 

@@ -9,9 +9,9 @@ import orjson
 
 from nodes.auth.key_file import signing_key
 from nodes.auth.tokens import Grant, sign
-from nodes.principal import Role
-from nodes.records import Answer
-from nodes.request import PlanTrip, Request, reports_energy
+from nodes.requests.principal import Role
+from nodes.requests.request import PlanTrip, Request, reports_energy
+from nodes.responses.answer import Answer
 
 _LIFETIME_S = 86_400
 """Longer than any run."""

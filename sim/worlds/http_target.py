@@ -7,8 +7,8 @@ from yarl import URL
 
 from nodes.cluster.peers.http_encoding import TIMING_HEADER, answer_from, deadline_ms, http_request
 from nodes.cluster.peers.http_peers import open_session
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 from sim.fleet.target import NoAnswerError, NotSentError, PointSearch
 from sim.worlds.credentials import Credentials
 

@@ -10,8 +10,9 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.station import Card, Station
 from nodes.errors import StoreError, StoreFailed
-from nodes.records import Batch, CachedResponse, DriverBooking, JournalEvent, Recovered
-from nodes.request import ReadBookings
+from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
+from nodes.requests.request import ReadBookings
+from nodes.responses.answer import CachedResponse
 from nodes.store.codec import decode_event, encode_event
 
 

@@ -18,7 +18,7 @@ from nodes.auth.keys import Algorithm, new_key
 from nodes.auth.tokens import Grant, sign
 from nodes.clients.times import now_ms
 from nodes.config import Limits
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from sim.worlds.process import free_port
 from tests import refusing
 from tests.nodes.broker_acl.mosquitto import mosquitto

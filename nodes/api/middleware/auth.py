@@ -15,8 +15,8 @@ from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, FORWARDED_HEADER
 from nodes.errors import Forbidden, RequestError, Unauthenticated, UntrustedNode
 from nodes.node import Node
-from nodes.principal import Caller, Principal, Role
-from nodes.problems import error_answer
+from nodes.requests.principal import Caller, Principal, Role
+from nodes.responses.problems import error_answer
 
 _SAFE = ("GET", "HEAD", "OPTIONS")
 _UNCOUNTED = ("/healthz", "/readyz")

@@ -6,7 +6,7 @@ from starlette.exceptions import HTTPException
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from nodes.api.middleware.caller import SCOPE_KEY
-from nodes.principal import Role
+from nodes.requests.principal import Role
 
 
 class BodyLimit:

@@ -12,7 +12,7 @@ from nodes.api.schemas.fields import invalid
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, EPOCH_HEADER, FORWARDED_HEADER, MET_HEADER
 from nodes.errors import Forbidden, Unauthenticated
 from nodes.http_server.root_path import PREFIX_HEADER, is_path
-from nodes.principal import GUEST, Caller, Principal, Role
+from nodes.requests.principal import GUEST, Caller, Principal, Role
 
 FORWARDED_HOST = b"x-forwarded-host"
 """Header with the host that a proxy was asked for. Another site's page cannot set it, because CORS forbids that."""

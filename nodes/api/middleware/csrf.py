@@ -14,7 +14,7 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 from nodes.api.middleware.caller import CLIENT_HEADER, FORWARDED_HOST, WEB_CLIENT, asked_hosts
 from nodes.api.request_handler import respond
 from nodes.errors import Forbidden
-from nodes.problems import error_answer
+from nodes.responses.problems import error_answer
 
 _SAFE = ("GET", "HEAD", "OPTIONS")
 _OF_ANOTHER_SITE = (b"cross-site", b"same-site")

@@ -13,7 +13,7 @@ from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from nodes.api.errors import EXPECTED_ERRORS, error_response
 from nodes.api.middleware.caller import identity_of
-from nodes.principal import Role
+from nodes.requests.principal import Role
 
 _API = "/v1/"
 _ID = "{id}"

@@ -13,8 +13,8 @@ from nodes.api.request_handler import RequestHandler, read_headers
 from nodes.api.schemas.fields import NodeId, PointId, WhoseQuery, invalid
 from nodes.config import Limits
 from nodes.domain.ids import owner_of
-from nodes.records import Answer
-from nodes.request import BookingKind, ReadBookings
+from nodes.requests.request import BookingKind, ReadBookings
+from nodes.responses.answer import Answer
 
 _CURSOR_CHARS_MAX = 200
 """Length limit of a cursor: a time and the longest id."""

@@ -27,9 +27,9 @@ from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector, Location, Point, PointSpec, PointStatus
 from nodes.domain.refusals import Refusal
 from nodes.node import Node
-from nodes.problems import KEY_INVALID, NOT_FOUND, UNKNOWN_NODE, is_refusal, problem
-from nodes.records import Answer
-from nodes.request import FindPoints, Request
+from nodes.requests.request import FindPoints, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import KEY_INVALID, NOT_FOUND, UNKNOWN_NODE, is_refusal, problem
 
 _COORDINATES = re.compile(r"\s*(-?\d{1,3}(?:\.\d+)?)\s*,\s*(-?\d{1,3}(?:\.\d+)?)\s*")
 _NOT_ALNUM = re.compile(r"[^A-Z0-9]")

@@ -12,6 +12,7 @@ from fastapi.sse import EventSourceResponse, ServerSentEvent
 
 from nodes.api.documentation import EPOCH_HEADER, FORWARDED_HEADER, problems, success
 from nodes.api.middleware.caller import check_node, check_token_for, identity_of
+from nodes.api.node_list import known_nodes
 from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.fields import NodeId, PointId
 from nodes.api.schemas.requests import PingBody
@@ -20,11 +21,10 @@ from nodes.cluster._event_reader import read_events
 from nodes.cluster.event_stream import EVENTS_MISSED, NextItem, StreamItem, resume_ver
 from nodes.config import Limits
 from nodes.node import Node
-from nodes.node_list import known_nodes
-from nodes.principal import Role
-from nodes.problems import NODE_ALIVE, UNKNOWN_NODE, problem
-from nodes.records import Answer
-from nodes.request import NodeState, Ping, PingPayload
+from nodes.requests.principal import Role
+from nodes.requests.request import NodeState, Ping, PingPayload
+from nodes.responses.answer import Answer
+from nodes.responses.problems import NODE_ALIVE, UNKNOWN_NODE, problem
 
 
 async def remove_node(node: Node, node_id: str) -> Answer:

@@ -18,8 +18,8 @@ from nodes.domain.fields import MS_MAX
 from nodes.domain.ids import owner_of, point_id
 from nodes.domain.point import Connector
 from nodes.points.index import Filters, Near
-from nodes.records import Answer
-from nodes.request import ReadCalendar, ReadPoint
+from nodes.requests.request import ReadCalendar, ReadPoint
+from nodes.responses.answer import Answer
 
 _CALENDAR_SPAN_MS = 7 * 86_400_000
 _NEAR_PATTERN = r"^-?\d{1,3}(\.\d{1,15})?,-?\d{1,3}(\.\d{1,15})?$"

@@ -9,7 +9,7 @@ from nodes.api.documentation import problems, query_docs, success
 from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.fields import NodeId, PointId
 from nodes.api.schemas.responses import AttestedAnswer, JournalAnswer, SnapshotAnswer
-from nodes.request import ReadConfirmedPosition, ReadJournal, ReadSnapshot
+from nodes.requests.request import ReadConfirmedPosition, ReadJournal, ReadSnapshot
 
 _VER_MAX = 2**53 - 1
 

@@ -14,7 +14,7 @@ from nodes.api.schemas.requests import ReservationBody, StartBody
 from nodes.api.schemas.responses import ReservationAnswer, ReservationPage, SessionAnswer
 from nodes.domain.commands import Cancel, StartReservation
 from nodes.domain.ids import RESERVATION_ID_PATTERN, point_of
-from nodes.request import BookingKind, ReadReservation
+from nodes.requests.request import BookingKind, ReadReservation
 
 
 def reservations_router(exchange: RequestHandler) -> APIRouter:

@@ -16,7 +16,7 @@ from nodes.auth.permissions import permitted
 from nodes.auth.tokens import TOKEN_BYTES_MAX
 from nodes.config import Metering
 from nodes.errors import Forbidden, Unauthenticated
-from nodes.principal import Principal, Role
+from nodes.requests.principal import Principal, Role
 
 _ATTRIBUTES = "HttpOnly; SameSite=Strict"
 

@@ -27,8 +27,8 @@ from nodes.domain.station import ID_TAG_PATTERN, STATION_ID_PATTERN, Card, canon
 from nodes.node import Node
 from nodes.ocpp.gateway import CALL_TIMEOUT_S
 from nodes.ocpp.operator import StationOperator
-from nodes.records import Answer
-from nodes.request import CallApi, Request
+from nodes.requests.request import CallApi, Request
+from nodes.responses.answer import Answer
 
 _StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
 _CardPath = Annotated[str, Path(alias="id", pattern=ID_TAG_PATTERN, examples=["04A1B2C3"])]

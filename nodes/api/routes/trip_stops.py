@@ -11,7 +11,7 @@ from nodes.api.schemas.requests import AbortBody, CommitBody, PrepareBody
 from nodes.api.schemas.responses import KnownAnswer, ReservationAnswer
 from nodes.domain.commands import AbortStop, CommitStop
 from nodes.domain.ids import owner_of, point_of
-from nodes.request import ReadStop
+from nodes.requests.request import ReadStop
 
 
 def stops_router(exchange: RequestHandler) -> APIRouter:

@@ -13,8 +13,8 @@ from nodes.api.schemas.fields import ReservationId, TripPath, WhoseQuery
 from nodes.api.schemas.requests import TripBody
 from nodes.api.schemas.responses import DecisionAnswer, TripAnswer, TripPage
 from nodes.domain.ids import TRIP_ID_PATTERN, owner_of
-from nodes.problems import COORDINATOR_MISSING, problem
-from nodes.request import BookingKind, CancelTrip, ReadDecision, ReadTrip
+from nodes.requests.request import BookingKind, CancelTrip, ReadDecision, ReadTrip
+from nodes.responses.problems import COORDINATOR_MISSING, problem
 
 _STOP_PROBLEMS = (
     "unknown-point",

@@ -22,7 +22,7 @@ from pydantic import (
 from nodes.domain import fields
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS, MS_MAX, Member
 from nodes.domain.ids import POINT_ID_PATTERN, RESERVATION_ID_PATTERN, SESSION_ID_PATTERN, TRIP_ID_PATTERN
-from nodes.record_models import described, field_of, or_none
+from nodes.responses.record_models import described, field_of, or_none
 from nodes.util.time_zones import checked_time_zone
 
 
@@ -142,7 +142,7 @@ class Body(BaseModel):
 
 
 def response_field(member: Member) -> tuple[Any, Any]:
-    """Field rule of responses (``nodes.record_models``): every member is present, unless an older node responds, and its
+    """Field rule of responses (``nodes.responses.record_models``): every member is present, unless an older node responds, and its
     range is documented.
     """
     return or_none(member, described(member)), _default_if_later(member)

@@ -28,8 +28,8 @@ from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveNow
 from nodes.domain.fields import MAX_NAME_CHARS, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.point import Connector, Location, PointSpec, Terms
-from nodes.record_models import ModelOf, field
-from nodes.request import Nearby, PingPayload, PlanTrip, StopWish, coordinator_of
+from nodes.requests.request import Nearby, PingPayload, PlanTrip, StopWish, coordinator_of
+from nodes.responses.record_models import ModelOf, field
 
 _DurationS = Annotated[
     int,

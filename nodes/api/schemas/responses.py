@@ -1,5 +1,5 @@
 """Response bodies, for the OpenAPI document. The responses themselves are encoded from the same records in
-``nodes.representation``.
+``nodes.responses.record_json``.
 """
 
 from typing import Annotated, Any
@@ -23,8 +23,8 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip, TripStatus
 from nodes.ports import Refused
-from nodes.record_models import ModelOf
-from nodes.request import NodeState
+from nodes.requests.request import NodeState
+from nodes.responses.record_models import ModelOf
 from nodes.trips.answers import STOP_MEMBERS
 from nodes.trips.participant import Known
 

@@ -9,7 +9,7 @@ from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, re
 from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.station import ID_TAG_PATTERN, Card, CardStatus, Registration, UnassignedReport
 from nodes.ocpp.passwords import PASSWORD_CHARS
-from nodes.record_models import ModelOf
+from nodes.responses.record_models import ModelOf
 
 
 def _upper(value: object) -> object:

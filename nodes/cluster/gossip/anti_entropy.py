@@ -21,9 +21,9 @@ from nodes.cluster.gossip.view_reconciliation import (
 from nodes.config import Limits
 from nodes.errors import Forked, NoWord, RequestError
 from nodes.ports import Clock, Peers, Timer
-from nodes.problems import FORKED, JOURNAL_TRIMMED, is_problem
-from nodes.records import Answer
-from nodes.request import ReadJournal, ReadSnapshot, Request
+from nodes.requests.request import ReadJournal, ReadSnapshot, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, is_problem
 from nodes.util.tasks import end
 
 _HEAD = 2**53 - 1

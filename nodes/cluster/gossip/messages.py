@@ -20,8 +20,8 @@ from nodes.domain.ids import NODE_ID_PATTERN, POINT_ID_PATTERN, owner_of
 from nodes.domain.point import PointSpec, PointStatus
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
-from nodes.record_models import ModelOf, TypedAs, or_none
-from nodes.representation import json_bytes
+from nodes.responses.record_json import json_bytes
+from nodes.responses.record_models import ModelOf, TypedAs, or_none
 
 D = TypeVar("D", bound=BaseModel)
 

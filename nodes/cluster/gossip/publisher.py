@@ -31,9 +31,8 @@ from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
 from nodes.domain.trip import TRIP_EVENTS
 from nodes.errors import BusError, StoreError
-from nodes.ports import Buggify, Bus, Clock, Message, Timer
-from nodes.records import JournalEvent
-from nodes.representation import Json, availability_json
+from nodes.ports import Buggify, Bus, Clock, JournalEvent, Message, Timer
+from nodes.responses.record_json import Json, availability_json
 from nodes.util.tasks import end
 
 

@@ -13,11 +13,11 @@ from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits
-from nodes.ports import Clock, Store
-from nodes.problems import JOURNAL_TRIMMED, problem
-from nodes.records import Answer, JournalEvent, Witness
-from nodes.representation import Json, availability_json
-from nodes.request import FindPoints, ReadConfirmedPosition, ReadJournal, ReadSnapshot
+from nodes.ports import Clock, JournalEvent, Store
+from nodes.requests.request import FindPoints, ReadConfirmedPosition, ReadJournal, ReadSnapshot
+from nodes.responses.answer import Answer, Witness
+from nodes.responses.problems import JOURNAL_TRIMMED, problem
+from nodes.responses.record_json import Json, availability_json
 
 
 class ReplicationEndpoint:

@@ -9,7 +9,7 @@ from pydantic import Field
 from nodes.cluster.gossip.messages import Count, NodeId, PointId, ReplicatedPoint, Strict, read_strictly
 from nodes.domain.ids import owner_of
 from nodes.errors import NoWord
-from nodes.records import Witness
+from nodes.responses.answer import Witness
 
 
 class ReplicationResponse(Strict):

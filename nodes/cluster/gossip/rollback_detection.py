@@ -18,8 +18,8 @@ from nodes.cluster.gossip.view import NodeView, View
 from nodes.config import Limits
 from nodes.errors import RequestError
 from nodes.ports import Clock, Peers, Timer
-from nodes.records import Witness
-from nodes.request import ReadConfirmedPosition, Request
+from nodes.requests.request import ReadConfirmedPosition, Request
+from nodes.responses.answer import Witness
 from nodes.util.tasks import end
 
 WEIGHT_NEEDED = 2

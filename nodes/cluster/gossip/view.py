@@ -26,9 +26,9 @@ from nodes.config import Limits
 from nodes.domain.ids import owner_of
 from nodes.domain.point import PointStatus
 from nodes.ports import Message
-from nodes.records import Witness
-from nodes.representation import Json
-from nodes.request import NodeState
+from nodes.requests.request import NodeState
+from nodes.responses.answer import Witness
+from nodes.responses.record_json import Json
 
 _NEVER_MET = Reason(ReasonCode.NEVER_MET)
 

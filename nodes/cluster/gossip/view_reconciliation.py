@@ -12,7 +12,7 @@ from nodes.cluster.gossip.messages import ReplicatedPoint
 from nodes.cluster.gossip.replication_responses import ReplicationResponse
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.domain.ids import owner_of
-from nodes.records import Witness
+from nodes.responses.answer import Witness
 
 
 @dataclass(frozen=True, slots=True)

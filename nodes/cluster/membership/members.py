@@ -6,7 +6,7 @@
                   any -> LEFT                   it sent a farewell
            DEAD, LEFT -> REMOVED                an operator removed it
 
-Of two claims about a node the highest wins (``nodes.request``). Only direct contact with a node introduces its epoch and
+Of two claims about a node the highest wins (``nodes.requests.request``). Only direct contact with a node introduces its epoch and
 incarnation. Gossip can be forged, so it can only cause a probe or a suspicion.
 """
 
@@ -21,7 +21,7 @@ from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.config import Limits
 from nodes.errors import StaleEpoch
-from nodes.request import Claim, NodeState
+from nodes.requests.request import Claim, NodeState
 
 
 def confirmations_wanted(nodes: int, limits: Limits) -> int:

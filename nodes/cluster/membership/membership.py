@@ -15,8 +15,8 @@ from nodes.cluster.peers.fencing import FencedPeers, FencingState
 from nodes.config import Limits
 from nodes.errors import NotServing, Superseded
 from nodes.ports import Clock, Peers
-from nodes.records import Answer
-from nodes.request import PING_PAYLOAD, Claim, NodeState, Ping, PingPayload, Request
+from nodes.requests.request import PING_PAYLOAD, Claim, NodeState, Ping, PingPayload, Request
+from nodes.responses.answer import Answer
 
 FAREWELL = "left"
 """Reason in a death message that is a farewell, not a last will."""

@@ -5,7 +5,8 @@ from collections.abc import Sequence
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.replication_responses import PointsHash
-from nodes.records import JournalEvent, Witness
+from nodes.ports import JournalEvent
+from nodes.responses.answer import Witness
 
 
 class PointsSummary:

@@ -12,8 +12,8 @@ from nodes.cluster.membership.members import Members, Now
 from nodes.config import Limits
 from nodes.errors import NotServing, RequestError, StaleEpoch
 from nodes.ports import Clock, Peers, Timer
-from nodes.records import Answer
-from nodes.request import PING_PAYLOAD, Claim, NodeState, Ping, PingPayload, Request
+from nodes.requests.request import PING_PAYLOAD, Claim, NodeState, Ping, PingPayload, Request
+from nodes.responses.answer import Answer
 from nodes.util.tasks import end
 
 

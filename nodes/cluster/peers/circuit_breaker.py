@@ -8,8 +8,8 @@ from math import ceil, inf
 from nodes.config import Limits
 from nodes.errors import PeerTimeout, PeerUnreachable
 from nodes.ports import Clock, Peers
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 
 
 class BreakerState(StrEnum):

@@ -9,9 +9,9 @@ import orjson
 from nodes.domain.frozen import replaced
 from nodes.errors import NotServing, PeerTimeout
 from nodes.ports import Peers
-from nodes.problems import STALE_EPOCH, SUPERSEDED, is_problem
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import STALE_EPOCH, SUPERSEDED, is_problem
 
 _log = logging.getLogger(__name__)
 

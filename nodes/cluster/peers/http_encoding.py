@@ -23,9 +23,7 @@ from nodes.domain.commands import (
     StartReservation,
     Stop,
 )
-from nodes.records import Answer, Timing, Witness
-from nodes.representation import spec_json
-from nodes.request import (
+from nodes.requests.request import (
     PING_PAYLOAD,
     CallApi,
     CancelTrip,
@@ -48,6 +46,8 @@ from nodes.request import (
     StopWish,
     TripAction,
 )
+from nodes.responses.answer import Answer, Timing, Witness
+from nodes.responses.record_json import spec_json
 
 KEY_HEADER = "Idempotency-Key"
 TIMEOUT_HEADER = "Recarga-Timeout-Ms"

@@ -14,9 +14,9 @@ from yarl import URL
 from nodes.cluster.peers.http_encoding import answer_from, deadline_ms, http_request
 from nodes.cluster.peers.in_flight_limit import InFlightLimit
 from nodes.errors import PeerTimeout, PeerUnreachable
-from nodes.problems import UNTRUSTED_NODE, is_problem
-from nodes.records import Answer
-from nodes.request import Ping, Request
+from nodes.requests.request import Ping, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import UNTRUSTED_NODE, is_problem
 
 
 def open_session(connections_max: int, **options: Any) -> aiohttp.ClientSession:

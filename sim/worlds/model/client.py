@@ -6,8 +6,8 @@ from typing import Any, ClassVar
 
 from simpy.events import Event
 
-from nodes.records import Answer
-from nodes.request import CancelTrip, PlanTrip, Request
+from nodes.requests.request import CancelTrip, PlanTrip, Request
+from nodes.responses.answer import Answer
 from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
 from sim.fleet.request_outcome import RequestOutcome, recorded_answer, trip_of
 from sim.fleet.target import NotSentError, PointSearch

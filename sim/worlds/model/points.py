@@ -17,8 +17,8 @@ from nodes.domain.refusals import Refusal, ReservationOver, SessionOver
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.points.native import EntryModel
-from nodes.problems import type_of
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.problems import type_of
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.target import PointSearch
 from sim.history import Json

@@ -13,7 +13,7 @@ from nodes.domain.ids import owner_of
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.representation import compiled
+from nodes.responses.record_json import compiled
 from nodes.store.codec import json_text
 from nodes.store.rows import row_items
 from nodes.store.schema_version import SCHEMA_VERSION

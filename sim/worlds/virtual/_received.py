@@ -16,10 +16,10 @@ from nodes.cluster._event_reader import read_events
 from nodes.cluster.event_stream import StreamItem
 from nodes.domain.ids import is_trip_id, point_of
 from nodes.node import Node
-from nodes.ports import Message
-from nodes.principal import Principal, Role
-from nodes.records import Answer, JournalEvent
-from nodes.request import BookingKind, ReadBookings, ReadReservation, ReadSession, ReadTrip, Request
+from nodes.ports import JournalEvent, Message
+from nodes.requests.principal import Principal, Role
+from nodes.requests.request import BookingKind, ReadBookings, ReadReservation, ReadSession, ReadTrip, Request
+from nodes.responses.answer import Answer
 from sim.fleet.client import LONG_TIMEOUT_MS
 from sim.worlds.virtual.node_adapter import NodeAdapter
 

@@ -5,7 +5,7 @@ from collections import defaultdict
 from collections.abc import Callable, Coroutine
 from typing import Any, Protocol, TypeVar, TypeVarTuple, Unpack
 
-from nodes.records import Answer
+from nodes.responses.answer import Answer
 from sim.worlds.virtual.network import Network, number_of
 
 T = TypeVar("T")

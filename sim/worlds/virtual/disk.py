@@ -17,7 +17,7 @@ from random import Random
 from typing import Protocol
 
 from nodes.errors import StoreFull
-from nodes.records import Batch
+from nodes.ports import Batch
 from nodes.store.batch_rows import batch_rows
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.batch_statement import BatchStatement

@@ -6,17 +6,17 @@ from urllib.parse import unquote
 
 import orjson
 
+from nodes.api.node_list import known_nodes
 from nodes.cluster.peers.http_encoding import TIMING_HEADER, HttpRequest, answer_from, http_request
 from nodes.domain.calendar import Window
 from nodes.domain.frozen import replaced
 from nodes.domain.refusals import UnknownPoint
 from nodes.errors import RecargaError
 from nodes.node import Node
-from nodes.node_list import known_nodes
 from nodes.points.index import Filters, Near
-from nodes.problems import refusal_answer
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import refusal_answer
 from sim.fleet.target import PointSearch
 
 AsgiDict = MutableMapping[str, Any]

@@ -6,10 +6,10 @@ from typing import Any, Protocol
 
 from nodes.cluster.peers.http_encoding import deadline_ms
 from nodes.cluster.peers.in_flight_limit import InFlightLimit
-from nodes.deprecated_names import accept_released_methods
+from nodes.deprecated.import_hook import accept_released_methods
 from nodes.errors import PeerTimeout, PeerUnreachable
-from nodes.records import Answer
-from nodes.request import Ping, Request
+from nodes.requests.request import Ping, Request
+from nodes.responses.answer import Answer
 from sim.fleet.target import NoAnswerError, NotSentError, PointSearch
 from sim.scenario.quantities import VEHICLES
 from sim.worlds.virtual.connections import BrokenError, Connections, Listener, RefusedError

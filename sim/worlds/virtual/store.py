@@ -8,8 +8,9 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip
 from nodes.errors import StoreFailed, StoreFull
-from nodes.records import Batch, CachedResponse, DriverBooking, JournalEvent, Recovered
-from nodes.request import ReadBookings
+from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
+from nodes.requests.request import ReadBookings
+from nodes.responses.answer import CachedResponse
 from sim.worlds.virtual.disk import VirtualDisk
 
 T = TypeVar("T")

@@ -9,7 +9,7 @@ from simpy import Environment
 from nodes.actors.deadlines import Deadlines
 from nodes.actors.mailbox import Envelope
 from nodes.errors import DeadlineExceeded
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
 from sim.engine.loop import VirtualLoop
 from sim.worlds.virtual.clock import VirtualClock
 

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 from nodes.actors import idempotency_cache
 from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.config import Limits
-from nodes.records import Answer, CachedResponse
+from nodes.responses.answer import Answer, CachedResponse
 
 DAY_MS = 86_400_000
 NOW = 1_000_000_000_000

@@ -23,8 +23,9 @@ from nodes.domain.commands import (
 )
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import DeadlineExceeded, Draining, NodeBusy, PointBusy, StoreFailed
-from nodes.records import Answer, CachedResponse, JournalEvent, Timing
-from nodes.request import Query, ReadPoint, ReadReservation, ReadSession, Request
+from nodes.ports import JournalEvent
+from nodes.requests.request import Query, ReadPoint, ReadReservation, ReadSession, Request
+from nodes.responses.answer import Answer, CachedResponse, Timing
 from tests.nodes.gated_store import Disk, GatedStore
 from tests.nodes.manual_clock import ManualClock, settle
 

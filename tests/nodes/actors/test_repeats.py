@@ -12,8 +12,8 @@ from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import Cancel, Command, CreatePoint, PlugIn, Reserve
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import DeadlineExceeded, StoreFailed
-from nodes.records import Answer
-from nodes.request import Query, ReadPoint, Request
+from nodes.requests.request import Query, ReadPoint, Request
+from nodes.responses.answer import Answer
 from tests.nodes.gated_store import Disk, GatedStore
 from tests.nodes.manual_clock import ManualClock, settle
 

@@ -10,8 +10,9 @@ from nodes.config import Limits, NodeConfig, Strategy
 from nodes.domain.commands import Cancel, ChangePoint, Command, CreatePoint, Reserve
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import PointBusy
-from nodes.records import Answer, JournalEvent
-from nodes.request import ReadPoint, Request
+from nodes.ports import JournalEvent
+from nodes.requests.request import ReadPoint, Request
+from nodes.responses.answer import Answer
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock, settle
 

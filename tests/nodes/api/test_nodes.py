@@ -11,7 +11,7 @@ import pytest
 
 from nodes.cluster.membership.members import Now
 from nodes.config import Limits
-from nodes.request import PING_PAYLOAD, Claim, NodeState, PingPayload
+from nodes.requests.request import PING_PAYLOAD, Claim, NodeState, PingPayload
 from tests import refusing
 from tests.nodes.running import Client, running_node
 

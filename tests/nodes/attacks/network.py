@@ -11,7 +11,7 @@ import aiohttp
 
 from nodes.config import Limits, Metering, NodeConfig
 from nodes.node import Node
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
 from sim.worlds.process import free_port

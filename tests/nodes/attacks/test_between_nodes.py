@@ -8,7 +8,7 @@ import pytest_asyncio
 
 from nodes.domain.commands import CommitStop, PrepareStop
 from nodes.domain.ids import owner_of
-from nodes.request import Request
+from nodes.requests.request import Request
 from tests.nodes.attacks.network import Network, network
 from tests.nodes.running import MINUTE
 

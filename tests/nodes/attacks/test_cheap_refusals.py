@@ -21,8 +21,8 @@ from nodes.cluster.gossip.replication_responses import read_journal_page, read_s
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.documents import DocumentError, parse_document
 from nodes.errors import NoWord, PeerTimeout
-from nodes.principal import Role
-from nodes.request import ReadSnapshot, Request
+from nodes.requests.principal import Role
+from nodes.requests.request import ReadSnapshot, Request
 from sim.scenario import keys
 from sim.scenario.load import load_scenario
 from sim.worlds.process import free_port

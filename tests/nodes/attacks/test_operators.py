@@ -7,7 +7,7 @@ import pytest
 import pytest_asyncio
 
 from nodes.auth.permissions import PERMISSIONS
-from nodes.principal import SIGNED_IN, Role
+from nodes.requests.principal import SIGNED_IN, Role
 from tests.nodes.attacks.network import Network, network
 from tests.nodes.running import MINUTE, POINT
 

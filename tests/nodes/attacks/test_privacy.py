@@ -13,7 +13,7 @@ import pytest_asyncio
 
 from nodes.auth.permissions import LegacyApi
 from nodes.domain.commands import BeginTransaction, ReportFault, ReportTransaction
-from nodes.request import Request
+from nodes.requests.request import Request
 from tests.nodes.attacks.network import Caller, Network, network
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")

@@ -12,7 +12,7 @@ import pytest_asyncio
 
 from nodes.auth.keys import Algorithm, new_key
 from nodes.auth.tokens import unverified_claims
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from tests.nodes.attacks.network import Network, network
 from tests.nodes.auth.ring import Ring
 

@@ -9,7 +9,7 @@ import orjson
 
 from nodes.auth.keys import Algorithm, new_key, read_keys
 from nodes.auth.tokens import Grant, sign
-from nodes.principal import Role
+from nodes.requests.principal import Role
 
 
 class Ring:

@@ -13,7 +13,7 @@ from nodes.auth.key_file import FixedKeys, KeyFile
 from nodes.auth.keys import Algorithm, new_key, public_half, read_keys
 from nodes.auth.tokens import Grant, sign, unverified_claims
 from nodes.errors import ConfigError, Unauthenticated
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from tests.nodes.auth.ring import Ring
 from tests.nodes.manual_clock import ManualClock
 

@@ -10,7 +10,7 @@ import pytest
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.key_file import KeyFile
 from nodes.auth.tokens import unverified_claims
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from nodes.util.clocks import MachineTime
 from tests.nodes.commands import run_command
 from tests.nodes.manual_clock import ManualClock

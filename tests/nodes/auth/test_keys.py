@@ -7,7 +7,7 @@ import pytest
 
 from nodes.auth.keys import KEYS_MAX, Algorithm, new_key, public_half, read_keys
 from nodes.errors import ConfigError
-from nodes.principal import Role
+from nodes.requests.principal import Role
 
 
 def read(*jwks: Any) -> Any:

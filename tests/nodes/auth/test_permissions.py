@@ -10,7 +10,7 @@ from nodes.api.app import create_app
 from nodes.api.middleware.auth import operation_of
 from nodes.auth import permissions
 from nodes.auth.permissions import PERMISSIONS, LegacyApi, permitted
-from nodes.principal import SIGNED_IN, Role
+from nodes.requests.principal import SIGNED_IN, Role
 from tests.nodes.running import running_node
 
 PUBLIC = {"isAlive", "isReady", "whoAmI", "signIn", "signOut"}

@@ -14,7 +14,7 @@ import pytest
 from nodes.auth.keys import Algorithm, Key, new_key, public_half, read_keys
 from nodes.auth.tokens import Grant, key_of, sign, verify
 from nodes.errors import ConfigError, Unauthenticated
-from nodes.principal import Principal, Role
+from nodes.requests.principal import Principal, Role
 
 NOW_MS = 1_793_610_000_000
 JWK = new_key(Algorithm.EDDSA)

@@ -13,7 +13,7 @@ from nodes.auth.keys import read_keys
 from nodes.auth.revocations import Revocation
 from nodes.auth.tokens import Grant, sign, verify
 from nodes.errors import ConfigError
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from nodes.util.clocks import LiveClock
 
 POINTS = "points:\n  - {id: a, name: A, location: {lat: 1, lon: 2}, max_power_w: 22000, connector: CHADEMO, price_per_kwh_minor: 1}\n"

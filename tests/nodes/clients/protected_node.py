@@ -8,7 +8,7 @@ from pathlib import Path
 from click.testing import Result
 from typer.testing import CliRunner
 
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from sim.cli import app
 from sim.worlds.process import free_port
 from tests.nodes.auth.ring import Ring

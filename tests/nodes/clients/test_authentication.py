@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from tests.nodes.clients.protected_node import ProtectedNode
 
 pytestmark = pytest.mark.system

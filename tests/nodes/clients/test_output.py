@@ -26,7 +26,7 @@ from nodes.clients.output import (
 )
 from nodes.clients.texts import TEXTS
 from nodes.cluster.membership.reason import Reason, ReasonCode
-from nodes.problems import PROBLEMS
+from nodes.responses.problems import PROBLEMS
 from tests.nodes.clients.terminal.examples import point, session
 from tests.nodes.clients.test_times import NOON, ms
 

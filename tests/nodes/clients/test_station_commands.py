@@ -15,7 +15,7 @@ from websockets.sync.client import connect
 
 from nodes.clients.objects import Station
 from nodes.clients.station_api import CommandResult, Stations, restart_call, start_call, unlock_call
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from tests.nodes.charging_station import charge_without_a_point, charging_station
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import START_S, NodeProcess, get

@@ -14,8 +14,8 @@ from nodes.domain import refusals
 from nodes.domain.events import EVENT_TYPES, PointChanged
 from nodes.domain.point import Location, Point, PointSpec
 from nodes.domain.trip import TRIP_EVENT_TYPES
-from nodes.records import JournalEvent
-from nodes.representation import availability_json, public_fault
+from nodes.ports import JournalEvent
+from nodes.responses.record_json import availability_json, public_fault
 
 HIDDEN = {"driver_id", "id_tag", "trip_id", "trip_stop", "trip_points", "stops", "fingerprint", "start_key"}
 """Fields that no reader gets."""

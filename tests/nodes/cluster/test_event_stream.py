@@ -10,7 +10,7 @@ import pytest
 from nodes.cluster.event_stream import EventStream, StreamItem, own_event_item
 from nodes.domain.events import ReservationReserved
 from nodes.errors import NodeBusy, TooManyRequests
-from nodes.records import JournalEvent
+from nodes.ports import JournalEvent
 from tests.nodes.cluster.event_stream_reading import read
 from tests.nodes.manual_clock import settle
 

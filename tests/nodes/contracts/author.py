@@ -5,8 +5,8 @@ from nodes.domain.commands import Command, CreatePoint
 from nodes.domain.decide import decide
 from nodes.domain.point import Connector, Location, Point, PointSpec, Terms
 from nodes.domain.refusals import Refusal
-from nodes.ports import Store
-from nodes.records import Answer, Batch, CachedResponse, JournalEvent, Recovered
+from nodes.ports import Batch, JournalEvent, Recovered, Store
+from nodes.responses.answer import Answer, CachedResponse
 
 NOW = 1_800_000_000_000
 SPEC = PointSpec(

@@ -16,8 +16,8 @@ from nodes.cluster.peers.circuit_breaker import CircuitBreakerPeers
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.config import Limits
 from nodes.ports import Clock, Peers
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 from nodes.util.clocks import LiveClock
 from sim.scenario.distribution import Distribution
 from sim.scenario.faults import Partition

@@ -8,8 +8,8 @@ from nodes.cluster.peers.circuit_breaker import BreakerState, CircuitBreakerPeer
 from nodes.config import Limits
 from nodes.domain.commands import Reserve
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 from tests.nodes.cluster.peers.strange_owner import PROBLEM
 from tests.nodes.contracts.peer_worlds import REQUESTS_MAX, HttpWorld, Owner, PeersWorld, VirtualPeersWorld
 from tests.nodes.contracts.playing import played, until

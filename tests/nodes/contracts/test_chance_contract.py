@@ -5,8 +5,8 @@ from collections.abc import Callable
 
 import pytest
 
-from nodes.fault_points import FAULT_POINTS
 from nodes.ports import Buggify, Rng, never
+from nodes.util.fault_points import FAULT_POINTS
 from sim.engine.randomness import Randomness
 from sim.worlds.virtual.fault_injector import InjectedFaults
 

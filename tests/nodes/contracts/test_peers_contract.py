@@ -8,8 +8,8 @@ import pytest
 from nodes.config import Limits
 from nodes.domain.commands import Reserve
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
-from nodes.records import Answer
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
+from nodes.responses.answer import Answer
 from tests.nodes.cluster.peers.strange_owner import PROBLEM
 from tests.nodes.contracts.peer_worlds import REQUESTS_MAX, HttpWorld, PeersWorld, VirtualPeersWorld
 from tests.nodes.contracts.playing import played, until

@@ -21,7 +21,8 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.station import Card, CardDeletion, ConnectorPoint, Registration, Station
 from nodes.errors import StoreError, StoreFull, StoreHeld
-from nodes.records import Answer, Batch, CachedResponse
+from nodes.ports import Batch
+from nodes.responses.answer import Answer, CachedResponse
 from tests.nodes.contracts.author import NOW, SPEC, Author, numbered_batch
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, VirtualStoreWorld, store_world

@@ -9,9 +9,8 @@ import pytest
 from nodes.domain.commands import Cancel, CreatePoint, PlugIn, Reserve, Stop
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.ports import Store
-from nodes.records import Batch, DriverBooking
-from nodes.request import BookingKind, ReadBookings
+from nodes.ports import Batch, DriverBooking, Store
+from nodes.requests.request import BookingKind, ReadBookings
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, store_world

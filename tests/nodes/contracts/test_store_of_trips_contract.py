@@ -10,7 +10,7 @@ from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.trip import TripEvent
 from nodes.errors import StoreError
-from nodes.records import Batch
+from nodes.ports import Batch
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, store_world

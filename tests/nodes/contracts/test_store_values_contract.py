@@ -10,7 +10,8 @@ from nodes.domain.decide import decide
 from nodes.domain.point import Location, Point
 from nodes.domain.refusals import Refusal
 from nodes.domain.reservation import Reservation
-from nodes.records import Answer, Batch, CachedResponse, JournalEvent
+from nodes.ports import Batch, JournalEvent
+from nodes.responses.answer import Answer, CachedResponse
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, store_world

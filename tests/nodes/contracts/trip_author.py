@@ -15,7 +15,7 @@ from nodes.domain.trip import (
     advance,
     begin,
 )
-from nodes.records import JournalEvent, Recovered
+from nodes.ports import JournalEvent, Recovered
 from tests.nodes.contracts.author import NOW
 
 HOUR = 3_600_000

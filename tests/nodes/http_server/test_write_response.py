@@ -12,7 +12,7 @@ from nodes.config import Limits
 from nodes.http_server import http_protocol
 from nodes.http_server.http_protocol import write_response
 from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
-from nodes.records import Answer
+from nodes.responses.answer import Answer
 
 ANSWER = Answer(201, b'{"id":1}', (2, 17), "/v1/reservations/1")
 Exchange = Callable[[bytes], Awaitable[bytes]]

@@ -16,7 +16,7 @@ from ocpp.v201 import call as call201
 from nodes.ocpp.schemas import Version, is_known
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from tests.nodes.auth.ring import Ring
 from tests.nodes.ocpp.stations import Station201, ago, connected, site, site_with_cards
 from tests.nodes.ocpp.test_gateway_201 import TOKEN, event

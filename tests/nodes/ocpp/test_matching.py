@@ -14,8 +14,8 @@ from nodes.domain.station import Card
 from nodes.metrics import NodeMetrics
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
-from nodes.records import Answer
-from nodes.request import BookingKind, ReadBookings
+from nodes.requests.request import BookingKind, ReadBookings
+from nodes.responses.answer import Answer
 from sim.worlds.virtual.store import VirtualStore
 from tests.nodes.ocpp.virtual_site import POINT, SECOND, VERSIONS, play
 

@@ -19,8 +19,8 @@ from nodes.ocpp.connection import Connection
 from nodes.ocpp.operator import StationOperator
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
-from nodes.records import Answer
-from nodes.request import ReadPoint, ReadSession, Request
+from nodes.requests.request import ReadPoint, ReadSession, Request
+from nodes.responses.answer import Answer
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual.clock import VirtualClock

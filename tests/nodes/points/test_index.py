@@ -15,7 +15,7 @@ from nodes.domain.calendar import Window
 from nodes.domain.commands import ChangePoint, CreatePoint, PlugIn, ReportFault, Reserve
 from nodes.domain.point import Connector, Location, PointSpec
 from nodes.points.index import Filters, Near, PointIndex
-from nodes.request import NodeState, Request
+from nodes.requests.request import NodeState, Request
 from tests.nodes.cluster.gossip.test_view import availability
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock

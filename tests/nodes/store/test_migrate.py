@@ -12,7 +12,7 @@ from sqlalchemy import Engine, event
 
 from nodes.domain.commands import AbortStop, CommitStop, PrepareStop
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.records import Batch
+from nodes.ports import Batch
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sql_store import SqlStore
 from tests.nodes.contracts.author import NOW, Author

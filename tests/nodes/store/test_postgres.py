@@ -16,7 +16,8 @@ from nodes.errors import (
     StoreReadOnly,
     StoreTooNew,
 )
-from nodes.records import Answer, Batch, CachedResponse
+from nodes.ports import Batch
+from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.postgres.schema import PostgresSchema
 from tests.nodes.contracts.author import NOW, numbered_batch
 from tests.nodes.contracts.playing import until

@@ -17,7 +17,7 @@ from nodes.errors import (
     StoreFailed,
     StoreFull,
 )
-from nodes.records import Answer, CachedResponse
+from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.sql_store import SqlStore
 from tests.nodes.contracts.author import NOW, numbered_batch
 from tests.nodes.contracts.playing import until

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 from typing import Annotated, Any
 
 from nodes.domain.fields import FLAT, IN_MEMORY, Layout
-from nodes.records import JournalEvent
-from nodes.representation import compiled, dict_display
+from nodes.ports import JournalEvent
+from nodes.responses.record_json import compiled, dict_display
 from nodes.store.codec import json_text
 from nodes.store.rows import new_row, row_items, row_reader
 

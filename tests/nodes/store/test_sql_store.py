@@ -28,7 +28,8 @@ from nodes.errors import (
     StoreReadOnly,
     StoreTooNew,
 )
-from nodes.records import Answer, Batch, CachedResponse, JournalEvent
+from nodes.ports import Batch, JournalEvent
+from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite.file import SqliteFile
 from tests.nodes.small_file_system import small_file_system

@@ -4,7 +4,7 @@ import asyncio
 from dataclasses import replace
 
 from nodes.domain.trip import Trip
-from nodes.request import BookingKind, ReadBookings
+from nodes.requests.request import BookingKind, ReadBookings
 from tests.nodes.trips.trip_world import TripWorld, body, kind, played
 
 

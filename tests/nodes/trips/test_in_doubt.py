@@ -8,9 +8,9 @@ import orjson
 from nodes.domain.commands import AbortStop, Cancel, Command, CommitStop, PrepareStop
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.errors import PeerUnreachable
-from nodes.problems import UNKNOWN_NODE, error_answer, problem
-from nodes.records import Answer
-from nodes.request import ReadDecision, ReadStop, Request
+from nodes.requests.request import ReadDecision, ReadStop, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import UNKNOWN_NODE, error_answer, problem
 from nodes.trips.coordinator import DecisionDelivery
 from nodes.trips.participant import Known
 from nodes.trips.timing import TripTiming

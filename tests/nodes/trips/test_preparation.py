@@ -8,9 +8,9 @@ import pytest
 from nodes.domain.refusals import WindowInPast
 from nodes.domain.trip import HeldStop, TripBegun, WantedStop, begin
 from nodes.errors import NodeBusy
-from nodes.problems import error_answer, refusal_answer
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import error_answer, refusal_answer
 from nodes.trips.preparation import Failure, Preparation
 from nodes.trips.timing import TripTiming
 from nodes.util.clocks import LiveClock

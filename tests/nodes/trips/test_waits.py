@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from nodes.domain.commands import Reserve
-from nodes.records import Answer, Timing
-from nodes.request import CancelTrip, PlanTrip, ReadTrip, Request
+from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
+from nodes.responses.answer import Answer, Timing
 from nodes.trips.timing import Part, TripTiming
 from sim.scenario.faults import Partition
 from tests.nodes.manual_clock import ManualClock

@@ -10,8 +10,8 @@ import orjson
 from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.point import Point
 from nodes.domain.reservation import ReservationStatus
-from nodes.records import Answer
-from nodes.request import CancelTrip, PlanTrip, ReadTrip, Request, StopWish
+from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request, StopWish
+from nodes.responses.answer import Answer
 from sim.fleet.target import NoAnswerError, NotSentError
 from sim.worlds.virtual.host import Host
 from tests.sim.worlds.virtual.small_world import SmallWorld

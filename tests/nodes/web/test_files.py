@@ -9,7 +9,7 @@ import pytest
 
 import nodes.web
 from nodes.cluster.membership.reason import ReasonCode
-from nodes.problems import PROBLEMS
+from nodes.responses.problems import PROBLEMS
 from nodes.web.files import site
 from nodes.web.modules import join_modules
 from tests.nodes.web.browser_user import BrowserUser

@@ -9,8 +9,8 @@ import pytest
 
 from nodes.domain.commands import ReportFault, Reserve, Stop
 from nodes.ports import Message
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 from sim.audit import Verdict, audit
 from sim.audit.audit_input import AuditInput, read_audit_input
 from sim.audit.p12_privacy import check_privacy

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from nodes.config import Limits
-from nodes.fault_points import FAULT_POINTS
+from nodes.util.fault_points import FAULT_POINTS
 from sim.faults.plan import plan_faults
 from sim.faults.swarm import TINY, swarm
 from sim.scenario.load import load_scenario

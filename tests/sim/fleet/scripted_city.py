@@ -13,8 +13,8 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.domain.commands import Cancel, Meter, PlugIn, Reserve, ReserveNow, StartReservation, Stop
-from nodes.records import Answer
-from nodes.request import CancelTrip, PlanTrip, ReadTrip, Request
+from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
+from nodes.responses.answer import Answer
 from sim.engine.randomness import Randomness
 from sim.fleet.client import FleetClient
 from sim.fleet.plan import Plan, draw_plan

@@ -4,8 +4,8 @@ import orjson
 import pytest
 
 from nodes.domain.commands import Reserve
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 from sim.fleet.client import Identity
 from sim.fleet.request_outcome import RequestOutcome, read_answer
 from sim.fleet.target import NoAnswerError, NotSentError, PointSearch

@@ -4,7 +4,7 @@ from collections import Counter, defaultdict
 from random import Random
 
 from nodes.domain.commands import Cancel, Reserve, ReserveNow, StartReservation
-from nodes.request import ReadCalendar, ReadReservation, Request
+from nodes.requests.request import ReadCalendar, ReadReservation, Request
 from sim.fleet.misbehaving_client import MisbehavingClient
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity, problem
 

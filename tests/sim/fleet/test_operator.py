@@ -6,7 +6,7 @@ from random import Random
 from simpy.events import Event
 
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.fleet.operator import Operator
 from sim.fleet.target import NoAnswerError
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity

@@ -8,7 +8,7 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.domain.commands import PlugIn
-from nodes.records import Answer
+from nodes.responses.answer import Answer
 from sim.fleet.point_queue import PointQueue, QueuePosition
 from sim.fleet.target import PointSearch
 from tests.sim.fleet.scripted_city import Reply, ScriptedCity, problem

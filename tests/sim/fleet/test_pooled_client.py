@@ -3,8 +3,8 @@
 import asyncio
 from dataclasses import fields
 
-from nodes.records import Answer
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
+from nodes.responses.answer import Answer
 from sim.fleet._pooled_client import PooledClient
 from sim.fleet.client import FleetClient, Identity
 from tests.sim.fleet.examples import scenario

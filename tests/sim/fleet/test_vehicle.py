@@ -11,7 +11,7 @@ import pytest
 from simpy import Environment
 
 from nodes.domain.commands import Cancel, Meter, PlugIn, Reserve, StartReservation, Stop
-from nodes.request import Request
+from nodes.requests.request import Request
 from nodes.util.clocks import ClockRate
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness

@@ -3,7 +3,7 @@
 from random import Random
 
 from nodes.domain.commands import Reserve
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
 from sim.fleet.client import Identity
 from sim.fleet.operator import Watcher
 from tests.sim.fleet.scripted_city import ScriptedCity

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from random import Random
 
 from nodes.domain.commands import Cancel, Command, Reserve
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json

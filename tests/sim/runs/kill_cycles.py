@@ -14,7 +14,7 @@ import orjson
 from simpy import Environment
 from simpy.events import Event
 
-from nodes.request import ReadReservation, Request
+from nodes.requests.request import ReadReservation, Request
 from sim.engine.randomness import Randomness
 from sim.fleet.city import build_city
 from sim.fleet.client import FleetClient

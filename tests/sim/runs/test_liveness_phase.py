@@ -8,7 +8,7 @@ from simpy import Environment
 
 from nodes.domain.commands import Reserve
 from nodes.domain.ids import owner_of
-from nodes.request import PlanTrip, ReadPoint, Request, StopWish
+from nodes.requests.request import PlanTrip, ReadPoint, Request, StopWish
 from sim.engine.loop import VirtualLoop
 from sim.fleet.client import Identity
 from sim.fleet.target import NoAnswerError

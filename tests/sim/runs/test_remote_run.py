@@ -16,7 +16,7 @@ import pytest
 from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import Algorithm, new_key
 from nodes.documents import DocumentError
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
 from sim.fleet.fleet import Fleet

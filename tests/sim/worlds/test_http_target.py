@@ -3,7 +3,7 @@
 import pytest
 
 from nodes.domain.commands import Cancel
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.fleet.target import NoAnswerError
 from sim.worlds.http_target import HttpTarget
 from tests.nodes.cluster.peers.strange_owner import answers, drop, strange_owner

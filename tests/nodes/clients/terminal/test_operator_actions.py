@@ -8,7 +8,7 @@ from nodes.clients.http_client import HttpClient
 from nodes.clients.operator_api import Operator
 from nodes.clients.terminal.forms import ConfirmScreen, FormScreen
 from nodes.clients.terminal.panes import OperatorPane
-from nodes.principal import Role
+from nodes.requests.principal import Role
 from tests.nodes.clients.processes import NodeProcess, get
 from tests.nodes.clients.protected_node import ProtectedNode
 from tests.nodes.clients.terminal.running_app import Terminal, running_app

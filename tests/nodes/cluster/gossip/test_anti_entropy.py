@@ -14,9 +14,9 @@ from nodes.domain.ids import owner_of
 from nodes.errors import PeerUnreachable
 from nodes.node_events import Observers
 from nodes.ports import Message
-from nodes.problems import FORKED, JOURNAL_TRIMMED, problem
-from nodes.records import Answer, Witness
-from nodes.request import NodeState, ReadJournal, ReadSnapshot, Request
+from nodes.requests.request import NodeState, ReadJournal, ReadSnapshot, Request
+from nodes.responses.answer import Answer, Witness
+from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, problem
 from tests.nodes.cluster.gossip.test_view import NOW, OWN, availability, birth, death, event, met
 from tests.nodes.manual_clock import ManualClock, settle
 

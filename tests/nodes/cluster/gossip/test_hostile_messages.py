@@ -17,7 +17,7 @@ from nodes.cluster.gossip.view import View
 from nodes.config import NodeConfig
 from nodes.points.index import Filters, PointIndex
 from nodes.ports import Message
-from nodes.request import NodeState
+from nodes.requests.request import NodeState
 from tests.nodes.cluster.event_stream_reading import read
 from tests.nodes.cluster.gossip.test_view import NOW, OWN, availability, birth, death, event, hear, view
 from tests.nodes.gated_store import GatedStore

@@ -18,7 +18,7 @@ from nodes.domain.fields import MS_MAX
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import BusError
 from nodes.ports import BusListener, Message
-from nodes.request import Request
+from nodes.requests.request import Request
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock
 

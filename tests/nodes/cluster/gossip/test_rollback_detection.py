@@ -9,8 +9,8 @@ from nodes.cluster.gossip.rollback_detection import RollbackDetector
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits
 from nodes.errors import PeerUnreachable
-from nodes.records import Answer, Witness
-from nodes.request import ReadConfirmedPosition, Request
+from nodes.requests.request import ReadConfirmedPosition, Request
+from nodes.responses.answer import Answer, Witness
 from tests.nodes.cluster.gossip.test_view import NOW, birth
 from tests.nodes.manual_clock import ManualClock, settle
 

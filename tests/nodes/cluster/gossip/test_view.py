@@ -12,7 +12,7 @@ from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits
 from nodes.ports import Message
-from nodes.request import NodeState
+from nodes.requests.request import NodeState
 
 NOW = 1_800_000_000_000
 OWN = (3, 100)

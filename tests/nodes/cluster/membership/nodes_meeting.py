@@ -5,7 +5,7 @@ from dataclasses import replace
 from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.members import Members, Now
 from nodes.config import Limits
-from nodes.request import Claim, NodeState
+from nodes.requests.request import Claim, NodeState
 
 LIMITS = Limits()
 

@@ -5,7 +5,7 @@ import pytest
 from nodes.cluster.membership.members import suspicion_s
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.errors import StaleEpoch
-from nodes.request import NodeState
+from nodes.requests.request import NodeState
 from tests.nodes.cluster.membership.nodes_meeting import LIMITS, Believer, claim, restarted
 
 

@@ -5,7 +5,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
 from nodes.errors import StaleEpoch
-from nodes.request import NodeState
+from nodes.requests.request import NodeState
 from tests.nodes.cluster.membership.nodes_meeting import Believer, restarted
 
 NODES = list("abcd")

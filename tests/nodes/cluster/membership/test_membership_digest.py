@@ -4,7 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from nodes.cluster.membership.members import MembershipDigest
-from nodes.request import Claim, NodeState
+from nodes.requests.request import Claim, NodeState
 
 CLAIMS = st.builds(
     Claim, st.sampled_from("abcdef"), st.sampled_from(NodeState), st.integers(0, 3), st.integers(0, 3), st.none()

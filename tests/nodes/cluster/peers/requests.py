@@ -8,8 +8,7 @@ from hypothesis import strategies as st
 from nodes.domain import commands as c
 from nodes.domain.fields import ENERGY_WH_MAX, MAX_ADDRESS_CHARS, MAX_POWER_W, MAX_PRICE_MINOR, MS_MAX
 from nodes.domain.point import TERMS_RANGES, Connector, Location, PointSpec, Terms
-from nodes.records import Answer
-from nodes.request import (
+from nodes.requests.request import (
     BookingKind,
     CancelTrip,
     Nearby,
@@ -28,6 +27,7 @@ from nodes.request import (
     Request,
     StopWish,
 )
+from nodes.responses.answer import Answer
 
 POINTS = st.sampled_from(["server1.a", "server1.centro-01", "server1." + "x" * 64])
 SERIALS = st.tuples(st.integers(0, 10**10 - 1), st.integers(0, 10**15 - 1))

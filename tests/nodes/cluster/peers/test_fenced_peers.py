@@ -7,8 +7,8 @@ import pytest
 
 from nodes.cluster.peers.fencing import FencedPeers
 from nodes.errors import NotServing, PeerTimeout, Superseded
-from nodes.records import Answer
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
+from nodes.responses.answer import Answer
 
 ASKED = Request("server2.a", ReadPoint(), timeout_ms=7)
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from nodes.config import Limits
-from nodes.records import Answer
-from nodes.request import Request
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 from sim.worlds.process import free_port
 from tests import refusing
 from tests.nodes.cluster.peers.counting_relay import counting_relay

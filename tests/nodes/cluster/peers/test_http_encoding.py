@@ -26,8 +26,8 @@ from nodes.domain.commands import (
 )
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Location, PointSpec
-from nodes.records import Answer, Timing
-from nodes.request import CallApi, FindPoints, Ping, Query, ReadPoint, Request, TripAction
+from nodes.requests.request import CallApi, FindPoints, Ping, Query, ReadPoint, Request, TripAction
+from nodes.responses.answer import Answer, Timing
 from tests.nodes.cluster.peers.requests import (
     ABOUT_A_NODE,
     ABOUT_A_POINT,

@@ -5,7 +5,7 @@ import random
 import pytest
 
 from nodes.domain.commands import Cancel, PlugIn, Reserve, Stop
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.fleet.target import PointSearch
 from sim.worlds.model.points import ModelPoints
 

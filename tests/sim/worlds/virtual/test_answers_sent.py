@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from simpy import Environment
 
-from nodes.records import Answer
+from nodes.responses.answer import Answer
 from sim.engine.loop import VirtualLoop
 from sim.scenario.distribution import Distribution
 from sim.scenario.virtual import Virtual

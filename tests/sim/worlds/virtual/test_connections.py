@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from nodes.records import Answer
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
+from nodes.responses.answer import Answer
 from sim.engine.errors import UnhandledError
 from sim.worlds.virtual.connections import BrokenError, Connections, RefusedError
 from tests.nodes.contracts.peer_worlds import VirtualOwner

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 from nodes.domain.commands import Reserve
-from nodes.records import Answer
-from nodes.request import ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
+from nodes.responses.answer import Answer
 from sim.worlds.virtual.host import Host
 from tests.nodes.contracts.playing import until
 from tests.sim.worlds.virtual.small_world import SmallWorld

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from nodes.domain.commands import Reserve
-from nodes.request import Request
+from nodes.requests.request import Request
 from sim.fleet.target import NoAnswerError, NotSentError
 from sim.scenario.faults import (
     BrokerCrash,

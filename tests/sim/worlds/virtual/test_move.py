@@ -14,8 +14,8 @@ from nodes.domain.commands import CommitStop, PrepareStop, Reserve
 from nodes.domain.reservation import ReservationStatus
 from nodes.errors import RequestError
 from nodes.node import Node
-from nodes.records import Answer
-from nodes.request import PlanTrip, Request, StopWish
+from nodes.requests.request import PlanTrip, Request, StopWish
+from nodes.responses.answer import Answer
 from nodes.trips.answers import slug_of
 from sim.fleet.target import NoAnswerError
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, Move, Pause

@@ -9,8 +9,8 @@ import pytest
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.domain.commands import Reserve
 from nodes.node import Node
-from nodes.records import Answer
-from nodes.request import NodeState, ReadPoint, Request
+from nodes.requests.request import NodeState, ReadPoint, Request
+from nodes.responses.answer import Answer
 from nodes.trips.answers import slug_of
 from sim.scenario.faults import DiskSlow, GossipForge, GossipLoss, Restore
 from sim.worlds.virtual.host import Host

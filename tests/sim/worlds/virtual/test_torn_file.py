@@ -7,7 +7,8 @@ from random import Random
 from nodes.domain.events import PointCreated
 from nodes.domain.point import Location, PointSpec, Terms
 from nodes.domain.station import Card
-from nodes.records import Answer, Batch, CachedResponse, JournalEvent
+from nodes.ports import Batch, JournalEvent
+from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING
 from sim.worlds.virtual.disk import tear

@@ -1,7 +1,7 @@
 """Problem details (RFC 9457): one problem type for each class of refusal or error.
 
-``python -m nodes.problems`` prints ``docs/problems.md``. The types and their texts are in
-``nodes/problem_types.json``.
+``python -m nodes.api_documents.problems_page`` prints ``docs/problems.md``. The types and their texts are in
+``nodes/responses/problem_types.json``.
 """
 
 from dataclasses import fields
@@ -12,9 +12,9 @@ import orjson
 
 from nodes import errors
 from nodes.domain.refusals import Refusal
-from nodes.problem_types import PROBLEM_TYPES, TYPE_PREFIX, ProblemType
-from nodes.records import Answer, Witness
-from nodes.representation import json_bytes
+from nodes.responses.answer import Answer, Witness
+from nodes.responses.problem_types import PROBLEM_TYPES, TYPE_PREFIX, ProblemType
+from nodes.responses.record_json import json_bytes
 
 __all__ = ["PROBLEMS", "TYPE_PREFIX", "ProblemType"]
 
@@ -142,28 +142,3 @@ def error_answer(error: errors.RecargaError) -> Answer:
         return problem(type_of(type(error)), str(error))  # without Retry-After: a retry would fail, too
     retry_after_s = error.retry_after_s if isinstance(error, errors.RequestError) else None
     return problem(type_of(type(error)), str(error), retry_after_s=retry_after_s)
-
-
-def _page() -> str:
-    """Return the documentation of all problem types."""
-    lines = [
-        "# Problems",
-        "",
-        "Every error is a problem of RFC 9457 (`application/problem+json`). Its `type` is stable; its `detail` is for",
-        "people; `outcome` says whether the request may still have taken effect:",
-        "",
-        "* `none`: nothing was done, and nothing will be;",
-        "* `unknown`: ask again with the same `Idempotency-Key` and you learn it.",
-        "",
-        "The fields of a refusal (`next_free_start_ms`, `cancel_until_ms`, …) stand beside the five standard members, and",
-        "`witness` is the version of the point that refused.",
-        "",
-        "| type | status | outcome | meaning |",
-        "|---|---|---|---|",
-    ]
-    lines += [f"| `{kind.uri}` | {kind.status} | {kind.outcome} | {kind.title} |" for kind in PROBLEMS]
-    return "\n".join(lines)
-
-
-if __name__ == "__main__":
-    print(_page())

@@ -16,8 +16,8 @@ from nodes.domain.commands import Cancel, ChangePoint, Command, CreatePoint, Met
 from nodes.domain.fields import without_later
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import NODE_ID_PATTERN, owner_of
-from nodes.principal import Caller
-from nodes.records import Answer, Witness
+from nodes.requests.principal import Caller
+from nodes.responses.answer import Answer, Witness
 
 CLAIMS_MAX = 64
 """Most claims read from one message."""

@@ -4,7 +4,7 @@ import tracemalloc
 
 import orjson
 
-from nodes.representation import json_bytes
+from nodes.responses.record_json import json_bytes
 
 
 def test_a_kept_text_takes_no_more_memory_than_it_is_long() -> None:

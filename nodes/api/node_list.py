@@ -3,8 +3,8 @@
 from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.node import Node
-from nodes.representation import Json
-from nodes.request import NodeState
+from nodes.requests.request import NodeState
+from nodes.responses.record_json import Json
 
 
 def known_nodes(node: Node) -> list[Json]:

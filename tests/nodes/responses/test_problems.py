@@ -2,7 +2,7 @@
 
 from nodes import errors
 from nodes.domain.refusals import Refusal
-from nodes.problems import type_of
+from nodes.responses.problems import type_of
 
 
 def test_refusals_and_errors_have_the_type_of_their_name() -> None:

@@ -11,7 +11,7 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.asyncapi import CHANNELS, asyncapi_document
+from nodes.api_documents.asyncapi import CHANNELS, asyncapi_document
 from nodes.cluster.gossip.messages import _MODELS
 from nodes.cluster.gossip.topics import Kind
 from nodes.config import NodeConfig
@@ -19,12 +19,12 @@ from nodes.domain.commands import Meter, PlugIn, Reserve, Stop
 from nodes.domain.point import Location, PointSpec
 from nodes.node import Node
 from nodes.ports import Message
-from nodes.request import Request
+from nodes.requests.request import Request
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock
-from tests.nodes.test_fault_points import Echo
+from tests.nodes.util.test_fault_points import Echo
 
-COMMITTED = Path(__file__).parents[2] / "docs" / "asyncapi.json"
+COMMITTED = Path(__file__).parents[3] / "docs" / "asyncapi.json"
 DOCUMENT = orjson.loads(COMMITTED.read_bytes())
 MESSAGES = DOCUMENT["components"]["messages"]
 

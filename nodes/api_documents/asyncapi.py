@@ -1,4 +1,4 @@
-"""``python -m nodes.asyncapi``: print the AsyncAPI document of the gossip, which is committed as ``docs/asyncapi.json``.
+"""``python -m nodes.api_documents.asyncapi``: print the AsyncAPI document of the gossip, which is committed as ``docs/asyncapi.json``.
 
 The schemas derive from the models in ``nodes.cluster.gossip.messages``.
 """
@@ -13,6 +13,7 @@ from pydantic import BaseModel
 from pydantic.json_schema import JsonSchemaValue, models_json_schema
 from pydantic_core.core_schema import TupleSchema
 
+from nodes.api_documents.json_schema import DescribedJsonSchema
 from nodes.cluster.gossip.messages import (
     Availability,
     Birth,
@@ -29,8 +30,7 @@ from nodes.cluster.gossip.topics import POINT_KINDS, Kind, node_topic, point_top
 from nodes.domain.point import Connector, Location, Point, PointSpec
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
-from nodes.json_schema import DescribedJsonSchema
-from nodes.representation import Json, point_json, windows_json
+from nodes.responses.record_json import Json, point_json, windows_json
 
 EXAMPLE_CLUSTER, EXAMPLE_NODE, EXAMPLE_POINT = "recarga", "server1", "server1.centro-01"
 EXAMPLE_MS = 1_793_610_000_000

@@ -15,11 +15,11 @@ from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import Cancel, CreatePoint, Reserve
 from nodes.domain.point import Location, PointSpec
 from nodes.errors import DeadlineExceeded, NodeBusy, PeerTimeout, PointBusy
-from nodes.fault_points import FAULT_POINTS
 from nodes.node import Node
-from nodes.ports import Buggify, never
-from nodes.records import Answer, JournalEvent
-from nodes.request import ReadPoint, Request
+from nodes.ports import Buggify, JournalEvent, never
+from nodes.requests.request import ReadPoint, Request
+from nodes.responses.answer import Answer
+from nodes.util.fault_points import FAULT_POINTS
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock, settle
 

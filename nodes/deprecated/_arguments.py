@@ -1,0 +1,144 @@
+"""Released arguments that were renamed, or have another position."""
+
+ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
+    "nodes.actors.mailbox": {
+        "InjectedBackpressure.__init__ Mailbox.__init__ PointLock.__init__": {"gate": "backpressure"}
+    },
+    "nodes.actors.point_actor": {
+        "PointActor.__init__": {"office": "context"},
+        "ActorContext.__init__": {"gate": "backpressure"},
+    },
+    "nodes.clients.api": {"look_up": {"ask": "get"}, "ListResult.__init__": {"away": "errors"}},
+    "nodes.clients.commands.command": {
+        "CommandContext.print_object": {"told": "item"},
+        "CommandContext.print_list": {"away": "errors", "nothing": "empty_key"},
+        "CommandContext.warn_unavailable": {"away": "errors"},
+        "run add_command": {"work": "function"},
+        "Settings.with_defaults": {"before": "defaults"},
+    },
+    "nodes.clients.commands.driver": {
+        "start meter stop sessions session_text reserve cancel reservations trip trips watch events": {
+            "call": "context"
+        }
+    },
+    "nodes.clients.commands.network": {"points calendar nodes": {"call": "context"}},
+    "nodes.clients.commands.operator": {"create change maintenance fault show": {"call": "context"}},
+    "nodes.clients.commands.tables": {
+        "points_table reservations_table sessions_table nodes_table": {"speech": "localizer"}
+    },
+    "nodes.clients.event_stream": {"follow": {"look": "fetch", "away": "on_disconnect"}},
+    "nodes.clients.input": {"resolve_driver driver_of": {"said": "option"}},
+    "nodes.clients.output": {
+        "point_status point_sheet": {"speech": "localizer"},
+        "price_of": {"speech": "localizer", "point": "item"},
+    },
+    "nodes.clients.terminal.app": {
+        "ClientApp.__init__": {"speech": "localizer"},
+        "ClientApp.show_message": {"is_bad": "is_error"},
+    },
+    "nodes.clients.terminal.booking_screen": {
+        "BookingScreen.__init__": {"question": "title", "words": "label", "speech": "localizer", "ask": "send"}
+    },
+    "nodes.clients.terminal.charge_screen": {"ChargeScreen.__init__": {"speech": "localizer"}},
+    "nodes.clients.terminal.driver_actions": {
+        "DriverActions.cancel": {"held": "reservation"},
+        "resolve_user": {"said": "option", "board": "state"},
+        "Actions.call": {"asked": "request"},
+    },
+    "nodes.clients.terminal.forms": {
+        "FormScreen.__init__": {"question": "title", "words": "label", "speech": "localizer", "ask": "send"}
+    },
+    "nodes.clients.terminal.live": {"LiveUpdates.__init__": {"board": "state"}},
+    "nodes.clients.terminal.panes": {
+        "MinePane.__init__ NodesPane.__init__ OperatorPane.__init__ TripPane.__init__": {
+            "board": "state",
+            "speech": "localizer",
+        },
+        "KeyedTable.fill": {"heads": "headers"},
+        "StatusBar.__init__": {"speech": "localizer"},
+        "StatusBar.show": {"board": "state"},
+    },
+    "nodes.clients.terminal.point_form": {"empty_values new_fields values_of change_fields": {"speech": "localizer"}},
+    "nodes.clients.terminal.points_pane": {"PointsPane.__init__": {"board": "state", "speech": "localizer"}},
+    "nodes.cluster.gossip.view": {"View.note_digest": {"told": "position"}},
+    "nodes.cluster.gossip.view_reconciliation": {"reconcile_node": {"word": "response"}},
+    "nodes.cluster.membership.membership": {"Membership.__init__": {"standing": "fencing"}},
+    "nodes.domain.ids": {"slug_from": {"station": "name"}},
+    "nodes.node_events": {"NodeBusListener.__init__": {"catalogue": "point_index", "feed": "event_stream"}},
+    "nodes.points.index": {"PointSearch.__init__": {"catalogue": "point_index"}},
+    "nodes.trips.preparation": {"candidates": {"catalogue": "point_index"}},
+    "nodes.trips.trip_store": {"Outcome.__init__": {"is_promised": "caller_got_202", "told": "ready"}},
+    "nodes.trips.trips": {"Trips.__init__": {"catalogue": "point_index"}},
+    "sim.engine.loop": {
+        "defer_sigint": {"note": "on_sigint"},
+        "VirtualLoop.hold VirtualLoop.release VirtualLoop.kill": {"life": "process"},
+    },
+    "sim.experiments.measuring": {"vehicles_present Records.__init__": {"visits": "vehicles"}},
+    "sim.experiments.running": {"SweepRunner.__init__": {"on_news": "on_progress"}},
+    "sim.experiments.summary": {"summarise": {"asked": "options"}},
+    "sim.explore.task": {"Task.__init__": {"limit_s": "cpu_limit_s wall_limit_s"}},
+    "sim.fleet.client": {"FleetClient.__init__": {"line": "queue"}},
+    "sim.fleet.crowds": {"Crowds.__init__": {"desk": "client"}},
+    "sim.fleet.driver": {"Driver.__init__": {"desk": "client"}, "Driver.end": {"fate": "outcome"}},
+    "sim.fleet.fleet": {"Fleet.start": {"desk": "client"}},
+    "sim.fleet.misbehaving_client": {"MisbehavingClient.__init__": {"desk": "client"}},
+    "sim.fleet.operator": {"Operator.__init__ Watcher.__init__": {"desk": "client"}},
+    "sim.fleet.point_queue": {
+        "PointQueue.keep_position PointQueue.leave PointQueue.is_claimed_before": {"place": "position"}
+    },
+    "sim.fleet.target": {"Target.search_points": {"look": "search"}},
+    "sim.fleet.vehicle": {"Vehicle.__init__": {"desk": "client"}},
+    "sim.planted_bugs.planting": {"PlantedBug.__init__": {"story": "description"}},
+    "sim.runs.liveness_phase": {"LivenessPhase.__init__": {"desk": "client"}},
+    "sim.runs.run_folder": {"RunRecord.__init__": {"desk": "client"}, "RunRecord.gauges": {"told": "gauges"}},
+    "sim.worlds.http_target": {"HttpTarget.search_points point_search_path": {"look": "search"}},
+    "sim.worlds.process": {"Mosquitto.__init__ Child.__init__": {"inside": "prefix"}},
+    "sim.worlds.virtual.broker": {"VirtualBus.__init__": {"enter": "call_in_process"}},
+    "sim.worlds.virtual.host": {"Host.__init__": {"around": "shared"}},
+    "sim.worlds.virtual.machines": {
+        "FencedOffHost.__init__": {"knows_better": "knows_successor"},
+        "Machines.__init__": {"around": "shared"},
+    },
+    "sim.worlds.virtual.node_adapter": {
+        "NodeAdapter.search_points DirectAdapter.search_points ApiAdapter.search_points": {"look": "search"}
+    },
+    "sim.worlds.virtual.peers": {"VirtualTarget.search_points": {"look": "search"}},
+}
+"""Renamed arguments of released functions, by present module and functions: old name and new name, or several new names."""
+
+REQUEST_ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
+    "nodes.actors.answers": {"refused_answer": {"past": "ended"}, "repeated_answer": {"kept": "cached"}},
+    "nodes.actors.idempotency_cache": {
+        "CacheEntry.__init__ IdempotencyCache.is_valid IdempotencyCache.remember": {"kept": "cached"}
+    },
+    "nodes.actors.mailbox": {"Envelope.__init__": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
+    "sim.fleet.client": {
+        "FleetClient.search_points": {"look": "search"},
+        "FleetClient.record_vehicle_outcome": {"fate": "outcome"},
+    },
+}
+"""The same for functions that every request calls, and whose module or name has changed. They are only wrapped when a program
+imports something from a path of the release that leads to their module.
+"""
+
+POSITIONS: dict[str, dict[str, str]] = {
+    "nodes.domain.reservation": {
+        "Reservation": (
+            "id point_id driver_id status start_ms end_ms price_per_kwh_minor currency created_ms epoch seq "
+            "released_ms trip_id trip_stop trip_points extended reason"
+        )
+    },
+    "nodes.domain.session": {
+        "Session": (
+            "id point_id reservation_id driver_id status started_ms max_power_w price_per_kwh_minor currency "
+            "epoch seq max_energy_wh energy_wh cost_minor metered_ms ended_ms reason"
+        )
+    },
+    "nodes.domain.trip": {
+        "Trip": (
+            "id driver_id key fingerprint wanted created_ms epoch seq status stops reason failed_stop "
+            "decided_ms is_settled cancel_asked outcomes"
+        )
+    },
+}
+"""Order of the arguments of records whose fields have another order today, by module and class."""

@@ -1,0 +1,142 @@
+"""Released methods and attributes that were renamed."""
+
+MEMBERS: dict[str, dict[str, dict[str, str]]] = {
+    "nodes.actors.idempotency_cache": {
+        "IdempotencyCache": {"may_have_left": "may_be_evicted"},
+        "CacheEntry": {"kept": "cached"},
+    },
+    "nodes.actors.mailbox": {"Envelope": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
+    "nodes.actors.node_actor": {"NodeActor": {"one_more": "count_request"}},
+    "nodes.actors.point_actor": {"ActorContext": {"gate": "backpressure"}},
+    "nodes.clients.api": {"ListResult": {"away": "errors"}},
+    "nodes.clients.commands.command": {
+        "CommandContext": {
+            "tell": "print_object",
+            "tell_all": "print_list",
+            "warn_of": "warn_unavailable",
+            "say": "print_line",
+            "show": "print_tables",
+            "speech": "localizer",
+        },
+        "Settings": {"over": "with_defaults"},
+    },
+    "nodes.clients.http_client": {"Token": {"is_another_after": "refresh_after"}},
+    "nodes.clients.terminal.app": {
+        "ClientApp": {
+            "tell": "show_message",
+            "tell_error": "show_error",
+            "speech": "localizer",
+            "board": "state",
+            "acting": "driver_actions",
+            "operating": "operator_actions",
+        }
+    },
+    "nodes.clients.terminal.driver_actions": {
+        "Actions": {"answer": "choose", "network": "call"},
+        "DriverActions": {"take_offer": "accept_offer"},
+    },
+    "nodes.clients.terminal.forms": {"FormScreen": {"chosen": "on_select_changed"}},
+    "nodes.clients.terminal.live": {"LiveUpdates": {"look_again": "refresh_soon", "board": "state"}},
+    "nodes.clients.terminal.panes": {
+        "KeyedTable MinePane OperatorPane": {"chosen": "selected"},
+        "TripPane": {"chosen": "selected", "say": "set_message"},
+    },
+    "nodes.clients.terminal.points_pane": {"PointsPane": {"chosen": "selected"}},
+    "nodes.clients.terminal.state": {
+        "PointFilter": {"admits": "matches"},
+        "TripDraft": {"ask": "request_key", "take_offer": "accept_offer"},
+    },
+    "nodes.cluster.gossip.publisher": {
+        "GossipPublisher": {"fall_silent": "stop_sending", "tell_anew": "republish"},
+        "Clearing": {"heard": "wait"},
+    },
+    "nodes.cluster.gossip.replication": {"ReplicationEndpoint": {"come_to": "position"}},
+    "nodes.cluster.gossip.view": {"View": {"on_sign": "_on_sign", "on_claim": "_on_claim", "needs_word": "needs_sync"}},
+    "nodes.cluster.membership.members": {"Members": {"bury": "declare_dead"}},
+    "nodes.cluster.membership.prober": {"Prober": {"fall_silent": "stop_sending", "say_farewell": "send_farewell"}},
+    "nodes.cluster.membership.reason": {"Reason": {"told": "json"}},
+    "nodes.cluster.peers.circuit_breaker": {"Breaker CircuitBreakerPeers": {"hopeful": "retry_now"}},
+    "nodes.node": {
+        "Node": {
+            "greet": "start_probing",
+            "tell_view": "known_point",
+            "standing": "fencing",
+            "feed": "event_stream",
+            "catalogue": "point_index",
+            "holdings": "driver_bookings",
+            "ledger": "replication",
+            "past": "rollback_detector",
+            "ear": "bus_listener",
+        }
+    },
+    "nodes.ports": {"Store": {"list_held": "list_bookings"}},
+    "nodes.store.database": {"Database": {"list_held": "list_bookings"}},
+    "nodes.store.sql_store": {"SqlStore": {"list_held": "list_bookings"}},
+    "nodes.trips.trip_store": {
+        "TripStore": {"enter": "ensure_journaled"},
+        "Outcome": {"is_promised": "caller_got_202", "told": "ready"},
+    },
+    "sim.audit.point_model": {"PointLog": {"oddities": "anomalies"}},
+    "sim.engine.real_io_guard": {"RealIOGuard": {"fenced": "guarded"}},
+    "sim.engine.simulated_process": {"SimulatedProcess": {"held": "deferred"}},
+    "sim.experiments.engines": {"Engine LocalEngine ExecutorEngine": {"renew": "restart"}},
+    "sim.experiments.measuring": {"Records": {"visits": "vehicles"}},
+    "sim.explore.task": {"Task": {"limit_s": "wall_limit_s"}},
+    "sim.fleet.client": {
+        "FleetClient": {
+            "ask": "send",
+            "fate": "record_vehicle_outcome",
+            "look": "search_points",
+            "view": "read_view",
+            "line": "queue",
+        }
+    },
+    "sim.fleet.crowds": {"Crowds": {"gather": "run"}},
+    "sim.fleet.driver": {"Driver": {"ask": "request", "look": "search_points", "desk": "client"}},
+    "sim.fleet.journey": {"Itinerary": {"set_out": "postpone_past_start"}},
+    "sim.fleet.misbehaving_client": {"MisbehavingClient": {"come": "run"}},
+    "sim.fleet.operator": {"Operator": {"operate": "run", "put_in_order": "restore_points"}},
+    "sim.fleet.point_queue": {"PointQueue": {"is_spoken_for": "is_claimed_before", "stay": "keep_position"}},
+    "sim.fleet.target": {"Target": {"look": "search_points", "view": "read_view"}},
+    "sim.fleet.vehicle": {"Vehicle": {"life": "run"}},
+    "sim.planted_bugs.planting": {"PlantedBug": {"story": "description"}},
+    "sim.runs.limit_watch": {"LimitWatch": {"hear": "record", "or_ended": "or_aborted"}},
+    "sim.runs.liveness_phase": {"LivenessPhase": {"ask_everywhere": "read_all_points", "go_on": "resolve_unknown"}},
+    "sim.runs.run_folder": {"RunRecord": {"agreement": "view_convergence", "calm": "local_convergence"}},
+    "sim.scenario.distribution": {"Distribution": {"named": "parameter_range"}},
+    "sim.worlds.http_target": {"HttpTarget": {"look": "search_points", "view": "read_view"}},
+    "sim.worlds.local": {"LocalWorld": {"let_time_run": "start_clock", "use": "resource_usage"}},
+    "sim.worlds.remote": {"RemoteWorld": {"let_time_run": "start_clock", "meet": "discover", "use": "resource_usage"}},
+    "sim.worlds.virtual.broker": {"VirtualBroker": {"miss": "expect_silence"}},
+    "sim.worlds.virtual.disk": {
+        "VirtualDisk": {"put_old": "install_backup", "put_right": "restore_current", "settle": "flush"}
+    },
+    "sim.worlds.virtual.host": {
+        "Gauges": {"look": "update", "told": "values"},
+        "Host": {"leave": "retire", "is_left": "is_retired", "door": "adapter"},
+    },
+    "sim.worlds.virtual.machines": {
+        "Machines": {"knows_better_than": "knows_successor_of", "put_databases_in_place": "collect_databases"}
+    },
+    "sim.worlds.virtual.network": {
+        "Addresses": {"lead": "assign"},
+        "Network": {"usual_s": "latency_s", "is_plain": "is_undisturbed"},
+    },
+    "sim.worlds.virtual.node_adapter": {
+        "NodeAdapter DirectAdapter ApiAdapter": {"look": "search_points", "view": "read_view"}
+    },
+    "sim.worlds.virtual.peers": {
+        "VirtualTarget": {"look": "search_points", "view": "read_view"},
+        "Peer": {"door": "adapter"},
+    },
+    "sim.worlds.virtual.store": {"VirtualStore": {"list_held": "list_bookings"}},
+    "sim.worlds.virtual.world": {
+        "VirtualWorld": {
+            "abandon": "abort",
+            "all_back": "wait_until_listening",
+            "mischief": "injected_faults",
+            "breakage": "fault_injector",
+        }
+    },
+}
+"""Renamed methods and attributes of released classes, by present module and class: old name and new name."""

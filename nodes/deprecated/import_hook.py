@@ -1,0 +1,212 @@
+"""Import paths, names, members and arguments of the release that have changed since, and what keeps them working.
+
+``import nodes.catalogue``, ``from nodes.actors.server import Server``, ``node.greet()`` and ``Mailbox(..., gate=journal)``
+go on working: an import hook finds the present names in the tables beside this module, and a ``DeprecationWarning`` says what to write
+instead. ``docs/compatibility.md`` states the promise; ``tests/test_released_names.py`` walks everything released.
+
+Modules are changed when they are loaded, so that a program pays only for those that it uses. Present names cost nothing,
+except that a function with renamed arguments is wrapped; ``REQUEST_ARGUMENTS`` avoids that for those that every request calls.
+"""
+
+import sys
+import warnings
+from collections.abc import Callable, Sequence
+from functools import cache, partial, wraps
+from importlib import import_module
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from operator import attrgetter
+from types import ModuleType
+from typing import Any
+
+from nodes.deprecated._arguments import ARGUMENTS, POSITIONS, REQUEST_ARGUMENTS
+from nodes.deprecated._members import MEMBERS
+from nodes.deprecated._modules import MODULES
+from nodes.deprecated._names import NAMES
+from nodes.deprecated._removed import REMOVED
+
+
+def install() -> None:
+    """Let this process import released paths. Called by the packages ``nodes`` and ``sim``; a second call does nothing."""
+    if not any(isinstance(finder, _ReleasedPaths) for finder in sys.meta_path):
+        sys.meta_path.insert(0, _ReleasedPaths())
+
+
+def find_released(module: str, name: str) -> tuple[str, str] | None:
+    """Return the present module and name of a released one; None when it was not released, or is in ``REMOVED``."""
+    if f"{module}:{name}" in REMOVED:
+        return None
+    moved = NAMES.get(module, {}).get(name)
+    if moved is not None:
+        target, _, new_name = moved.rpartition(":")
+        return target or MODULES.get(module, module), new_name or name
+    return (MODULES[module], name) if module in MODULES else None
+
+
+@cache
+def accept_released_methods(cls: type, port: type) -> None:
+    """Let a class implement a port with methods that have their released names. Call it where a program passes an object in."""
+    for old, member in vars(port).items():
+        if isinstance(member, _ReleasedMember) and not hasattr(cls, member.successor) and hasattr(cls, old):
+            setattr(cls, member.successor, _Override(old))
+
+
+# Modules and their names
+
+
+class _ReleasedPaths:
+    """Finds released modules that have moved, and those of which something was renamed: a ``MetaPathFinder``.
+
+    It does not derive from that class, whose module ``importlib.abc`` takes longer to import than this one.
+    """
+
+    def find_spec(
+        self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
+    ) -> ModuleSpec | None:
+        """See ``MetaPathFinder.find_spec``."""
+        if fullname in MODULES:
+            return ModuleSpec(fullname, _MovedModule(), is_package=True)  # type: ignore[arg-type] # no base class, as above
+        if not any(fullname in table for table in (NAMES, MEMBERS, ARGUMENTS, POSITIONS)):
+            return None
+        found = PathFinder.find_spec(fullname, path, target)
+        if found is not None and found.origin is not None:
+            found.loader = _PresentModule(fullname, found.origin)
+        return found
+
+
+class _MovedModule:
+    """Loads a module that exists no more: every attribute is looked up in the tables."""
+
+    def create_module(self, spec: ModuleSpec) -> None:
+        """Let the import system create an empty module."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        """Give the module its ``__getattr__``."""
+        module.__dict__["__getattr__"] = partial(_released_attribute, module.__name__)
+
+
+class _PresentModule(SourceFileLoader):
+    """Loads a present module, and adds what was renamed in it."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        """Run the module; then add members, arguments, and a ``__getattr__`` for the names."""
+        super().exec_module(module)
+        name = module.__name__
+        for class_names, renamed in MEMBERS.get(name, {}).items():
+            for class_name in class_names.split():
+                _add_members(getattr(module, class_name), renamed)
+        for class_name, order in POSITIONS.get(name, {}).items():
+            _add_positions(getattr(module, class_name), order.split())
+        _add_arguments(module, ARGUMENTS.get(name, {}))
+        module.__dict__.setdefault("__getattr__", partial(_released_attribute, name))
+
+
+def _released_attribute(module: str, name: str) -> object:
+    """Module ``__getattr__``: return what a released name of a module stands for today."""
+    found = None if name.startswith("__") else find_released(module, name)
+    if found is None:
+        raise AttributeError(f"module {module!r} has no attribute {name!r}")
+    target, new_name = found
+    _add_request_arguments(target)
+    try:
+        value = getattr(import_module(target), new_name)
+    except AttributeError:
+        raise AttributeError(f"module {module!r} has no attribute {name!r}") from None
+    _warn(f"{module}.{name}", f"{target}.{new_name}")
+    return value
+
+
+def _warn(old: str, new: str) -> None:
+    """Warn the program that called the function that calls this one."""
+    warnings.warn(f"{old} is deprecated: use {new}", DeprecationWarning, stacklevel=3)
+
+
+# Members of classes
+
+
+class _ReleasedMember:
+    """A renamed method or attribute under its released name."""
+
+    def __init__(self, name: str, successor: str) -> None:
+        self.successor = successor
+        self._name = name
+
+    def __get__(self, instance: object, owner: type) -> Any:
+        _warn(self._name, self.successor)
+        found: Any = owner if instance is None else instance
+        overriding = [each for each in owner.__mro__ if isinstance(vars(each).get(self.successor), _Override)]
+        if overriding:  # its method has called ``super()``
+            found = super(overriding[-1], found)
+        return getattr(found, self.successor)
+
+    def __set__(self, instance: object, value: object) -> None:
+        _warn(self._name, self.successor)
+        setattr(instance, self.successor, value)
+
+
+class _Override(property):
+    """The present name of a method in a class that implements it under its released name."""
+
+    def __init__(self, released_name: str) -> None:
+        super().__init__(attrgetter(released_name))
+
+
+def _add_members(owner: Any, renamed: dict[str, str]) -> None:
+    """Add the released names of a class's members. A subclass may override them under these names, too."""
+
+    def init_subclass(cls: Any, /, **options: Any) -> None:
+        super(owner, cls).__init_subclass__(**options)
+        for old, new in renamed.items():
+            if old in vars(cls) and new not in vars(cls):
+                setattr(cls, new, _Override(old))
+
+    for old, new in renamed.items():
+        setattr(owner, old, _ReleasedMember(f"{owner.__name__}.{old}", new))
+    owner.__init_subclass__ = classmethod(init_subclass)
+
+
+# Arguments
+
+
+def _add_arguments(module: ModuleType, functions: dict[str, dict[str, str]]) -> None:
+    """Let functions of a module take arguments under their released names, too."""
+    for names, renamed in functions.items():
+        for name in names.split():
+            class_name, _, function_name = name.rpartition(".")
+            owner = getattr(module, class_name) if class_name else module
+            setattr(owner, function_name, _with_released_arguments(name, getattr(owner, function_name), renamed))
+
+
+@cache
+def _add_request_arguments(module: str) -> None:
+    """Do so for ``REQUEST_ARGUMENTS``, when a program uses a released name that leads to the module."""
+    if module in REQUEST_ARGUMENTS:
+        _add_arguments(import_module(module), REQUEST_ARGUMENTS[module])
+
+
+def _with_released_arguments(name: str, function: Callable[..., Any], renamed: dict[str, str]) -> Callable[..., Any]:
+    """Return the function, which also takes its renamed arguments under their old names."""
+
+    @wraps(function)
+    def call(*positional: Any, **named: Any) -> Any:
+        if not named:
+            return function(*positional)
+        for old, new in renamed.items():
+            if old in named:
+                _warn(f"{name}({old}=)", f"{new}=")
+                named |= dict.fromkeys(new.split(), named.pop(old))
+        return function(*positional, **named)
+
+    return call
+
+
+def _add_positions(record: Any, order: list[str]) -> None:
+    """Let the arguments of a dataclass be given by position, in their released order."""
+    from dataclasses import field, fields, make_dataclass
+
+    present = {each.name: each for each in fields(record)}
+    ordered = [
+        (name, object, field(default=present[name].default, default_factory=present[name].default_factory))
+        for name in dict.fromkeys([*order, *present])
+    ]
+    in_order: Any = make_dataclass(record.__name__, ordered, repr=False, eq=False)
+    record.__init__ = in_order.__init__

@@ -1,0 +1,1 @@
+"""What a node is asked, and by whom."""

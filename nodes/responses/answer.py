@@ -1,0 +1,53 @@
+"""The response to a request, as actors make it, the journal keeps it and the API sends it."""
+
+from typing import NamedTuple
+
+from nodes.domain.frozen import statically_frozen
+
+Witness = tuple[int, int]
+"""A point's version ``(epoch, seq)``, called ``witness`` in JSON: the state that an answer has read or created. Ordered like tuples."""
+
+
+class Timing(NamedTuple):
+    """The parts of a request's duration, in seconds. Of a trip, at its coordinator (``nodes.trips.timing``)."""
+
+    queue_s: float
+    """At the point's owner, before the actor began: reads from the store, and waiting in the mailbox."""
+    decide_s: float
+    write_s: float
+    """Until the batch with its events was on disk."""
+    forward_s: float = 0.0
+    """Between the node that was asked and the owner: there, back, and whatever kept it there beside the above. Of a trip
+    also between its coordinator and the owners of its stops.
+    """
+
+    def forwarded(self, taken_s: float) -> "Timing":
+        """Return the timing of a forwarded request that took ``taken_s`` in total."""
+        return self._replace(forward_s=max(0.0, taken_s - self.queue_s - self.decide_s - self.write_s))
+
+
+@statically_frozen
+class Answer:
+    """The response to a request, ready to be sent."""
+
+    status: int
+    body: bytes
+    witness: Witness | None = None
+    location: str | None = None
+    """API path of the created resource."""
+    retry_after_s: int | None = None
+    timing: Timing | None = None
+    """The timing, if the request asks for it."""
+    epoch: int | None = None
+    """The epoch of the responding process; only in responses to other nodes."""
+
+
+@statically_frozen
+class CachedResponse:
+    """A response stored under an idempotency key."""
+
+    key: str
+    fingerprint: str
+    """Digest of the request. The same key with another one is a client's error."""
+    answer: Answer
+    created_ms: int
