@@ -2,14 +2,14 @@
 runs them in threads.
 """
 
+import logging
 import os
 from collections.abc import Callable, Generator
-from functools import cache
+from importlib import import_module
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TypeVar
 
-from sqlalchemy import Column, Connection, Dialect, func, insert, select, update
-from sqlalchemy.schema import CreateColumn, CreateIndex
+from sqlalchemy import Connection, func, insert, select, update
 
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
@@ -22,56 +22,37 @@ from nodes.store import queries
 from nodes.store.batch_rows import batch_rows
 from nodes.store.export import ExportedTable, export_lines
 from nodes.store.medium import BatchRunner, Medium
-from nodes.store.schema_version import SCHEMA_VERSION
+from nodes.store.schema_version import MIGRATIONS, SCHEMA_VERSION
 from nodes.store.sqlite.file import DURABLE, SqliteFile
 from nodes.store.sqlite.writer_process import WriterProcess
 from nodes.store.tables import (
     ANSWERS,
-    INDEXES_SINCE,
     JOURNAL,
     METADATA,
     NODE,
-    OF_DRIVERS,
-    PARTIAL,
     RESERVATIONS,
     SESSIONS,
-    SINCE,
-    TABLES_SINCE,
     TRIPS,
 )
 
+_log = logging.getLogger(__name__)
+
 
 def migrate(connection: Connection, schema_version: int) -> None:
-    """Upgrade the tables of an older schema, in the transaction that raises the epoch. Only adds columns, tables and
-    indexes.
+    """Run the migrations that a database of that schema needs, in the caller's transaction."""
+    if schema_version >= SCHEMA_VERSION:
+        return
+    name = connection.engine.url.database
+    _log.warning("upgrading database %s from schema %d to %d", name, schema_version, SCHEMA_VERSION)
+    logging.getLogger("alembic").setLevel(logging.WARNING)  # at INFO it lists its plugins and drivers
+    from alembic.migration import MigrationContext  # slow to import, and most starts don't need it
+    from alembic.operations import Operations
 
-    The columns follow from the records (``Layout.since``). Indexes don't raise the schema version: older nodes
-    maintain them without using them.
-    """
-    for column in _added_columns(schema_version):
-        definition = CreateColumn(column).compile(dialect=connection.dialect)
-        connection.exec_driver_sql(f"alter table {column.table.name} add column {definition}")
-    for name, since in TABLES_SINCE.items():
-        if schema_version < since:
-            METADATA.tables[name].create(connection)
-    for index in PARTIAL:
-        if INDEXES_SINCE.get(str(index.name), 0) > schema_version:
-            index.create(connection)
-    for statement in _indexes_of_drivers(connection.dialect):
-        connection.exec_driver_sql(statement)
-    if schema_version < SCHEMA_VERSION:
-        connection.execute(update(NODE).values(schema_version=SCHEMA_VERSION))
-
-
-def _added_columns(schema_version: int) -> list[Column[Any]]:
-    """Return the columns that tables of that schema lack. Missing tables are created with all their columns."""
-    there = [found for found in METADATA.sorted_tables if TABLES_SINCE.get(found.name, 1) <= schema_version]
-    return [column for found in there for column in found.c if column.info.get(SINCE, 1) > schema_version]
-
-
-@cache
-def _indexes_of_drivers(dialect: Dialect) -> list[str]:
-    return [str(CreateIndex(index, if_not_exists=True).compile(dialect=dialect)) for index in OF_DRIVERS]
+    operations = Operations(MigrationContext.configure(connection))
+    for version, module in MIGRATIONS.items():
+        if version > schema_version:
+            import_module(module).upgrade(operations)
+    connection.execute(update(NODE).values(schema_version=SCHEMA_VERSION))
 
 
 T = TypeVar("T")

@@ -1,15 +1,20 @@
 """The version of the database schema, for everyone who reads a database. Imports no database library."""
 
-from nodes.domain.fields import members
-from nodes.domain.point import Location, Point, PointSpec
-from nodes.domain.reservation import Reservation
-from nodes.domain.session import Session
-from nodes.domain.station import Card, Station
-from nodes.domain.trip import Trip
+from pkgutil import iter_modules
 
-SCHEMA_VERSION = max(
-    member.layout.since
-    for record in (Point, PointSpec, Location, Reservation, Session, Trip, Station, Card)
-    for member in members(record)
-)
-"""The highest ``Layout.since`` of any field. A node refuses a database of a higher version and migrates one of a lower."""
+from nodes.store import migrations
+
+
+def _find_migrations() -> dict[int, str]:
+    names = sorted(module.name for module in iter_modules(migrations.__path__) if not module.name.startswith("_"))
+    for version, name in enumerate(names, start=2):
+        if not name.startswith(f"{version:04}_"):
+            advice = f"migrations are numbered without gaps or repeats; the next name begins with {version:04}_"
+            raise ImportError(f"nodes/store/migrations/{name}.py: {advice}")
+    return {version: f"{migrations.__name__}.{name}" for version, name in enumerate(names, start=2)}
+
+
+MIGRATIONS = _find_migrations()
+"""The module of each migration, by the schema version that it leads to."""
+SCHEMA_VERSION = max(MIGRATIONS)
+"""A node refuses a database of a higher version and migrates one of a lower."""

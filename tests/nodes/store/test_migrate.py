@@ -191,25 +191,16 @@ async def test_an_older_database_has_then_the_shape_of_a_new_one(old: Path, tmp_
 
 
 async def test_a_database_without_the_indexes_of_drivers_gets_them(tmp_path: Path) -> None:
-    """Schema 2 was written without them, and works without them; then every list would look at everybody's history."""
-    for folder in ("new", "older"):
-        store = store_in(tmp_path / folder)
-        store.open(NOW)
+    """Schema 2 was first written without them; then every list would look at everybody's history."""
+    with closing(read(tmp_path)) as connection:
+        connection.executescript(Path(__file__).with_name("schema_2.sql").read_text(encoding="utf-8"))
+        for table in ("reservation", "session", "trip"):
+            connection.execute(f"DROP INDEX {table}_driver")
+    for folder in (tmp_path / "new", tmp_path):
+        store = store_in(folder)
+        store.open(LATER)
         await store.close()
-    with closing(read(tmp_path / "older")) as connection:
-        names = [
-            row[0]
-            for row in connection.execute("SELECT name FROM sqlite_master WHERE name LIKE '%\\_driver%' ESCAPE '\\'")
-        ]
-        for name in names:
-            connection.execute(f"DROP INDEX {name}")
-    assert len(names) == 3
-    assert shape(tmp_path / "older") != shape(tmp_path / "new")
-    store = store_in(tmp_path / "older")
-    store.open(LATER)
-    await store.close()
-    assert shape(tmp_path / "older") == shape(tmp_path / "new")
-    assert head(tmp_path / "older") == (SCHEMA_VERSION, 2), "an older node can still work with it"
+    assert shape(tmp_path) == shape(tmp_path / "new")
 
 
 async def test_an_older_database_then_works_for_trips(old: Path) -> None:
