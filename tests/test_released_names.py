@@ -1,9 +1,9 @@
-"""Programs written for the release work: every released name, member and argument is still there."""
+"""Programs written for a release work: every released name, member, argument, command and route is still there."""
 
 import dis
 import subprocess
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from functools import cache, reduce
 from importlib import import_module
 from inspect import getattr_static, isclass, isfunction, signature, unwrap
@@ -21,31 +21,32 @@ from nodes.deprecated.import_hook import (
     REQUEST_ARGUMENTS,
     find_released,
 )
+from tests.list_released_names import commands_and_routes, listed
 
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated. use .*:DeprecationWarning")
 
 
-LINES = [line.partition(":") for line in Path(__file__).with_name("released_names.txt").read_text().splitlines()]
+LISTED = list(listed())
+RELEASED_MODULES = {subject for subject, _, _ in LISTED if subject[0] not in "$/"}
+RELEASED = [
+    (subject, name, arguments.removeprefix("("))
+    for subject, name, arguments in LISTED
+    if name and subject in RELEASED_MODULES
+]
 
 
-def _released() -> Iterator[tuple[str, str, str]]:
-    """Yield the module, the name (``Class.member`` for members) and the arguments of everything in the list.
-
-    A line of the list has a module's names; those with a leading dot are members of the class before them. Arguments look
-    as in a definition, and ``=`` stands for a default.
-    """
-    for module, _, names in LINES:
-        class_name = ""
-        for each in names.split():
-            name, _, arguments = each.partition("(")
-            if name.startswith("."):
-                name = class_name + name
-            else:
-                class_name = name
-            yield module, name, arguments
+def test_every_released_command_option_and_route_exists():
+    present = commands_and_routes(Path(__file__).parents[1])
+    missing = [
+        f"{subject} {name}"
+        for subject, name, _ in LISTED
+        if subject not in RELEASED_MODULES and (subject not in present or (name and name not in present[subject]))
+    ]
+    assert not missing, "\n".join(missing)
 
 
-RELEASED = list(_released())
+def test_every_released_module_can_be_imported():
+    assert all(import_module(module) for module in sorted(RELEASED_MODULES))
 
 
 def test_every_released_name_can_be_imported():
@@ -54,7 +55,7 @@ def test_every_released_name_can_be_imported():
         for module, name, _ in RELEASED
         if "." not in name and f"{module}:{name}" not in REMOVED and not hasattr(import_module(module), name)
     ]
-    assert missing == []
+    assert not missing, "\n".join(missing)
 
 
 def test_every_released_member_exists():
@@ -66,7 +67,7 @@ def test_every_released_member_exists():
             successor = getattr(getattr_static(owner, member, None), "successor", member).partition(".")[0]
             if not hasattr(owner, successor) and successor not in _attributes(owner):
                 missing.append(f"{module}:{name}")
-    assert missing == []
+    assert not missing, "\n".join(missing)
 
 
 @cache
@@ -92,7 +93,7 @@ def test_every_released_function_takes_its_released_arguments():
                 _bind(function, arguments.removesuffix(")").split(","), _renamed_arguments(module, function))
             except TypeError as error:
                 refused.append(f"{module}:{name}: {error}")
-    assert refused == []
+    assert not refused, "\n".join(refused)
 
 
 def _bind(function: Callable[..., Any], arguments: list[str], renamed: dict[str, str]) -> None:
@@ -222,7 +223,7 @@ def test_an_unknown_name_of_an_old_module_is_an_import_error():
 
 def test_the_tables_name_only_what_was_released():
     names = {f"{module}:{name}" for module, name, _ in RELEASED}
-    assert MODULES.keys() <= {module for module, _, _ in LINES}
+    assert MODULES.keys() <= RELEASED_MODULES
     assert {f"{module}:{name}" for module, renamed in NAMES.items() for name in renamed} <= names
     assert {each.removesuffix("()") for each in REMOVED} <= names
     assert all(find_released(module, name) for module, renamed in NAMES.items() for name in renamed)

@@ -216,6 +216,7 @@ NAMES: dict[str, dict[str, str]] = {
     "sim.worlds.virtual.left_machine": {"LeftMachine": "FencedOffHost"},
     "sim.worlds.virtual.machine_name": {"number_of": "machine_number"},
     "sim.worlds.virtual.mischief": {"Mischief": "InjectedFaults"},
+    "sim.worlds.virtual.network": {"BROKER": "sim.scenario.quantities:", "VEHICLES": "sim.scenario.quantities:"},
     "sim.worlds.virtual.torn_file": {"Written": "WritableDatabase"},
     "sim.report": {
         "Report": "sim.report.model:",
