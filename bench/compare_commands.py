@@ -20,7 +20,7 @@ COMMANDS = {
     "--help": "0.3 s",
     "client --help": "0.3 s",
     "validate scenarios/rush_hour.yaml": "0.5 s",
-    "run scenarios/rush_hour.yaml": "0.64 of the release",
+    "run scenarios/rush_hour.yaml": f"0.64 of {RELEASE}",
 }
 """With their aims."""
 
@@ -42,7 +42,7 @@ def run(options: Options) -> Result:
             medians = {f"CPU s, {name}": round(median(each), 2) for name, each in turns.items()}
             rows.append({"recarga": command, "aim": aim, **medians})
             if "release" in turns:
-                ratios.append(ratio(f"{command}: now / release, CPU", turns["now"], turns["release"]))
+                ratios.append(ratio(f"CPU time of recarga {command}: now / {RELEASE}", turns["now"], turns["release"]))
     return Result("Commands, from start to end", rows, ratios, notes)
 
 

@@ -46,7 +46,8 @@ def _growth(turns: dict[Key, list[Figures]], sizes: list[int]) -> list[Ratio]:
     small, large = turns[sizes[0], _PER_POINT_S], turns[sizes[-1], _PER_POINT_S]
 
     def grown(what: str, read: Callable[[Figures], float]) -> Ratio:
-        return ratio(f"{sizes[-1]} nodes / {sizes[0]}, {what} (aim 1)", list(map(read, large)), list(map(read, small)))
+        name = f"{what}: with {sizes[-1]} nodes / with {sizes[0]} nodes (aim 1)"
+        return ratio(name, list(map(read, large)), list(map(read, small)))
 
     return [
         grown("messages a node sends", lambda figures: figures.each(figures.traffic.sent)),
@@ -60,7 +61,8 @@ def _doubling(turns: dict[Key, list[Figures]], nodes: int) -> list[Ratio]:
     once, twice = turns[nodes, _PER_POINT_S], turns[nodes, 2 * _PER_POINT_S]
 
     def doubled(what: str, read: Callable[[Figures], float]) -> Ratio:
-        return ratio(f"twice the requests, {nodes} nodes: {what}", list(map(read, twice)), list(map(read, once)))
+        name = f"{what}: at {2 * _PER_POINT_S:g} / at {_PER_POINT_S:g} requests per second and point, {nodes} nodes"
+        return ratio(name, list(map(read, twice)), list(map(read, once)))
 
     return [
         doubled("changes", lambda figures: figures.traffic.changes),

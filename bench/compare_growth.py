@@ -21,11 +21,12 @@ _TRIP_POINTS_PER_NODE = 100
 _FILE_POINTS = 2_000
 _DATABASE_POINTS = 1_000
 _KEYS = 50_000
-_TIMES = 3
-"""How often the small size is measured. The median counts."""
+_ROUNDS_MAX = 3
+"""How often the small size is measured at most. The median counts."""
+_FILES = {"native.json": "JSON", "native.yaml": "YAML", "geojson.json": "GeoJSON", "ocpi.json": "OCPI"}
 _WORLDS = {"full": "run with nodes", "model": "run without nodes"}
 _NOTES = (
-    "work: how many times as many requests, lines, points or rows; 1 for a request for one page",
+    "work factor: how many times as many requests, lines, points or rows; 1 for a request for one page",
     "time / work: above 1, the time grows faster than the work. Small sizes spend more of it on what is done once",
 )
 
@@ -41,19 +42,19 @@ class Cost:
 
 def run(options: Options) -> Result:
     """Measure each kind of work at two sizes, each time in a process of its own."""
-    del options
+    rounds = range(min(options.rounds, _ROUNDS_MAX))
     rows = []
-    for row in chain(_runs(), _site(), _trips(), _points_files(), _node(), _idempotency_keys()):
+    for row in chain(_runs(rounds), _site(rounds), _trips(rounds), _points_files(rounds), _node(), _keys(rounds)):
         print(json.dumps(row), file=sys.stderr, flush=True)
         rows.append(row)
     return Result("Ten times as much", rows, notes=_NOTES)
 
 
-def _runs() -> Iterator[Row]:
+def _runs(rounds: range) -> Iterator[Row]:
     """Runs with more vehicles, more points or both; audit and report of the first."""
     for world, name in _WORLDS.items():
         with _folders() as (small, large):
-            once = [_work("play", small / str(turn), world, _VEHICLES, _POINTS_PER_NODE) for turn in range(_TIMES)]
+            once = [_work("play", small / str(turn), world, _VEHICLES, _POINTS_PER_NODE) for turn in rounds]
             for vehicles, points in ((10, 10), (10, 1), (1, 10)):
                 what = " and ".join(each for each, times in (("vehicles", vehicles), ("points", points)) if times > 1)
                 folder = large / f"{vehicles}-{points}"
@@ -62,39 +63,41 @@ def _runs() -> Iterator[Row]:
                     f"{name}: {what}", f"{_VEHICLES:,} vehicles, {3 * _POINTS_PER_NODE} points", _middle(once), cost
                 )
             if world == "full":
-                for work, title in (("check", "audit of that run"), ("report", "report of that run")):
-                    costs = [_work(work, small / str(turn)) for turn in range(_TIMES)]
+                for work, title in (("check", "audit: lines of history"), ("report", "report: lines of history")):
+                    costs = [_work(work, small / str(turn)) for turn in rounds]
                     cost = _work(work, large / "10-10")
                     yield _row(title, f"{costs[0].amount:,.0f} lines of history", _middle(costs), cost)
 
 
-def _site() -> Iterator[Row]:
+def _site(rounds: range) -> Iterator[Row]:
     """One site without nodes: a longer queue, and more chargers with as many more vehicles."""
-    for what, chargers, more in (("queue", 4, 4), ("vehicles and chargers", 40, 400)):
+    for what, chargers, more in (("vehicles in its queue", 4, 4), ("vehicles and chargers", 40, 400)):
         with _folders() as (small, large):
-            once = [_work("play_site", small / str(turn), _VEHICLES, chargers) for turn in range(_TIMES)]
+            once = [_work("play_site", small / str(turn), _VEHICLES, chargers) for turn in rounds]
             cost = _work("play_site", large, 10 * _VEHICLES, more)
             yield _row(
                 f"one site without nodes: {what}", f"{_VEHICLES:,} vehicles, {chargers} chargers", _middle(once), cost
             )
 
 
-def _trips() -> Iterator[Row]:
+def _trips(rounds: range) -> Iterator[Row]:
     """Trips without nodes, whose stops are drawn from all points."""
     with _folders() as (small, large):
-        once = [_work("play_trips", small / str(turn), _VEHICLES, _TRIP_POINTS_PER_NODE) for turn in range(_TIMES)]
+        once = [_work("play_trips", small / str(turn), _VEHICLES, _TRIP_POINTS_PER_NODE) for turn in rounds]
         cost = _work("play_trips", large, 10 * _VEHICLES, 10 * _TRIP_POINTS_PER_NODE)
         size = f"{_VEHICLES:,} vehicles, {3 * _TRIP_POINTS_PER_NODE} points"
         yield _row("trips without nodes: vehicles and points", size, _middle(once), cost)
 
 
-def _points_files() -> Iterator[Row]:
+def _points_files(rounds: range) -> Iterator[Row]:
     with _folders() as (small, large):
         for folder, times in ((small, 1), (large, 10)):
             _work("prepare_points", folder, _FILE_POINTS * times)
-        for file in ("native.json", "native.yaml", "geojson.json", "ocpi.json"):
-            costs = [_work("read", small, file) for _ in range(_TIMES)]
-            yield _row(f"points file: {file}", f"{_FILE_POINTS:,} points", _middle(costs), _work("read", large, file))
+        for file, kind in _FILES.items():
+            costs = [_work("read", small, file) for _ in rounds]
+            yield _row(
+                f"points file in {kind}: points", f"{_FILE_POINTS:,} points", _middle(costs), _work("read", large, file)
+            )
 
 
 def _node() -> Iterator[Row]:
@@ -107,40 +110,43 @@ def _node() -> Iterator[Row]:
         size = f"{_DATABASE_POINTS:,} points, {measured[0]['reservations']:,} reservations"
         for name, unit_s, title in (
             ("CPU s", 1.0, "start of a node"),
-            ("page ms", 1e-3, "GET /v1/points: a page"),
-            ("nearest ms", 1e-3, "GET /v1/points: the nearest"),
-            ("driver's list ms", 1e-3, "GET /v1/reservations of a driver"),
+            ("page ms", 1e-3, "a page of points"),
+            ("nearest ms", 1e-3, "the nearest points"),
+            ("driver's list ms", 1e-3, "a driver's reservations"),
         ):
             amounts = (1, 10) if name == "CPU s" else (1, 1)
             costs = [
                 Cost(float(each[name]) * unit_s, float(each["memory MB"]), amount)
                 for each, amount in zip(measured, amounts, strict=True)
             ]
-            yield _row(title, size, *costs)
+            yield _row(f"{title}: points and reservations", size, *costs)
         for work in ("backup", "export"):
             yield _row(
-                f"{work} of its database", f"{measured[0]['database MB']} MB", _work(work, small), _work(work, large)
+                f"{work}: size of the database",
+                f"{measured[0]['database MB']} MB",
+                _work(work, small),
+                _work(work, large),
             )
 
 
-def _idempotency_keys() -> Iterator[Row]:
-    costs = [_work("cache", Path(), _KEYS) for _ in range(_TIMES)]
-    yield _row("idempotency keys", f"{_KEYS:,} keys", _middle(costs), _work("cache", Path(), _KEYS * 10))
+def _keys(rounds: range) -> Iterator[Row]:
+    costs = [_work("cache", Path(), _KEYS) for _ in rounds]
+    yield _row("idempotency cache: keys", f"{_KEYS:,} keys", _middle(costs), _work("cache", Path(), _KEYS * 10))
 
 
 def _row(what: str, size: str, small: Cost, large: Cost) -> Row:
     work, time = large.amount / small.amount, large.time_s / small.time_s
     return {
-        "ten times as much": what,
-        "size 1": size,
-        "time 1": _seconds(small.time_s),
-        "time 10": _seconds(large.time_s),
-        "time 10 / 1": round(time, 1),
-        "work": round(work, 1),
+        "task: what grows tenfold": what,
+        "small size": size,
+        "time, small": _seconds(small.time_s),
+        "time, large": _seconds(large.time_s),
+        "time factor": round(time, 1),
+        "work factor": round(work, 1),
         "time / work": round(time / work, 2),
-        "MB 1": round(small.memory_mb),
-        "MB 10": round(large.memory_mb),
-        "MB 10 / 1": round(large.memory_mb / max(1.0, small.memory_mb), 1),
+        "MB, small": round(small.memory_mb),
+        "MB, large": round(large.memory_mb),
+        "memory factor": round(large.memory_mb / max(1.0, small.memory_mb), 1),
     }
 
 

@@ -22,8 +22,8 @@ def run(options: Options) -> Result:
     notes = ["each 2xx of a node or a row-lock server is a durable reservation; those of nodes are also idempotent"]
     with ExitStack() as stack:
         empty = stack.enter_context(empty_post())
-        ours = stack.enter_context(node(f"node, {options.points} points", options.points))
-        hot = stack.enter_context(node("node, one point", options.points, among=1))
+        ours = stack.enter_context(node("node", options.points))
+        hot = stack.enter_context(node("node with all load on one point", options.points, among=1))
         broker = free_port()
         stack.enter_context(running([sys.executable, "-m", "nodes", "broker", "--port", str(broker)], broker))
         gossiping = stack.enter_context(node("node with gossip", options.points, broker=broker))
@@ -68,23 +68,22 @@ def _ratios(
     def per_cpu_s(turn: Round) -> float:
         return turn.good_per_cpu_s
 
+    rates, latency, per_cpu = "requests per second", "p99 latency", "requests per CPU second"
+
+    readers = {rates: rate, latency: p99_ms, per_cpu: per_cpu_s}
+
+    def compare(unit: str, one: Contestant, other: Contestant, aim: str = "") -> Ratio:
+        name = f"{unit}: {one.name} / {other.name}" + (f" (aim {aim})" if aim else "")
+        return ratio(name, figures(one, readers[unit]), figures(other, readers[unit]))
+
     found = [
-        ratio("node / empty POST, 2xx/s (aim 0.8)", figures(ours, rate), figures(empty, rate)),
-        ratio("node / empty POST, p99 (aim below 1.3)", figures(ours, p99_ms), figures(empty, p99_ms)),
-        ratio("node / empty POST, 2xx per server CPU second", figures(ours, per_cpu_s), figures(empty, per_cpu_s)),
-        ratio(
-            "node with gossip / without, 2xx per server CPU second",
-            figures(gossiping, per_cpu_s),
-            figures(ours, per_cpu_s),
-        ),
-        ratio("one point / all points, 2xx/s (aim 0.5)", figures(hot, rate), figures(ours, rate)),
+        compare(rates, ours, empty, "0.9"),
+        compare(latency, ours, empty, "below 1.3"),
+        compare(per_cpu, ours, empty),
+        compare(per_cpu, gossiping, ours),
+        compare(rates, hot, ours, "0.5"),
+        *(compare(unit, contestant, ours) for contestant in ours_on_postgres for unit in readers),
     ]
-    for contestant in ours_on_postgres:
-        for unit, read in (("2xx/s", rate), ("p99", p99_ms), ("2xx per server CPU second", per_cpu_s)):
-            found.append(
-                ratio(f"node on PostgreSQL / on SQLite, {unit}", figures(contestant, read), figures(ours, read))
-            )
     for baseline, aim in baselines:
-        for unit, read in ((f"2xx/s (aim {aim})", rate), ("2xx per server CPU second", per_cpu_s)):
-            found.append(ratio(f"node / {baseline.name}, {unit}", figures(ours, read), figures(baseline, read)))
+        found += [compare(rates, ours, baseline, str(aim)), compare(per_cpu, ours, baseline)]
     return found

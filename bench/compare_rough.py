@@ -42,13 +42,13 @@ def phase_rows(history: RoughHistory) -> list[Row]:
     quiet, mended = history.quiet(_MENDED_S), history.just_mended(_MENDED_S)
     quiet_s, mended_s = history.quiet_s(_MENDED_S)
     share = _share_in_time(quiet)
-    rows = [_row("nothing", quiet_s, quiet, quiet, share)]
+    rows = [_row("no fault", quiet_s, quiet, quiet, share)]
     for phase in history.phases:
         asked = [each for each in history.bookings if phase.covers(each)]
         could = [each for each in asked if history.could_be_made(each)]
         rows.append(_row(phase.name, (phase.end_ns - phase.begin_ns) / 1e9, asked, could, share))
     if mended:
-        rows.append(_row(f"nothing, for less than {_MENDED_S:g} s", mended_s, mended, mended, share))
+        rows.append(_row(f"no fault, but one ended under {_MENDED_S:g} s ago", mended_s, mended, mended, share))
     return rows
 
 

@@ -12,13 +12,13 @@ from bench.virtual_process import Figures
 
 _EVERY_S = 30
 """Seconds between arrivals. So about 15 vehicles are present at a time, whatever their total number."""
-_NOTE = "'of the run' excludes imported modules, and includes SQLite's page cache of each node (16 MB)"
+_NOTE = "'MB of the run' excludes imported modules, and includes SQLite's page cache of each node (16 MB)"
 _WALK_IN: dict[str, object] = {"walk_up_share": 1, "stay_s": {"uniform": [300, 600]}}
 _BOOKS: dict[str, object] = {"lead_s": {"uniform": [0, 3600]}, "stay_s": {"uniform": [300, 600]}, "trip_share": 0.1}
 _RUNS = {
-    "with nodes": ("full", _WALK_IN),
-    "without nodes": ("model", _WALK_IN),
-    "without nodes, reservations and trips": ("model", _BOOKS),
+    "walk-ins, with nodes": ("full", _WALK_IN),
+    "walk-ins, without nodes": ("model", _WALK_IN),
+    "reservations and trips, without nodes": ("model", _BOOKS),
 }
 """World and vehicle class of each run."""
 _REFERENCES = 2
@@ -62,7 +62,7 @@ def run(options: Options) -> Result:
 
 
 def _growth(world: str, figures: Figures, references: list[Figures]) -> list[Ratio]:
-    name = f"{world}: {figures['vehicles']:,} vehicles / {references[0]['vehicles']:,}"
+    name = f"{world}: {figures['vehicles']:,} vehicles / {references[0]['vehicles']:,} vehicles"
     costs = [each["cpu_s"] / each["vehicles"] for each in references]
     mine = [figures["cpu_s"] / figures["vehicles"]] * len(costs)
     peaks = [each["peak_mb"] for each in references]
@@ -79,10 +79,10 @@ def _row(world: str, figures: Figures) -> Row:
         "vehicles": figures["vehicles"],
         "CPU s": round(figures["cpu_s"], 1),
         "vehicles / CPU s": round(figures["vehicles"] / figures["cpu_s"]),
-        "x real time": round(figures["virtual_s"] / figures["cpu_s"]),
+        "virtual time / CPU time": round(figures["virtual_s"] / figures["cpu_s"]),
         "requests": figures["outcomes"]["requests"],
         "peak MB": round(figures["peak_mb"]),
-        "of the run": round(figures["peak_mb"] - parts[0]["memory_mb"]),
+        "MB of the run": round(figures["peak_mb"] - parts[0]["memory_mb"]),
         "last / first tenth, CPU per vehicle": round(_cost(parts[-2:]) / _cost(parts[:2]), 2),
     }
 

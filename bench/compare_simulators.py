@@ -45,7 +45,7 @@ _DEMANDS = (
     f"queue: drivers without a reservation take any of {POINTS} points, first come, first served",
     f"recorded: the same sessions without waiting, each at its own of {STATIONS} points",
 )
-_RECARGA = {"model": "Recarga, no nodes", "full": "Recarga, with nodes"}
+_RECARGA = {"model": "Recarga without nodes", "full": "Recarga with nodes"}
 
 Figures = dict[str, Any]
 
@@ -77,7 +77,7 @@ def run(options: Options) -> Result:
         }
         turns = interleave(measures, options.rounds)
     ratios = [
-        ratio(f"{demand}: {_RECARGA['model']} / {name}, vehicles per CPU second", *_cpu_s(turns, demand, name))
+        ratio(f"vehicles per CPU second, {demand}: {_RECARGA['model']} / {name}", *_cpu_s(turns, demand, name))
         for demand in tasks
         for name in commands
         if name != _RECARGA["model"]

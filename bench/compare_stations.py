@@ -24,7 +24,7 @@ _MANY = 1_000
 _INTERVAL_S = 10.0
 _CALLERS, _THINK_S = 8, 0.02
 """Clients that reserve, and the pause of each: the node is busy, but not at its limit, where every addition would queue."""
-_SERVER, _NODE = "only answers (library ocpp)", "node"
+_SERVER, _NODE = "server that only answers", "node"
 
 
 def run(options: Options) -> Result:
@@ -40,7 +40,7 @@ def run(options: Options) -> Result:
             rates[name] = partial(stations.messages_per_s, options.duration_s, options.warmup_s)
         turns = interleave(rates, options.rounds)
     rows: list[Row] = [{"server": name, "meter values/s": round(median(each))} for name, each in turns.items()]
-    of_rates = ratio(f"node / server that {_SERVER} (aim at least 0.6)", turns[_NODE], turns[_SERVER])
+    of_rates = ratio(f"meter values per second: node / {_SERVER} (aim at least 0.6)", turns[_NODE], turns[_SERVER])
     with ExitStack() as stack:
         busy = stack.enter_context(_node_with_stations(_MANY))
         quiet = stack.enter_context(_node_with_stations(_MANY))
@@ -51,7 +51,7 @@ def run(options: Options) -> Result:
         measures = {name: partial(_p99_ms, each, options) for name, each in (("with", busy), ("without", quiet))}
         latencies = interleave(measures, options.rounds)
         added_mb = memory_mb(busy.server.process.pid) - before_mb
-    name = f"p99 of reservations with {_MANY:,} stations / without (aim at most 1.3)"
+    name = f"p99 latency of reservations: node with {_MANY:,} stations / node without (aim at most 1.3)"
     note = f"{_MANY:,} stations with meter values every {_INTERVAL_S:g} s take {added_mb:.0f} MB (aim at most 200)"
     return Result("Stations (OCPP 1.6)", rows, [of_rates, ratio(name, latencies["with"], latencies["without"])], [note])
 

@@ -12,12 +12,12 @@ from bench.load import LoadResult, MakeRequest, measure_load
 from bench.result import Options, Result, Row
 from bench.trip_network import TripNetwork, trip_network
 
-_OWN, _FORWARDED, _TRIP = "reservation, own point", "reservation, forwarded", "trip, 3 stops on 3 nodes"
-_CALLERS = {"now and then": (1, 0.03), "one at a time": (1, 0.0), "eight at a time": (8, 0.0)}
+_OWN, _FORWARDED, _TRIP = "reservation at its owner", "forwarded reservation", "trip of 3 stops on 3 nodes"
+_AIMED = "1 client with pauses of 30 ms"
+_CALLERS = {_AIMED: (1, 0.03), "1 client without pauses": (1, 0.0), "8 clients without pauses": (8, 0.0)}
 """Number of clients, and the pause of each between a response and its next request in seconds. Within 30 ms the nodes finish
 the work that a trip leaves after its response. Without a pause this work competes with the next trip, which shows how many
 trips the machine can process."""
-_AIMED = "now and then"
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,8 +74,8 @@ def _compare(turns: dict[str, list[_Turn]], other: str, how: str, aim: str) -> l
     trips, others = turns[f"{_TRIP}, {how}"], turns[f"{other}, {how}"]
     name = f"{_TRIP} / {other}, {how}"
     return [
-        ratio(f"{name}, p50{aim}", [turn.load.p50_ms for turn in trips], [turn.load.p50_ms for turn in others]),
-        ratio(f"{name}, CPU of the nodes", [turn.cpu_ms for turn in trips], [turn.cpu_ms for turn in others]),
+        ratio(f"p50 latency: {name}{aim}", [turn.load.p50_ms for turn in trips], [turn.load.p50_ms for turn in others]),
+        ratio(f"CPU time of the nodes: {name}", [turn.cpu_ms for turn in trips], [turn.cpu_ms for turn in others]),
     ]
 
 
@@ -85,9 +85,9 @@ def _row(name: str, turns: list[_Turn]) -> Row:
     return {
         "request": what,
         "clients": how,
-        "201/s": round(median(load.good_per_s for load in loads)),
+        "requests/s": round(median(load.good_per_s for load in loads)),
         "p50 ms": round(median(load.p50_ms for load in loads), 2),
         "p99 ms": round(median(load.p99_ms for load in loads), 2),
-        "CPU ms": round(median(turn.cpu_ms for turn in turns), 2),
+        "CPU ms, all nodes": round(median(turn.cpu_ms for turn in turns), 2),
         "max ms": round(max(load.max_ms for load in loads), 1),
     }

@@ -22,9 +22,9 @@ DAY = {
 }
 """A day with 2,000 vehicles on 4 nodes with 60 points. All requests are from vehicles; the rest is as by default."""
 _NAMES = {
-    "full": "the day, full nodes",
-    "model": "the day, without nodes",
-    "explore": "exploration, all faults, audited",
+    "full": "a day of 2,000 vehicles, with nodes",
+    "model": "a day of 2,000 vehicles, without nodes",
+    "explore": "exploration with all faults, audit included",
 }
 _SEEDS_AT_ONCE = 4
 _COMPARED = ("requests", "reserve ok", "reserve fail", "start ok", "stop ok", "cancel ok", "fate served")
@@ -42,9 +42,9 @@ def run(options: Options) -> Result:
     cpu_s = {name: [turn["cpu_s"] for turn in rounds] for name, rounds in turns.items()}
     virtual_s = {name: [turn["virtual_s"] for turn in rounds] for name, rounds in turns.items()}
     ratios = [
-        ratio("the day / real time, one core (aim 5,000)", virtual_s["full"], cpu_s["full"]),
-        ratio("exploration, all faults, audited / real time (aim 1,500)", virtual_s["explore"], cpu_s["explore"]),
-        ratio("without nodes / with nodes, vehicles per CPU second (aim 10)", cpu_s["full"], cpu_s["model"]),
+        ratio(f"virtual time / CPU time: {_NAMES['full']} (aim 5,000)", virtual_s["full"], cpu_s["full"]),
+        ratio(f"virtual time / CPU time: {_NAMES['explore']} (aim 1,500)", virtual_s["explore"], cpu_s["explore"]),
+        ratio("vehicles per CPU second: without nodes / with nodes (aim 10)", cpu_s["full"], cpu_s["model"]),
     ]
     return Result("Virtual time", [_row(name, rounds) for name, rounds in turns.items()], ratios, _notes(turns))
 
@@ -63,7 +63,7 @@ def _row(name: str, rounds: list[Figures]) -> Row:
         "vehicles": rounds[0]["vehicles"],
         "CPU s": round(median(turn["cpu_s"] for turn in rounds), 2),
         "vehicles / CPU s": round(median(turn["vehicles"] / turn["cpu_s"] for turn in rounds)),
-        "x real time": round(median(turn["virtual_s"] / turn["cpu_s"] for turn in rounds)),
+        "virtual time / CPU time": round(median(turn["virtual_s"] / turn["cpu_s"] for turn in rounds)),
         "peak MB": round(max(turn["peak_mb"] for turn in rounds)),
     }
 
@@ -71,6 +71,6 @@ def _row(name: str, rounds: list[Figures]) -> Row:
 def _notes(turns: dict[str, list[Figures]]) -> list[str]:
     """Compare the requests of both models: the same vehicles should have sent about the same ones."""
     full, model = turns["full"][0]["outcomes"], turns["model"][0]["outcomes"]
-    alike = ", ".join(f"{name} {full.get(name, 0):,} / {model.get(name, 0):,}" for name in _COMPARED)
+    alike = ", ".join(f"{name} {full.get(name, 0):,} ({model.get(name, 0):,})" for name in _COMPARED)
     verdicts = sorted({verdict for turn in turns["explore"] for verdict in turn["outcomes"]})
-    return [f"the same vehicles, with / without nodes: {alike}", f"explored seeds: {', '.join(verdicts)}"]
+    return [f"the day with nodes, and in brackets without: {alike}", f"explored seeds: {', '.join(verdicts)}"]

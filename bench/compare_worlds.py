@@ -66,9 +66,9 @@ SCENARIOS: dict[str, dict[str, Any]] = {
 """Each runs for an hour."""
 _SITE = Path(__file__).parents[1] / "scenarios" / "load_knee.yaml"
 FIGURES = {
-    "served_share": "served",
-    "waiting_mean_s": "waiting, s",
-    "refused_share": "refused",
+    "served_share": "share served",
+    "waiting_mean_s": "mean wait, s",
+    "refused_share": "share refused",
     "energy_kwh_per_h": "energy, kWh/h",
     "revenue": "revenue",
 }
@@ -87,19 +87,21 @@ def run(options: Options) -> Result:
         for seed in range(1, options.rounds + 1):
             found["with"].append(figures(VirtualRun, data | {"seed": seed}))
             found["without"].append(figures(ModelRun, data | {"seed": seed}))
-        row: dict[str, str | int | float] = {"scenario": name}
+        with_nodes, without = {"scenario": name, "run": "with nodes"}, {"scenario": name, "run": "without nodes"}
         for figure, heading in FIGURES.items():
             ours, theirs = (estimate([each[figure] for each in runs]) for runs in (found["without"], found["with"]))
             assert ours is not None and theirs is not None, "there is at least one round"
-            row[heading] = _text(theirs, ours.value)
+            with_nodes[heading], without[heading] = _text(theirs), _text(ours)
             if not (theirs.holds(ours.value) and ours.holds(theirs.value)):
                 apart.append(f"{heading} of {name}")
-        rows.append(row)
+        rows += [with_nodes, without]
         for world, runs in found.items():
             revenues[world].append(sum(each["revenue"] for each in runs))
     note = "every mean lies in the other world's 95 % interval" if not apart else f"apart: {', '.join(apart)}"
-    title = f"Means with nodes, with their 95 % intervals / without nodes; {options.rounds} seeds"
-    return Result(title, rows, [ratio("revenue without / with nodes", revenues["without"], revenues["with"])], [note])
+    title = f"Means over {options.rounds} seeds, with their 95 % intervals"
+    return Result(
+        title, rows, [ratio("revenue: without nodes / with nodes", revenues["without"], revenues["with"])], [note]
+    )
 
 
 def figures(world: type[VirtualRun | ModelRun], data: dict[str, Any]) -> dict[str, float]:
@@ -113,7 +115,7 @@ def figures(world: type[VirtualRun | ModelRun], data: dict[str, Any]) -> dict[st
     return found | {"revenue": revenue}
 
 
-def _text(with_nodes: Estimate, without: float) -> str:
-    digits = 3 if abs(with_nodes.value) < 1 else 1 if abs(with_nodes.value) < 1000 else 0
-    spread = "" if with_nodes.half_width is None else f" ± {with_nodes.half_width:.{digits}f}"
-    return f"{with_nodes.value:.{digits}f}{spread} / {without:.{digits}f}"
+def _text(mean: Estimate) -> str:
+    digits = 3 if abs(mean.value) < 1 else 1 if abs(mean.value) < 1000 else 0
+    spread = "" if mean.half_width is None else f" ± {mean.half_width:,.{digits}f}"
+    return f"{mean.value:,.{digits}f}{spread}"

@@ -21,7 +21,8 @@ class Ratio:
     rounds: int
 
     def __str__(self) -> str:
-        return f"{self.name}: {self.median:.3g} ({self.low:.3g} .. {self.high:.3g}, {self.rounds} rounds)"
+        median, low, high = (f"{x:,.0f}" if x >= 100 else f"{x:.3g}" for x in (self.median, self.low, self.high))
+        return f"{self.name}: {median} ({low} to {high}; rounds: {self.rounds})"
 
 
 def interleave(measures: Mapping[str, Callable[[], T]], rounds: int) -> dict[str, list[T]]:
