@@ -200,9 +200,8 @@ class Restore(NodeFault):
 class Move(NodeFault):
     """A node moves to another machine with its database, while its old process still runs on the old machine, isolated.
 
-    ``for_s`` later the old machine is reachable again, except for vehicles, which use the new one, and for nodes that
-    have not had contact with the new process yet: these cannot tell the two apart. After another ``old_s`` the old
-    process is ended.
+    ``for_s`` later the old machine is reachable again. Vehicles keep using the new one. Nodes that haven't met the new process
+    can't reach the old one, since they couldn't tell the two apart. After another ``old_s`` the old process is ended.
     """
 
     kind: Literal["move"]
@@ -210,8 +209,8 @@ class Move(NodeFault):
     """Whether the old process is suspended (SIGSTOP) while its machine is isolated."""
     address: Literal["new", "kept"] = "new"
     """``new``: the other nodes discovered the old address themselves, and discover the new one. ``kept``: operators
-    configured a host name, which now resolves to the new machine, but in half of the lookups to the old one until
-    the old process ends."""
+    configured a host name, which now resolves to the new machine. Until the old process ends, half of the lookups still
+    return the old one."""
     old_s: Annotated[float, Field(gt=0, le=3_600, allow_inf_nan=False)] = 60
     """How long the old process runs while it is reachable again."""
 

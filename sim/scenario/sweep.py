@@ -34,8 +34,8 @@ class Sweep(ScenarioModel):
     """Measures that ``until_half_width`` applies to. Default: share of served vehicles and mean wait."""
     warm_up: WarmUp | None = None
     """Initial transient to discard: ``mser5`` detects it (MSER-5), ``none``, or a number of seconds. Default:
-    ``mser5`` if the run can reach a steady state: it lasts a day and 40 of the longest stays at least, at a constant
-    arrival rate, without clock times and faults. Else ``none``."""
+    ``mser5`` if the run can reach a steady state, else ``none``. That takes a constant arrival rate, without clock times and
+    faults, for at least a day and 40 of the longest stays."""
 
     @field_validator("set")
     @classmethod
