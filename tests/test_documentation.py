@@ -1,11 +1,13 @@
-"""Links, paths and commands in the Markdown pages exist."""
+"""Links, paths, names, versions and commands in the Markdown pages exist."""
 
 import re
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
 import typer
+from ocpp.v201.enums import Action
 
 from sim.cli import app
 
@@ -15,6 +17,23 @@ _BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 _LINK = re.compile(r"\]\(([^)\s]+)\)|src=\"([^\"]+)\"")
 _COMMAND = re.compile(r"\brecarga ((?:[a-z][\w-]*\b|--[a-z][\w-]*)[^\n`|;&#)]*)")
 _PATH = re.compile(r"`((?:nodes|sim|tests|bench|scenarios|docker)/[\w./]+)`")
+_NAME = re.compile(r"`([A-Za-z_][\w.]*)(?:\([^`]*\))?`")
+_CODE_WORD = re.compile(r"\w*_\w*|[A-Z]\w+")
+_MEMBER = re.compile(r"\b([A-Z][a-z]\w+)\.(?!js\b)([a-z_]\w*)")
+_PRODUCT = ("nodes", "sim", "recarga", "bench", "docker", "scenarios")
+_NOT_IN_THE_CODE = {
+    "ocpp.md": {"TxStartedMeasurands", *Action},
+    "points_files.md": {"step_size"},  # of OCPI
+    "postgresql.md": {  # of PostgreSQL and PgBouncer
+        *("synchronous_standby_names", "pg_cancel_backend", "client_idle_timeout", "query_timeout"),
+        *("idle_transaction_timeout", "CREATE"),
+    },
+    "simulation.md": {"__del__"},
+    # composed by the code
+    "client.md": {"early_start", "late_stop", "min_window", "max_window"},
+    "report.md": {"latency_ms_p99"},
+    "security.md": {"recarga_refused_total"},
+}
 
 
 def _anchors(page: Path) -> set[str]:
@@ -39,6 +58,66 @@ def test_links_and_paths_exist(page: Path) -> None:
     """Modules move and headings change; whoever follows a page must not end at a 404."""
     paths = {path for path in _PATH.findall(page.read_text()) if not (ROOT / path).exists()}
     assert (list(_dead_links(page)), paths) == ([], set())
+
+
+@cache
+def _sources(*, for_contributors: bool) -> dict[Path, str]:
+    """Return the texts of the product's files. Only contributors also read of tests and deprecated code."""
+    folders = (*_PRODUCT, "tests") if for_contributors else _PRODUCT
+    kinds = {".py", ".yaml", ".js", ".html", ".conf"}
+    files = (file for folder in folders for file in (ROOT / folder).rglob("*") if file.suffix in kinds)
+    return {file: file.read_text() for file in files if for_contributors or "deprecated" not in file.parts}
+
+
+@cache
+def _words(*, for_contributors: bool) -> set[str]:
+    return set(re.findall(r"\w+", " ".join(_sources(for_contributors=for_contributors).values())))
+
+
+def _unknown_names(text: str, *, for_contributors: bool = False) -> set[str]:
+    """Return modules and names in backticks that the code doesn't have, and members that their class's file doesn't have."""
+    sources, words = _sources(for_contributors=for_contributors), _words(for_contributors=for_contributors)
+    unknown = set()
+    for name in _NAME.findall(_BLOCK.sub("", text)):
+        if not name.endswith(".py"):
+            unknown |= set(filter(_CODE_WORD.fullmatch, name.split("."))) - words
+        elif not any(file.name == name for file in sources):
+            unknown.add(name)
+    for owner, member in set(_MEMBER.findall(text)):
+        homes = [source for source in sources.values() if f"class {owner}:" in source or f"class {owner}(" in source]
+        if homes and not any(re.search(rf"\b{member}\b", home) for home in homes):
+            unknown.add(f"{owner}.{member}")
+    return unknown
+
+
+@pytest.mark.parametrize(
+    "page",
+    [page for page in PAGES if page.name not in ("CHANGELOG.md", "compatibility.md")],  # these name what is gone
+    ids=lambda page: str(page.relative_to(ROOT)),
+)
+def test_code_names_exist(page: Path) -> None:
+    """A renamed class must not live on in the manual."""
+    unknown = _unknown_names(page.read_text(), for_contributors=page.name == "CONTRIBUTING.md")
+    assert unknown - _NOT_IN_THE_CODE.get(page.name, set()) == set()
+
+
+def test_names_that_are_gone_are_found() -> None:
+    text = (
+        "`BodyRoute`, `no_such_key`, `gone.py` and `Dispatcher.levitate`; `DirectCalls`, `node.py`, `Dispatcher.handle`"
+    )
+    assert _unknown_names(text) == {"BodyRoute", "no_such_key", "gone.py", "Dispatcher.levitate"}
+
+
+@pytest.mark.parametrize(
+    ("library", "file", "mark"),
+    [
+        ("MQTT.js", "nodes/web/static/vendor/mqtt.esm.js", '{version:"%s"}'),
+        ("uPlot", "sim/report/assets/uplot/uPlot.iife.min.js", "uPlot (v%s)"),
+    ],
+)
+def test_bundled_libraries_have_their_documented_versions(library: str, file: str, mark: str) -> None:
+    [version] = re.findall(rf"^\| \[{library}\]\S+ \| (\S+) \|", (ROOT / "CONTRIBUTING.md").read_text(), re.MULTILINE)
+    assert (ROOT / file).read_text().count(mark % version) == 1
 
 
 def test_documented_commands_have_their_options() -> None:
