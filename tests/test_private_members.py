@@ -5,7 +5,6 @@ import gc
 from asyncio import events
 from importlib.metadata import version
 from inspect import signature
-from multiprocessing.context import SpawnProcess
 from platform import python_version
 
 import aiohttp
@@ -167,7 +166,3 @@ async def test_an_asyncio_task_can_be_dropped_without_a_message() -> None:
         gc.collect()
     why = f"{ASYNCIO}: Task._log_destroy_pending does not decide whether a pending task that is dropped is logged"
     assert messages == ["Task was destroyed but it is pending!"], why
-
-
-def test_multiprocessing_starts_processes_where_the_sweep_hides_the_main_module() -> None:
-    assert list(signature(SpawnProcess._Popen).parameters) == ["process_obj"]

@@ -98,7 +98,6 @@ and the first paragraph of its help."""
 
 def main() -> None:
     """Run the command line."""
-    os.environ["PYTHONSAFEPATH"] = "1"  # multiprocessing starts Python without -P (``sim.child_python``)
     # pyarrow imports numpy, whose BLAS starts a thread per core that waits busily for work; no command has any for it.
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     name = sys.argv[1] if len(sys.argv) > 1 else ""

@@ -1,8 +1,9 @@
 """Tests the exploration itself: it must find each planted bug within the bug's budget of seeds."""
 
 from collections.abc import Generator, Sequence
-from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import asdict, dataclass
+from queue import SimpleQueue
 from threading import Lock
 from typing import Any
 
@@ -56,11 +57,13 @@ class BugSearch:
     def run(self, bugs: Sequence[PlantedBug]) -> Generator[BugResult, None, None]:
         """Yield each bug's result when its search ends. Closing the generator ends all searches."""
         executor = ThreadPoolExecutor(self._count)
-        searches: set[Future[BugResult]] = {executor.submit(self._search, bug) for bug in bugs}
+        # Not ``concurrent.futures.wait``: Ctrl-C within it can leave a future locked, and its thread would never end.
+        ended: SimpleQueue[Future[BugResult]] = SimpleQueue()
         try:
-            while searches:
-                done, searches = wait(searches, return_when=FIRST_COMPLETED)
-                yield from (each.result() for each in done)
+            for bug in bugs:
+                executor.submit(self._search, bug).add_done_callback(ended.put)
+            for _ in bugs:
+                yield ended.get().result()
         finally:
             self._stop()
             executor.shutdown(cancel_futures=True)

@@ -77,8 +77,9 @@ class Command:
 
     def end(self) -> Said:
         """Wait until it ends by itself."""
-        out, _ = self.process.communicate(timeout=PATIENCE_S)
-        return Said(self.process.returncode, self._read + out, self._errors.read_text())
+        assert self.process.stdout is not None
+        out = self.process.stdout.read()  # ``communicate`` would skip what ``wait_for_line`` has left in the buffer
+        return Said(self.process.wait(PATIENCE_S), self._read + out, self._errors.read_text())
 
     def children(self) -> list[int]:
         """Return the ids of the processes that it has started and that still run."""

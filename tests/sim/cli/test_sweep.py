@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.sim.cli.commands import PATIENCE_S, Said, command, recarga, running, wait_until, words_of
+from tests.sim.cli.commands import PATIENCE_S, Said, command, recarga, running, wait_until
 from tests.sim.experiments.made import QUICK, scenario_file
 
 BUSY = QUICK.replace("duration_s: 600", "duration_s: 14400").replace("rate_per_h: 60", "rate_per_h: 200")
@@ -21,12 +21,6 @@ RATES = ("--set", "fleet.rate_per_h=60,120")
 def elsewhere(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Commands write to the folder ``runs`` of the current one."""
     monkeypatch.chdir(tmp_path)
-
-
-def workers_of(pid: int, processes: list[int]) -> list[int]:
-    """Return those that play, of a command's children: not multiprocessing's resource tracker."""
-    assert pid
-    return [child for child in processes if "spawn_main" in " ".join(words_of(child))]
 
 
 @pytest.mark.long
@@ -65,7 +59,7 @@ def test_a_killed_sweep_goes_on_where_it_was(tmp_path: Path) -> None:
     words = ("sweep", path, "--set", "fleet.rate_per_h=100,200", "--replications", "3", "--workers", "2", "--json")
     with command(tmp_path, *words, "--out", "killed") as sweeping:
         sweeping.wait_for_line('"replication"')
-        workers = workers_of(sweeping.process.pid, sweeping.children())
+        workers = sweeping.children()
         assert workers
         sweeping.process.kill()
         sweeping.process.wait(PATIENCE_S)
@@ -89,7 +83,7 @@ def test_a_worker_that_is_killed_does_not_end_the_sweep(tmp_path: Path) -> None:
         tmp_path, "sweep", path, "--replications", "4", "--workers", "2", "--json", "--out", "out"
     ) as sweeping:
         sweeping.wait_for_line('"replication"')
-        victim = workers_of(sweeping.process.pid, sweeping.children())[0]
+        victim = sweeping.children()[0]
         os.kill(victim, signal.SIGKILL)
         said = sweeping.end()
     assert said.code == 0, said.err
@@ -105,7 +99,7 @@ def test_ctrl_c_ends_a_sweep_and_says_how_to_go_on(tmp_path: Path) -> None:
         command(tmp_path, "sweep", path, "--replications", "50", "--json", "--out", "out") as sweeping,
     ):
         sweeping.wait_for_line('"replication"')
-        workers = workers_of(sweeping.process.pid, sweeping.children())
+        workers = sweeping.children()
         begun_s = time.monotonic()
         sweeping.process.send_signal(signal.SIGINT)
         said = sweeping.end()

@@ -19,7 +19,6 @@ def test_tables_are_whole_in_pipes_and_files(capsys: pytest.CaptureFixture[str])
 
 def test_help_gives_flags_no_value(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
     """Some versions of typer print ``--json <bool>``."""
-    monkeypatch.setenv("PYTHONSAFEPATH", "")  # restored after the test: ``main`` sets it
     monkeypatch.setattr(sys, "argv", ["recarga", "explore", "--help"])
     with pytest.raises(SystemExit):
         main()
@@ -33,7 +32,6 @@ def test_help_is_what_typer_prints(
     names: list[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """A plain ``--help`` is printed without typer's parser, which would take longer; a second one needs the parser."""
-    monkeypatch.setenv("PYTHONSAFEPATH", "")
     texts = []
     for arguments in (["--help"], ["--help", "--help"]):
         monkeypatch.setattr(sys, "argv", ["recarga", *names, *arguments])
