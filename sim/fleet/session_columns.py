@@ -8,7 +8,7 @@ from itertools import islice
 from typing import Literal, TypeAlias
 
 from nodes.documents import DocumentError
-from nodes.documents.problems import suggestion
+from nodes.documents.columns import ColumnRule, named_column
 from nodes.documents.table_json import JsonTable
 from nodes.documents.tables import DateOrder, Table
 from sim.scenario.schema import ReplayColumns
@@ -44,8 +44,8 @@ _NECESSARY: tuple[tuple[Meaning, ...], ...] = (
     ("energy_kwh", "energy_wh"),
     ("station",),
 )
-_Names: TypeAlias = str | tuple[str, str]
-"""The name of a column, or of two: date and time of day, or a meter's readings at the start and at the end."""
+_Names: TypeAlias = str | ColumnRule | tuple[str, str]
+"""The name of a column, a rule for it, or the names of two: date and time of day, or a meter's readings at the start and at the end."""
 TIME_OF_DAY = re.compile(
     r"\d{1,2}:\d{2}(:\d{2}([.,]\d+)?)?(\s?[AP]\.?M\.?)?( ?(Z|UTC|[-+]\d{2}(:?\d{2})?))?", re.IGNORECASE
 )
@@ -82,29 +82,14 @@ _DURATION_UNITS = (
     *("", "hh mm ss", "h", "hours", "hrs", "min", "mins", "minutes", "s", "sec", "seconds"),
     *("std", "stunden", "minuten", "horas", "minutos", "heures"),
 )
-_ARRIVAL = (
-    *("Beginn", "Ladebeginn", "Startzeit", "Startzeitpunkt", "Ankunft", "Von"),
-    *(
-        "Início",
-        "Início da recarga",
-        "Início da sessão",
-        "Data hora de início",
-        "Data de início",
-        "Hora de início",
-        "Chegada",
-    ),
-    *("Début", "Date début", "Date de début", "Date démarrage", "Heure de début", "Arrivée"),
-)
-_DEPARTURE = (
-    *("Ende", "Ladeende", "Endzeit", "Endzeitpunkt", "Abfahrt", "Bis"),
-    *("Fim", "Fim da recarga", "Fim da sessão", "Data hora de fim", "Data de fim", "Hora de fim", "Término", "Saída"),
-    *("Fin", "Date fin", "Date de fin", "Heure de fin", "Départ"),
-)
-_ENERGY = (
-    *("Energie", "Ladeenergie", "Energiemenge", "Lademenge", "Geladene Energie", "Verbrauch"),
-    *("Energia", "Energia entregue", "Energia consumida", "Energia fornecida", "Consumo"),
-    *("Énergie consommée", "Énergie délivrée", "Consommation", "Consommation totale"),
-)
+_START = "start started begin beginn ladebeginn startzeit startzeitpunkt ankunft inicio chegada debut demarrage arrivee"
+_END = "end ended stop finish finished ende ladeende endzeit endzeitpunkt abfahrt fim termino saida fin depart"
+_TIME = "time timestamp hora heure"
+_DATE = "date data"
+_FILLERS = "session sessao recarga at de da"
+_ENERGY = "energy consumption energie ladeenergie energiemenge lademenge verbrauch energia consumo consommation"
+_DELIVERED = "delivered charged consumed geladene entregue consumida fornecida consommee delivree"
+_TOTAL = f"{_DELIVERED} total totale"
 _STATIONS = (
     *("Ladestation", "Ladesäule", "Ladepunkt", "Ladepunkt ID", "Wallbox"),
     *("Estação", "Estação de recarga", "Estação de carregamento", "Ponto de recarga", "Ponto de carregamento"),
@@ -117,10 +102,22 @@ _SITES = (
     *("Standort", "Standortname", "Local", "Localização", "Lieu"),
 )
 _DATES = (
-    *("start date", "arrival date", "date", "day", "session date", "charge date", "charging date"),
-    *("Startdatum", "Datum", "Tag", "Data", "Dia", "Date de début", "Date début", "Jour"),
+    ColumnRule(_DATE, _FILLERS, needs=f"arrival {_START}"),
+    *(
+        "date",
+        "day",
+        "session date",
+        "charge date",
+        "charging date",
+        "Startdatum",
+        "Datum",
+        "Tag",
+        "Data",
+        "Dia",
+        "Jour",
+    ),
 )
-_END_DATES = ("end date", "stop date", "departure date", "Enddatum", "Data de fim", "Date de fin", "Date fin")
+_END_DATES = (ColumnRule(_DATE, _FILLERS, needs=f"departure {_END}"), "Enddatum")
 """Columns with the date, beside one with the time of day."""
 _READINGS_IN_WH = (("meter start", "meter stop"), ("start value", "stop value"))
 """As OCPP and SteVe call them; others need a unit in their names."""
@@ -130,6 +127,22 @@ _READINGS = (
     *(("start reading", "end reading"), ("Leitura inicial", "Leitura final")),
     *(("Anfangszählerstand", "Endzählerstand"), ("Zählerstand Start", "Zählerstand Ende")),
 )
+
+
+def _moment(words: str) -> tuple[_Names, ...]:
+    """Return the names of a column with a time, or with date and time. One with only the word "date" may lack the time."""
+    return ColumnRule(words, f"{_TIME} {_FILLERS}"), ColumnRule(words, f"{_DATE} {_FILLERS}", needs=_TIME)
+
+
+def _energy(unit: str) -> tuple[_Names, ...]:
+    """Return the names of a column with energy in that unit. A total may be the meter's, so it comes later."""
+    return (
+        ColumnRule(unit, _DELIVERED, needs="energy"),
+        ColumnRule(unit, _TOTAL, needs=_ENERGY),
+        ColumnRule(unit, _TOTAL),
+    )
+
+
 STEVE = SessionFormat(
     "SteVe",
     {
@@ -224,57 +237,25 @@ FORMATS = (
         "columns with usual names",
         {
             "arrival": (
-                ("start date", "start time"),
-                *(
-                    "arrival",
-                    "arrival time",
-                    "arrived at",
-                    "start",
-                    "start time",
-                    "start date time",
-                    "started at",
-                    "start at",
-                ),
-                *(
-                    "session start",
-                    "start datetime",
-                    "start timestamp",
-                    "connection time",
-                    "plug in time",
-                    "plug in",
-                    "begin",
-                ),
-                *("start date", "connected at"),
-                *(("Startdatum", "Startzeit"), ("Data de início", "Hora de início")),
-                *_ARRIVAL,
-                *("start utc", "start time utc", "started", "from", "time in", "plugged in"),
+                *(("start date", "start time"), ("Startdatum", "Startzeit"), ("Data de início", "Hora de início")),
+                *_moment("arrival arrived"),
+                *_moment("start"),
+                *("started at", "connection time", "plug in time", "plug in", "begin", "start date", "connected at"),
+                *_moment(_START),
+                ColumnRule(_START, f"{_TIME} {_FILLERS} utc"),
+                *("Von", "from", "time in", "plugged in"),
+                ColumnRule("inicio debut demarrage", f"{_DATE} {_FILLERS}"),
             ),
             "departure": (
-                ("end date", "end time"),
-                *(
-                    "departure",
-                    "departure time",
-                    "departed at",
-                    "end",
-                    "end time",
-                    "end date time",
-                    "ended at",
-                    "end at",
-                ),
-                *(
-                    "session end",
-                    "end datetime",
-                    "end timestamp",
-                    "disconnect time",
-                    "plug out time",
-                    "plug out",
-                    "stop",
-                ),
-                *("stop time", "end date", "disconnected at", "finish"),
-                *(("Enddatum", "Endzeit"), ("Data de fim", "Hora de fim")),
-                *_DEPARTURE,
-                *("stop timestamp", "stop date time", "end utc", "end time utc", "stop time utc", "ended", "finished"),
-                *("to", "until", "time out", "unplugged"),
+                *(("end date", "end time"), ("Enddatum", "Endzeit"), ("Data de fim", "Hora de fim")),
+                *_moment("departure departed"),
+                *_moment("end"),
+                *("ended at", "disconnect time", "plug out time", "plug out", "stop", "stop time", "end date"),
+                "disconnected at",
+                *_moment(_END),
+                ColumnRule(_END, f"{_TIME} {_FILLERS} utc"),
+                *("Bis", "to", "until", "time out", "unplugged"),
+                ColumnRule("fim fin", f"{_DATE} {_FILLERS}"),
             ),
             "duration": tuple(
                 f"{name} {unit}"
@@ -284,46 +265,14 @@ FORMATS = (
                 )
                 for unit in _DURATION_UNITS
             ),
-            "energy_kwh": (
-                *(
-                    "energy kwh",
-                    "delivered energy kwh",
-                    "energy delivered kwh",
-                    "charged energy kwh",
-                    "total energy kwh",
-                ),
-                *("consumption kwh", "energy consumed kwh", "total kwh", "kwh total", "kwh delivered", "kwh", "energy"),
-                *("delivered energy", "total energy", "energy delivered", "consumption"),
-                *(f"{name} kWh" for name in _ENERGY),
-                *_ENERGY,
-            ),
-            "energy_wh": (
-                *("energy wh", "delivered energy wh", "energy delivered wh", "charged energy wh", "total energy wh"),
-                *("consumption wh", "energy consumed wh", "total wh", "wh"),
-                *(f"{name} Wh" for name in _ENERGY),
-            ),
+            "energy_kwh": (*_energy("kwh"), ColumnRule(_ENERGY, _DELIVERED), ColumnRule(_ENERGY, _TOTAL)),
+            "energy_wh": _energy("wh"),
             "station": (
-                *(
-                    "station",
-                    "station id",
-                    "station name",
-                    "charging station",
-                    "charging station id",
-                    "charger",
-                    "charger id",
-                ),
-                *(
-                    "charger name",
-                    "charge point",
-                    "charge point id",
-                    "charging point",
-                    "charging point id",
-                    "cp id",
-                    "evse",
-                ),
-                *("evse id", "evse uid", "point", "point id"),
+                *(ColumnRule("station", "id"), "station name", ColumnRule("station", "charging id")),
+                *(ColumnRule("charger", "id"), "charger name", ColumnRule("point", "id", needs="charge charging")),
+                *("cp id", ColumnRule("evse", "id uid"), ColumnRule("point", "id")),
                 *_STATIONS,
-                *("charge box id", "charge box", "charger no", "charger number", "station no", "station number"),
+                *("charge box id", "charge box", ColumnRule("charger station", needs="no number")),
             ),
             "session": ("session id", "session", "transaction id", "transaction", "id", "ID transaction"),
             "connector": (
@@ -358,7 +307,8 @@ def take_columns(table: Table, given: ReplayColumns, formats: tuple[SessionForma
     named: dict[Meaning, tuple[int, ...]] = {}
     for each in _GIVEN:
         if (names := getattr(given, each)) is not None:
-            named[each] = _given(table, each, names)
+            listed = [names] if isinstance(names, str) else names
+            named[each] = tuple(named_column(table, name, f"fleet.replay.columns.{each}") for name in listed)
     if not _missing(named):
         formats = formats[-1:]
     incomplete: list[TakenColumns] = []
@@ -425,7 +375,7 @@ def _in_any_format(table: Table, indices: Mapping[Meaning, tuple[int, ...]]) -> 
 
 def _with_dates(table: Table, indices: dict[Meaning, tuple[int, ...]]) -> dict[Meaning, tuple[int, ...]]:
     """Return the indices with a column of dates before an arrival and a departure that are times of day, if there is one."""
-    dates: dict[Meaning, tuple[str, ...]] = {"arrival": _DATES, "departure": _END_DATES}
+    dates: dict[Meaning, tuple[_Names, ...]] = {"arrival": _DATES, "departure": _END_DATES}
     for meaning, names in dates.items():
         at = indices.get(meaning, ())
         if len(at) == 1 and any(map(TIME_OF_DAY.fullmatch, islice(table.column(at[0]), 10))):
@@ -439,20 +389,13 @@ def _missing(indices: Mapping[Meaning, tuple[int, ...]]) -> list[Meaning]:
 
 
 def _find(table: Table, alternatives: tuple[_Names, ...]) -> tuple[int, ...]:
+    """Return the columns of the first alternative that the table has; of several that fit a rule, the shortest name."""
     for names in alternatives:
-        indices = [table.find(name) for name in ((names,) if isinstance(names, str) else names)]
+        if isinstance(names, ColumnRule):
+            fitting = sorted((table.header[index] for index in names.fitting(table.header)), key=len)
+            indices = [table.find(*fitting)]
+        else:
+            indices = [table.find(name) for name in ((names,) if isinstance(names, str) else names)]
         if None not in indices:
             return tuple(index for index in indices if index is not None)
     return ()
-
-
-def _given(table: Table, meaning: str, names: str | list[str]) -> tuple[int, ...]:
-    indices = []
-    for name in [names] if isinstance(names, str) else names:
-        index = table.find(name)
-        if index is None:
-            found = ", ".join(filter(None, table.header))
-            message = f"fleet.replay.columns.{meaning}: there is no column {name!r}{suggestion(name, table.header)}"
-            raise table.error(table.header_line, None, f"{message}; found {found}")
-        indices.append(index)
-    return tuple(indices)

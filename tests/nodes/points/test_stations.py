@@ -72,11 +72,11 @@ def test_columns_are_recognised_by_their_usual_names(folder: Path) -> None:
         ("id", "Charger ID|charge_point_id|CPID|Station No.|EVSE-ID"),
         ("name", "Station Name|stationName|Nome da estação|Standort|Location|Store|Nome da loja|Filiale"),
         ("latitude", "Lat.|LATITUD|gps_latitude|Breitengrad"),
-        ("power", "Max kW|Leistung in kW|Potência máxima (kW)|maxPowerW|Rated power"),
+        ("power", "Max kW|Leistung in kW|Potência máxima (kW)|maxPowerW|Rated power|maxpowerkw"),
         ("connector", "Plug type|Connector(s)|Tipo de conector|Steckertyp"),
         ("price", "€/kWh|Price per kWh|ct/kWh|Tariff (BRL/kWh)|price_per_kwh_minor|pricePerKwh"),
         ("quantity", "# of points|Number of connectors|Qty|Anzahl Ladepunkte"),
-        (None, "City|Power factor|Energy (kWh)|Price per minute|Start fee|ZIP code|Type of site"),
+        (None, "City|Power factor|Energy (kWh)|Price per minute|Start fee|ZIP code|Type of site|node"),
     ],
 )
 def test_names_of_columns_are_recognised_by_their_words(folder: Path, field: str | None, headers: str) -> None:

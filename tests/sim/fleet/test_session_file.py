@@ -211,3 +211,19 @@ def test_sessions_that_overlap_at_a_station_get_a_point_each(tmp_path: Path) -> 
     time = {"start": "2026-03-02T00:00:00Z", "duration_s": 86_400}
     fleet = Fleet(scenario(time=time, network=network, fleet={"replay": replay}))
     assert sorted(fleet.city.by_id) == ["server1.st-1", "server1.st-1-2"]
+
+
+@pytest.mark.parametrize(
+    "header",
+    [
+        "Station ID,Session start date,Session start time,Session end date,Session end time,Energy consumed [kWh]",
+        "stationid,arrivaldate,arrivaltime,departuredate,departuretime,energykwh",
+        "Borne,Date de début,Heure de début,Date de fin,Heure de fin,Énergie délivrée (kWh)",
+    ],
+)
+def test_usual_names_are_recognised_by_their_words(tmp_path: Path, header: str) -> None:
+    """Also without spaces between them. A column of dates doesn't hide the times beside it."""
+    (session,) = read(tmp_path, f"{header}\nST-1,2026-03-02,11:00,2026-03-03,15:00,8.5\n", time_zone="UTC")
+    assert session.arrival == datetime.fromisoformat("2026-03-02T11:00Z")
+    assert session.departure == datetime.fromisoformat("2026-03-03T15:00Z")
+    assert (session.station, session.energy_wh) == ("ST-1", 8_500)

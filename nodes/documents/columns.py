@@ -1,0 +1,69 @@
+"""Recognises the columns of a table by the words of their names. Points files and session files bring their own rules."""
+
+import re
+from dataclasses import dataclass
+from functools import lru_cache
+
+from nodes.documents.problems import found, suggestion
+from nodes.documents.tables import Table, simplified
+
+CURRENCY_SYMBOLS = {"R$": "BRL", "€": "EUR", "£": "GBP", "US$": "USD", "$": "USD"}
+_JOINED_CHARS_MIN = 5
+"""Shorter names aren't read as several words without spaces: ``node`` is not ``no de``."""
+
+
+@dataclass(frozen=True, slots=True)
+class ColumnRule:
+    """Fits a name that has one of ``keys``, one of ``needs`` if there are any, and no further words but ``others``.
+
+    Each is a text of words in lower case and without accents, separated by spaces.
+    """
+
+    keys: str
+    others: str = ""
+    needs: str = ""
+
+    def fitting(self, header: list[str]) -> list[int]:
+        """Return the indices of the names that the rule fits."""
+        keys, needs = set(self.keys.split()), set(self.needs.split())
+        names = enumerate(map(self.words_of, header))
+        return [index for index, words in names if words & keys and (words & needs or not needs)]
+
+    def words_of(self, name: str) -> frozenset[str]:
+        """Return the words of a name, also of one like ``starttime``; none unless the rule knows all of them."""
+        known = f"{self.keys} {self.needs} {self.others}".split()
+        words = _separate_words(name)
+        return words if words.issubset(known) else _joined_words(simplified(name), known)
+
+
+def named_column(table: Table, name: str, option: str) -> int:
+    """Return the index of the column that the user has named in ``option``. Raises ``DocumentError`` if there is none."""
+    index = table.find(name)
+    if index is None:
+        names = ", ".join(filter(None, table.header))
+        message = f"{option}: there is no column {found(name)}{suggestion(name, table.header)}; there are {names}"
+        raise table.error(table.header_line, None, message)
+    return index
+
+
+@lru_cache(maxsize=1_024)
+def _separate_words(name: str) -> frozenset[str]:
+    """Return the words of a column's name: of ``maxPowerKW``, ``Preço (R$/kWh)`` and ``# of points``, too."""
+    text = name.replace("#", " no ")
+    for sign, code in CURRENCY_SYMBOLS.items():
+        text = text.replace(sign, f" {code} ")
+    spaced = re.sub(r"([a-z])([A-Z])", r"\1 \2", re.sub(r"k[Ww]", "KW", text))
+    return frozenset(filter(None, (simplified(word) for word in re.findall(r"[^\W_]+", spaced))))
+
+
+def _joined_words(text: str, known: list[str]) -> frozenset[str]:
+    """Return the known words that the text consists of; none if it can't be divided into them."""
+    if len(text) < _JOINED_CHARS_MIN:
+        return frozenset()
+    words_before = {0: frozenset[str]()}
+    for start in range(len(text)):
+        if start in words_before:
+            for word in known:
+                if text.startswith(word, start):
+                    words_before.setdefault(start + len(word), words_before[start] | {word})
+    return words_before.get(len(text), frozenset())
