@@ -179,9 +179,9 @@ def node(
     from nodes.web.files import parse_web_broker
 
     def ready(started: Node) -> None:
-        count = len(started.server.points())
-        text = f"{started.id} is ready: {started.url}/docs (epoch {started.server.epoch}, {count:,} {'point' if count == 1 else 'points'})"
-        say(json, text, event="ready", node=started.id, url=started.url, epoch=started.server.epoch, points=count)
+        count = len(started.actor.points())
+        text = f"{started.id} is ready: {started.url}/docs (epoch {started.actor.epoch}, {count:,} {'point' if count == 1 else 'points'})"
+        say(json, text, event="ready", node=started.id, url=started.url, epoch=started.actor.epoch, points=count)
 
     _set_up_logging(log_level, log_format, node=node_id)
     with errors(json):

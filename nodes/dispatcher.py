@@ -49,7 +49,7 @@ class Dispatcher:
         config: NodeConfig,
         clock: Clock,
         store: Store,
-        server: NodeActor,
+        node_actor: NodeActor,
         view: View,
         point_index: PointIndex,
         replication: ReplicationEndpoint,
@@ -61,13 +61,13 @@ class Dispatcher:
     ) -> None:
         """``peers`` forward requests to other nodes."""
         # Trips and lists are created here because they also send requests, which go the same way as a client's.
-        self.trips = Trips(server, store, clock, point_index, self.ask)
-        self.driver_bookings = DriverBookings(server, store, view, clock, config.limits, self.ask)
+        self.trips = Trips(node_actor, store, clock, point_index, self.ask)
+        self.driver_bookings = DriverBookings(node_actor, store, view, clock, config.limits, self.ask)
         self._node_id = config.node_id
         self._limits = config.limits
         self._metering = config.metering
         self._clock = clock
-        self._server = server
+        self._node_actor = node_actor
         self._view = view
         self._replication = replication
         self._rollback_detector = rollback_detector
@@ -109,7 +109,7 @@ class Dispatcher:
                 f"{node_id} cannot prepare a stop for {asker}, because it could not ask it for the decision",
                 node=asker,
             )
-        done = await (self.trips.handle(request) if is_trip_action(action) else self._server.handle(request))
+        done = await (self.trips.handle(request) if is_trip_action(action) else self._node_actor.handle(request))
         if self._fencing.refusal is not None or self._rollback_detector.forked is not None:
             # Fenced or forked while the request was in flight: the current database may lack its effect.
             raise PeerTimeout(node_id, "this process was replaced, or its data is outdated; retry with the same key")
@@ -129,7 +129,7 @@ class Dispatcher:
     def error_answer(self, error: RecargaError) -> Answer:
         """Return the answer that stands for an error. A store that fails, also when reading, stops the node."""
         if isinstance(error, StoreError):
-            self._server.journal.fail(error)
+            self._node_actor.journal.fail(error)
         return error_answer(error)
 
     def check_history(self) -> None:
@@ -159,7 +159,7 @@ class Dispatcher:
         if forwarded_by is not None:
             detail = f"{forwarded_by} forwarded a request about a point of {owner} to {self._node_id}"
             return problem(MISDIRECTED, detail, owner=owner)
-        if self._server.draining:
+        if self._node_actor.draining:
             raise Draining("the node is stopping", retry_after_s=5)
         known = self._view.nodes.get(owner)
         if known is None:

@@ -56,9 +56,9 @@ class BookingsPage:
 class DriverBookings:
     """Lists reservations, sessions and trips, newest first."""
 
-    def __init__(self, server: NodeActor, store: Store, view: View, clock: Clock, limits: Limits, ask: Ask) -> None:
+    def __init__(self, node_actor: NodeActor, store: Store, view: View, clock: Clock, limits: Limits, ask: Ask) -> None:
         """``ask`` sends a request to the node that it is for."""
-        self._server = server
+        self._node_actor = node_actor
         self._store = store
         self._view = view
         self._clock = clock
@@ -68,14 +68,14 @@ class DriverBookings:
 
     async def own(self, query: ReadBookings) -> BookingsPage:
         """Return a page of what is on this node and durable. Raises ``RequestError`` or ``StoreError``."""
-        with self._server.count_request():
+        with self._node_actor.count_request():
             found = await self._store.list_bookings(replace(query, limit=query.limit + 1))
         items = [self._json(each) for each in found[: query.limit]]
         return BookingsPage(items, _cursor(query.kind, items[-1]) if len(found) > query.limit else None, [])
 
     def _json(self, booking: DriverBooking) -> Json:
         if isinstance(booking, Reservation):
-            return reservation_json(booking, self._server.point(booking.point_id))
+            return reservation_json(booking, self._node_actor.point(booking.point_id))
         return session_json(booking) if isinstance(booking, Session) else trip_json(booking)
 
     async def everywhere(self, query: ReadBookings, caller: Caller | None) -> BookingsPage:
@@ -87,7 +87,7 @@ class DriverBookings:
             raise NodeBusy(f"{self._in_flight} lists of bookings are in progress")
         self._in_flight += 1
         try:
-            is_wanted = wanted is None or self._server.config.node_id in wanted
+            is_wanted = wanted is None or self._node_actor.config.node_id in wanted
             gathering = _Gathering(query, await self.own(query) if is_wanted else BookingsPage([], None, []))
             nodes = [
                 known

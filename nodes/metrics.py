@@ -92,15 +92,17 @@ class _State(Collector):
         self._node = node
 
     def collect(self) -> Iterable[Metric]:
-        node, server, journal = self._node, self._node.server, self._node.server.journal
-        yield _gauge("recarga_epoch", "Epoch of the running process; each start raises it", server.epoch)
-        yield _gauge("recarga_requests_in_flight", "Requests in flight", server.in_flight)
+        node, node_actor, journal = self._node, self._node.actor, self._node.actor.journal
+        yield _gauge("recarga_epoch", "Epoch of the running process; each start raises it", node_actor.epoch)
+        yield _gauge("recarga_requests_in_flight", "Requests in flight", node_actor.in_flight)
         yield _gauge("recarga_journal_pending_records", "Events and cached responses not yet on disk", journal.depth)
         yield _gauge(
-            "recarga_alarms", "Points with a timer, such as for the start of a reservation", len(server.alarms)
+            "recarga_alarms", "Points with a timer, such as for the start of a reservation", len(node_actor.timers)
         )
         yield _gauge(
-            "recarga_answers_in_memory", "Responses cached in memory under their idempotency keys", len(server.answers)
+            "recarga_answers_in_memory",
+            "Responses cached in memory under their idempotency keys",
+            len(node_actor.idempotency_cache),
         )
         yield _gauge(
             "recarga_trips_under_way",
@@ -148,11 +150,11 @@ class _State(Collector):
             node.anti_entropy.failures,
         )
         yield _counter("recarga_pulled_points", "Points received by anti-entropy", node.anti_entropy.points)
-        if node.gossiper is not None:
+        if node.publisher is not None:
             yield _counter(
-                "recarga_gossip_published", "Gossip messages acknowledged by the broker", node.gossiper.published
+                "recarga_gossip_published", "Gossip messages acknowledged by the broker", node.publisher.published
             )
-            yield _counter("recarga_gossip_failed", "Failed attempts to publish gossip", node.gossiper.failed)
+            yield _counter("recarga_gossip_failed", "Failed attempts to publish gossip", node.publisher.failed)
 
     def _broker_refusals(self) -> Metric:
         family = GaugeMetricFamily(
@@ -187,7 +189,7 @@ class _State(Collector):
     def _points(self) -> Metric:
         counts = dict.fromkeys(PointStatus, 0)
         now_ms = self._node.clock.now_ms()
-        for point in self._node.server.points():
+        for point in self._node.actor.points():
             counts[point.status(now_ms)] += 1
         family = GaugeMetricFamily("recarga_points", "Own points", labels=["status"])
         for status, count in counts.items():

@@ -107,7 +107,7 @@ class Node:
         """Done, with the error, when the store has failed and the node must stop."""
 
         # Own points
-        self.server = NodeActor(
+        self.actor = NodeActor(
             config,
             clock,
             store,
@@ -128,12 +128,12 @@ class Node:
             on_sign=events.view_outdated,
             on_claim=events.history_doubted,
         )
-        self.gossiper = (
-            None if bus is None else GossipPublisher(self.server, config.cluster, url, clock, bus, limits, faults)
+        self.publisher = (
+            None if bus is None else GossipPublisher(self.actor, config.cluster, url, clock, bus, limits, faults)
         )
-        points_summary = PointsSummary(self.server, self.gossiper)
+        points_summary = PointsSummary(self.actor, self.publisher)
         self.membership = Membership(
-            Claim(node_id, NodeState.ALIVE, self.server.epoch, 0, url),
+            Claim(node_id, NodeState.ALIVE, self.actor.epoch, 0, url),
             self.view,
             clock,
             peers,
@@ -145,20 +145,20 @@ class Node:
         )
         fenced_peers = self.membership.peers
         self.peers = CircuitBreakerPeers(fenced_peers, clock, limits)
-        self.replication = ReplicationEndpoint(self.server, store, self.view, self.gossiper, clock, limits)
+        self.replication = ReplicationEndpoint(self.actor, store, self.view, self.publisher, clock, limits)
         self.anti_entropy = AntiEntropy(node_id, clock, fenced_peers, self.view, limits)
         self.rollback_detector = RollbackDetector(
             node_id, clock, fenced_peers, self.view, limits, self.replication.position, events.forked
         )
 
         # Requests
-        self.point_index = PointIndex(self.server, self.view, clock, bus)
-        self.search = PointSearch(self.server, self.point_index, clock)
+        self.point_index = PointIndex(self.actor, self.view, clock, bus)
+        self.search = PointSearch(self.actor, self.point_index, clock)
         self.dispatcher = Dispatcher(
             config,
             clock,
             store,
-            self.server,
+            self.actor,
             self.view,
             self.point_index,
             self.replication,
@@ -170,17 +170,17 @@ class Node:
         )
         self.trips = self.dispatcher.trips
         self.stations = StationGateway(
-            self.server, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes
+            self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes
         )
-        self.server.is_offline = self.stations.is_offline
+        self.actor.is_offline = self.stations.is_offline
         self.driver_bookings = self.dispatcher.driver_bookings
 
         # Observation
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
         self.bus_listener = NodeBusListener(
-            self.server, self.view, self.membership, self.gossiper, self.point_index, self.event_stream, clock
+            self.actor, self.view, self.membership, self.publisher, self.point_index, self.event_stream, clock
         )
-        self.telemetry = NodeMetrics(self)
+        self.metrics = NodeMetrics(self)
 
         self._stopping_trips: asyncio.Task[None] | None = None
         self._disconnecting: asyncio.Task[None] | None = None
@@ -202,7 +202,7 @@ class Node:
         """Create and change points as a points file says; see ``PointsImporter.enter``. Does nothing when the node is forked."""
         if self.forked is not None:
             return 0, 0
-        return await PointsImporter(self.server, self.clock).enter(entries, former)
+        return await PointsImporter(self.actor, self.clock).enter(entries, former)
 
     async def start(self) -> None:
         """Resume trips, connect to the broker and begin to publish. Does nothing when the node is forked."""
@@ -210,8 +210,8 @@ class Node:
             return
         self.trips.start()
         self.stations.start()
-        if self.gossiper is not None and self.bus is not None:
-            self.gossiper.start()
+        if self.publisher is not None and self.bus is not None:
+            self.publisher.start()
             self.anti_entropy.start()
             await self.bus.start(self.bus_listener, subscriptions(self.config.cluster))
 
@@ -226,7 +226,7 @@ class Node:
         if self._stopping_trips is not None:
             await self._stopping_trips
         try:
-            await self.server.drain()
+            await self.actor.drain()
         except RecargaError as error:
             _log.error("the store failed while the node was stopping: %s", error)
         self.event_stream.close()
@@ -236,8 +236,8 @@ class Node:
         is_fenced = self.fencing.refusal is not None
         if not is_fenced:
             await self.membership.prober.send_farewell()
-        if self.gossiper is not None and self.bus is not None:
-            await self.gossiper.stop(says_farewell=not is_fenced)
+        if self.publisher is not None and self.bus is not None:
+            await self.publisher.stop(says_farewell=not is_fenced)
             await self.bus.stop()
         await self.peers.close()
         await self.store.close()
@@ -267,10 +267,10 @@ class Node:
     def _observe(self, events: NodeEvents, points_summary: PointsSummary) -> None:
         """Add the observers of each event, in the order in which they are called."""
         events.durable.add(self.trips.in_doubt.on_durable)
-        if self.gossiper is not None:
-            events.durable.add(self.gossiper.on_durable)
-            events.time_passed.add(self.gossiper.on_time)
-            events.removed.add(self.gossiper.republish)
+        if self.publisher is not None:
+            events.durable.add(self.publisher.on_durable)
+            events.time_passed.add(self.publisher.on_time)
+            events.removed.add(self.publisher.republish)
         events.durable.add(points_summary.on_durable)
         events.durable.add(self.event_stream.on_durable)
         events.durable.add(self.stations.on_durable)
@@ -305,11 +305,11 @@ class Node:
             "%s refuses requests, because its database is an outdated copy (a restored backup?): %s", self.id, reason
         )
         self._stop_changes()
-        if self.gossiper is not None:
-            self.gossiper.stop_sending()
+        if self.publisher is not None:
+            self.publisher.stop_sending()
 
     def _stop_changes(self) -> None:
         """Let neither timers nor trips change anything from now on."""
-        self.server.alarms.stop()
+        self.actor.timers.stop()
         if self._stopping_trips is None:
             self._stopping_trips = asyncio.get_running_loop().create_task(self.trips.stop())

@@ -68,46 +68,46 @@ class NodeBusListener:
 
     def __init__(
         self,
-        server: NodeActor,
+        node_actor: NodeActor,
         view: View,
         membership: Membership,
-        gossiper: GossipPublisher | None,
+        publisher: GossipPublisher | None,
         point_index: PointIndex,
         event_stream: EventStream,
         clock: Clock,
     ) -> None:
-        self._server = server
+        self._node_actor = node_actor
         self._view = view
         self._membership = membership
-        self._gossiper = gossiper
+        self._publisher = publisher
         self._point_index = point_index
         self._event_stream = event_stream
         self._clock = clock
 
     def will(self) -> Message:
         """See ``BusListener.will``."""
-        assert self._gossiper is not None
-        return self._gossiper.will()
+        assert self._publisher is not None
+        return self._publisher.will()
 
     def on_connected(self) -> None:
         """See ``BusListener.on_connected``."""
-        assert self._gossiper is not None
+        assert self._publisher is not None
         self._point_index.connected = True
-        self._gossiper.on_connected()
+        self._publisher.on_connected()
 
     def on_disconnected(self) -> None:
         """See ``BusListener.on_disconnected``."""
-        assert self._gossiper is not None
+        assert self._publisher is not None
         self._point_index.connected = False
-        self._gossiper.on_disconnected()
+        self._publisher.on_disconnected()
 
     def on_message(self, message: Message) -> None:
         """See ``BusListener.on_message``. What is for watchers only is not read while nobody watches."""
         if is_watched(message.topic) and not len(self._event_stream):
             return
-        if not message.payload and self._gossiper is not None:
-            self._gossiper.on_cleared(message.topic)
-        heard = self._view.hear(message, (self._server.epoch, self._server.journal.ver), self._clock.now_ms())
+        if not message.payload and self._publisher is not None:
+            self._publisher.on_cleared(message.topic)
+        heard = self._view.hear(message, (self._node_actor.epoch, self._node_actor.journal.ver), self._clock.now_ms())
         if heard is not None:
             topic, event = heard
             self._membership.hear(topic, event)
@@ -118,6 +118,6 @@ class NodeBusListener:
                     event.type.removeprefix("recarga."),
                     event.node,
                     topic.subject,
-                    relayed_payload(message.topic, self._server.config.cluster, message.payload),
+                    relayed_payload(message.topic, self._node_actor.config.cluster, message.payload),
                 )
             )

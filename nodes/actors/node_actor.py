@@ -83,9 +83,9 @@ class NodeActor:
             on_failed=self._on_store_failed,
             buggify=buggify,
         )
-        self.answers = IdempotencyCache(limits, self.journal.is_durable, buggify)
-        self.answers.recover(recovered.keys, now_ms)
-        self.alarms = PointTimers(clock, self._wake, burst=limits.alarms_burst, buggify=buggify)
+        self.idempotency_cache = IdempotencyCache(limits, self.journal.is_durable, buggify)
+        self.idempotency_cache.recover(recovered.keys, now_ms)
+        self.timers = PointTimers(clock, self._wake, burst=limits.alarms_burst, buggify=buggify)
         self._loop = asyncio.get_running_loop()
         call_soon = self._loop.call_soon
         backpressure = self.journal if buggify is None else InjectedBackpressure(self.journal, call_soon, buggify)
@@ -96,8 +96,8 @@ class NodeActor:
             clock,
             self.journal,
             backpressure,
-            self.answers,
-            self.alarms,
+            self.idempotency_cache,
+            self.timers,
             limits,
             call_soon,
             buggify,
@@ -152,7 +152,7 @@ class NodeActor:
                 try:
                     # What the actor, which is synchronous, may need from the store.
                     if request.key is not None:
-                        envelope.evicted = self.answers.evicted
+                        envelope.evicted = self.idempotency_cache.evicted
                         if self._may_be_stored(request.key):
                             envelope.stored = await self._store.find_answer(request.key)
                     identifier = subject_id(request.action)
@@ -212,7 +212,7 @@ class NodeActor:
         deadline_s = self._clock.monotonic_s() + self.config.limits.drain_s
         while self.in_flight and self._clock.monotonic_s() < deadline_s:
             await self._clock.sleep_s(_DRAIN_POLL_S)
-        self.alarms.stop()
+        self.timers.stop()
         while any(len(actor.mailbox) for actor in self.actors.values()) and self.journal.failure is None:
             if self._clock.monotonic_s() >= deadline_s:
                 break
@@ -232,7 +232,7 @@ class NodeActor:
 
     def _may_be_stored(self, key: str) -> bool:
         """Whether the store may hold a response under the key that memory does not."""
-        return self.answers.may_be_stored(key, self._clock.now_ms()) or (
+        return self.idempotency_cache.may_be_stored(key, self._clock.now_ms()) or (
             self._buggify is not None and self._buggify("answers.look_up")
         )
 

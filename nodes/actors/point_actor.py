@@ -50,8 +50,8 @@ class ActorContext:
     journal: Journal
     backpressure: Backpressure
     """Pauses the mailboxes while the journal has no room."""
-    answers: IdempotencyCache
-    alarms: PointTimers
+    idempotency_cache: IdempotencyCache
+    timers: PointTimers
     limits: Limits
     call_soon: Callable[[Callable[[], None]], object]
     buggify: Buggify | None = None
@@ -75,7 +75,7 @@ class PointActor:
     back what a caller has seen.
     """
 
-    __slots__ = ("_alarm_ms", "_context", "_ended", "lock", "mailbox", "point", "segment")
+    __slots__ = ("_context", "_ended", "_timer_ms", "lock", "mailbox", "point", "segment")
 
     def __init__(self, point: Point, context: ActorContext) -> None:
         self.point = point
@@ -91,9 +91,9 @@ class PointActor:
         )
         self._context = context
         self._ended: dict[str, tuple[int, Reservation | Session]] = {}
-        self._alarm_ms: int | None = None
+        self._timer_ms: int | None = None
         """When time alone next changes the point; None: never."""
-        self._set_alarm(point_time_ms(point, context.clock.now_ms()))
+        self._set_timer(point_time_ms(point, context.clock.now_ms()))
 
     @property
     def witness(self) -> Witness:
@@ -127,7 +127,7 @@ class PointActor:
             # 1. The time of this message: the clock's, but never before the point's last change.
             now_ms = point_time_ms(self.point, self._context.clock.now_ms())
             # 2. Apply what was due before: the timer may be late, and a command must not see an expired reservation.
-            if self._alarm_ms is not None and self._alarm_ms <= now_ms:
+            if self._timer_ms is not None and self._timer_ms <= now_ms:
                 self._catch_up(now_ms)
             # 3. Answer the request. A reply that is done has expired or lost its caller: the command has no effect then.
             if isinstance(message, Envelope) and not message.reply.done():
@@ -135,7 +135,7 @@ class PointActor:
                 if message.request.is_timed:
                     message.decided_s = self._context.clock.stopwatch_s()
             # 4. Set the timer for what is due next.
-            self._set_alarm(now_ms)
+            self._set_timer(now_ms)
         except Exception as error:
             # A bug between deciding and applying may leave memory and journal different, so the whole node stops.
             failure = StoreFailed(self.point.id, f"{type(error).__name__}: {error}")
@@ -181,17 +181,17 @@ class PointActor:
         if request.key is not None:
             cached = CachedResponse(request.key, request.fingerprint, answer, now_ms)
             segment = context.journal.keep(cached)  # with its events in one transaction: a crash leaves both or neither
-            context.answers.remember(cached, segment, now_ms)
+            context.idempotency_cache.remember(cached, segment, now_ms)
         context.journal.settle(segment, reply, answer)
 
     def _cached_response(self, envelope: Envelope, key: str, now_ms: int) -> tuple[int, CachedResponse] | None:
         """Return the cached response under this key, and the segment that must be durable before it is repeated."""
-        answers = self._context.answers
-        if (entry := answers.find(key, now_ms)) is not None:
+        cache = self._context.idempotency_cache
+        if (entry := cache.find(key, now_ms)) is not None:
             return entry.segment, entry.cached
         if envelope.stored is not None:
-            return (0, envelope.stored) if answers.is_valid(envelope.stored, now_ms) else None
-        if answers.may_be_evicted(key, envelope.evicted):
+            return (0, envelope.stored) if cache.is_valid(envelope.stored, now_ms) else None
+        if cache.may_be_evicted(key, envelope.evicted):
             raise RetryLookup
         return None
 
@@ -281,9 +281,9 @@ class PointActor:
         for subject in ending:
             self._ended[subject.id] = (self.segment, subject)
 
-    def _set_alarm(self, now_ms: int) -> None:
-        self._alarm_ms = self.point.next_alarm_ms(now_ms)
-        self._context.alarms.set(self.point.id, self._alarm_ms)
+    def _set_timer(self, now_ms: int) -> None:
+        self._timer_ms = self.point.next_timer_ms(now_ms)
+        self._context.timers.set(self.point.id, self._timer_ms)
 
 
 def _refuse(message: Envelope | Tick, error: StoreError) -> None:

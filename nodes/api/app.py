@@ -105,7 +105,7 @@ def create_app(
     limits = node.config.limits
     app.add_middleware(BodyLimit, bytes_max=limits.body_bytes_max, guest_bytes_max=limits.guest_body_bytes_max)
     own_url = node.url if authenticator is None else None
-    app.add_middleware(CsrfProtection, own_url=own_url, refused=node.telemetry.refused)
+    app.add_middleware(CsrfProtection, own_url=own_url, refused=node.metrics.refused)
     if authenticator is not None:
         app.add_middleware(AuthMiddleware, authenticator=authenticator, node=node)
     app.add_middleware(ReadRequests)

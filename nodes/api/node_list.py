@@ -14,7 +14,7 @@ def known_nodes(node: Node) -> list[Json]:
 
 
 def _self_json(node: Node) -> Json:
-    server, claim, count = node.server, node.membership.members.claim, len(node.server.points())
+    node_actor, claim, count = node.actor, node.membership.members.claim, len(node.actor.points())
     return {
         "id": node.id,
         "self": True,
@@ -24,7 +24,7 @@ def _self_json(node: Node) -> Json:
         "url": node.url,
         "points": count,
         "points_seen": count,
-        "ver": server.journal.durable_ver,
+        "ver": node_actor.journal.durable_ver,
         "since_ms": node.started_ms,
         "heard_ms": node.clock.now_ms(),
         "stale": False,

@@ -115,17 +115,17 @@ class RequestHandler:
         except RecargaError as error:
             answer = self.node.dispatcher.error_answer(error)
         if headers.forwarded_by is not None:
-            answer = replaced(answer, epoch=self.node.server.epoch)
+            answer = replaced(answer, epoch=self.node.actor.epoch)
         if headers.prefix and answer.location is not None:
             answer = replaced(answer, location=headers.prefix + answer.location)
-        self.node.telemetry.answered(operation, answer.status, time.perf_counter() - started_s)
+        self.node.metrics.answered(operation, answer.status, time.perf_counter() - started_s)
         return respond_with_etag(answer, action, headers.if_none_match)
 
     async def run(self, operation: str, handle: Callable[[], Awaitable[Answer]]) -> Response:
         """Await an answer, and return it, or the error raised instead, as a response."""
         started_s = time.perf_counter()
         answer = await self.node.settle(handle())
-        self.node.telemetry.answered(operation, answer.status, time.perf_counter() - started_s)
+        self.node.metrics.answered(operation, answer.status, time.perf_counter() - started_s)
         return respond(answer)
 
 

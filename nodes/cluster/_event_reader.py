@@ -16,21 +16,21 @@ _EARLIER_TRIPS_MAX = 100
 
 
 async def read_events(
-    server: NodeActor, store: Store, reader: Principal | None, after_ver: int | None, next_item: NextItem
+    node_actor: NodeActor, store: Store, reader: Principal | None, after_ver: int | None, next_item: NextItem
 ) -> AsyncGenerator[StreamItem, None]:
     """Yield the events after ``after_ver``, then new ones, without a gap or repetition. If that is not possible,
     ``missed_item`` comes first.
 
     ``reader`` None: the node has no keys, so everybody is its operator. ``next_item`` is from ``EventStream.joined``.
     """
-    node_id = server.config.node_id
+    node_id = node_actor.config.node_id
     is_for_node = reader is None or reader.nodes is None or node_id in reader.nodes
     is_operator = is_for_node and (reader is None or reader.role is Role.OPERATOR)
     driver = None
     if is_for_node and reader is not None and reader.role is Role.DRIVER:
         trips = await store.list_bookings(ReadBookings(BookingKind.TRIPS, _EARLIER_TRIPS_MAX, reader.sub))
         driver = _Driver(reader.sub, {trip.id for trip in trips})
-    async with aclosing(_public_items(server, store, after_ver, next_item)) as items:
+    async with aclosing(_public_items(node_actor, store, after_ver, next_item)) as items:
         async for item in items:
             stamped = item.source
             if stamped is not None and (is_operator or (driver is not None and driver.owns(stamped))):
@@ -55,9 +55,9 @@ class _Driver:
 
 
 async def _public_items(
-    server: NodeActor, store: Store, after_ver: int | None, next_item: NextItem
+    node_actor: NodeActor, store: Store, after_ver: int | None, next_item: NextItem
 ) -> AsyncGenerator[StreamItem, None]:
-    node_id, journal, last_ver = server.config.node_id, server.journal, after_ver
+    node_id, journal, last_ver = node_actor.config.node_id, node_actor.journal, after_ver
     if last_ver is not None and last_ver > journal.durable_ver:  # another node's, or of a lost history
         last_ver = journal.durable_ver
         yield missed_item(node_id, last_ver)

@@ -6,7 +6,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     },
     "nodes.actors.point_actor": {
         "PointActor.__init__": {"office": "context"},
-        "ActorContext.__init__": {"gate": "backpressure"},
+        "ActorContext.__init__": {"gate": "backpressure", "answers": "idempotency_cache", "alarms": "timers"},
     },
     "nodes.clients.api": {"look_up": {"ask": "get"}, "ListResult.__init__": {"away": "errors"}},
     "nodes.clients.commands.command": {
@@ -60,15 +60,45 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     },
     "nodes.clients.terminal.point_form": {"empty_values new_fields values_of change_fields": {"speech": "localizer"}},
     "nodes.clients.terminal.points_pane": {"PointsPane.__init__": {"board": "state", "speech": "localizer"}},
+    "nodes.cluster.gossip.publisher": {"GossipPublisher.__init__": {"server": "node_actor"}},
+    "nodes.cluster.gossip.replication": {
+        "ReplicationEndpoint.__init__": {"server": "node_actor", "gossiper": "publisher"}
+    },
     "nodes.cluster.gossip.view": {"View.note_digest": {"told": "position"}},
     "nodes.cluster.gossip.view_reconciliation": {"reconcile_node": {"word": "response"}},
     "nodes.cluster.membership.membership": {"Membership.__init__": {"standing": "fencing"}},
+    "nodes.cluster.membership.points_summary": {
+        "PointsSummary.__init__": {"server": "node_actor", "gossiper": "publisher"}
+    },
+    "nodes.dispatcher": {"Dispatcher.__init__": {"server": "node_actor"}},
     "nodes.domain.ids": {"slug_from": {"station": "name"}},
-    "nodes.node_events": {"NodeBusListener.__init__": {"catalogue": "point_index", "feed": "event_stream"}},
-    "nodes.points.index": {"PointSearch.__init__": {"catalogue": "point_index"}},
+    "nodes.driver_bookings": {"DriverBookings.__init__": {"server": "node_actor"}},
+    "nodes.node_events": {
+        "NodeBusListener.__init__": {
+            "catalogue": "point_index",
+            "feed": "event_stream",
+            "server": "node_actor",
+            "gossiper": "publisher",
+        }
+    },
+    "nodes.ocpp.connectors": {"Connectors.__init__": {"server": "node_actor"}},
+    "nodes.ocpp.gateway": {"StationGateway.__init__": {"server": "node_actor"}},
+    "nodes.ocpp.operator": {"StationOperator.__init__": {"server": "node_actor"}},
+    "nodes.ocpp.station": {"StationActor.__init__": {"server": "node_actor"}},
+    "nodes.ocpp.transactions": {"Transactions.__init__": {"server": "node_actor"}},
+    "nodes.points.importer": {"PointsImporter.__init__": {"server": "node_actor"}},
+    "nodes.points.index": {
+        "PointSearch.__init__": {"catalogue": "point_index", "server": "node_actor"},
+        "PointIndex.__init__": {"server": "node_actor"},
+    },
+    "nodes.trips.coordinator": {"Coordinator.__init__": {"server": "node_actor"}},
+    "nodes.trips.participant": {"InDoubtStops.__init__": {"server": "node_actor"}},
     "nodes.trips.preparation": {"candidates": {"catalogue": "point_index"}},
-    "nodes.trips.trip_store": {"Outcome.__init__": {"is_promised": "caller_got_202", "told": "ready"}},
-    "nodes.trips.trips": {"Trips.__init__": {"catalogue": "point_index"}},
+    "nodes.trips.trip_store": {
+        "Outcome.__init__": {"is_promised": "caller_got_202", "told": "ready"},
+        "TripStore.__init__": {"server": "node_actor"},
+    },
+    "nodes.trips.trips": {"Trips.__init__": {"catalogue": "point_index", "server": "node_actor"}},
     "sim.engine.loop": {
         "defer_sigint": {"note": "on_sigint"},
         "VirtualLoop.hold VirtualLoop.release VirtualLoop.kill": {"life": "process"},

@@ -6,8 +6,12 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
         "CacheEntry": {"kept": "cached"},
     },
     "nodes.actors.mailbox": {"Envelope": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
-    "nodes.actors.node_actor": {"NodeActor": {"one_more": "count_request"}},
-    "nodes.actors.point_actor": {"ActorContext": {"gate": "backpressure"}},
+    "nodes.actors.node_actor": {
+        "NodeActor": {"one_more": "count_request", "answers": "idempotency_cache", "alarms": "timers"}
+    },
+    "nodes.actors.point_actor": {
+        "ActorContext": {"gate": "backpressure", "answers": "idempotency_cache", "alarms": "timers"}
+    },
     "nodes.clients.api": {"ListResult": {"away": "errors"}},
     "nodes.clients.commands.command": {
         "CommandContext": {
@@ -56,6 +60,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.cluster.membership.prober": {"Prober": {"fall_silent": "stop_sending", "say_farewell": "send_farewell"}},
     "nodes.cluster.membership.reason": {"Reason": {"told": "json"}},
     "nodes.cluster.peers.circuit_breaker": {"Breaker CircuitBreakerPeers": {"hopeful": "retry_now"}},
+    "nodes.domain.point": {"Point": {"next_alarm_ms": "next_timer_ms"}},
     "nodes.node": {
         "Node": {
             "greet": "start_probing",
@@ -67,6 +72,9 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
             "ledger": "replication",
             "past": "rollback_detector",
             "ear": "bus_listener",
+            "server": "actor",
+            "gossiper": "publisher",
+            "telemetry": "metrics",
         }
     },
     "nodes.ports": {"Store": {"list_held": "list_bookings"}},

@@ -248,7 +248,7 @@ class Point:
         """
         return self.no_show_ms(reservation) if reservation.status is ReservationStatus.RESERVED else None
 
-    def next_alarm_ms(self, now_ms: int) -> int | None:
+    def next_timer_ms(self, now_ms: int) -> int | None:
         """Return when time alone next changes the point's status or what is in force; None: never."""
         first = self.first()
         due_ms = None if first is None else self._due_ms(first, now_ms)

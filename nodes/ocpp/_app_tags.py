@@ -27,9 +27,9 @@ _CHARS_16, _CHARS = 20, 36
 class AppTags:
     """Makes and forgets the app identifiers of a node."""
 
-    def __init__(self, registry: StationRegistry, server: NodeActor, clock: Clock) -> None:
+    def __init__(self, registry: StationRegistry, node_actor: NodeActor, clock: Clock) -> None:
         self._registry = registry
-        self._server = server
+        self._node_actor = node_actor
         self._clock = clock
 
     async def card_for(
@@ -47,7 +47,7 @@ class AppTags:
         if starts and tag.started_ms is None:
             tag = replace(tag, started_ms=self._clock.now_ms())
         self._keep(actor.id, tag)
-        await self._server.flushed()
+        await self._node_actor.flushed()
         return Card(id_tag=tag.id_tag, driver_id=driver_id, is_app=True, created_ms=0)
 
     def on_refused(self, station_id: str, id_tag: str) -> None:
@@ -58,7 +58,7 @@ class AppTags:
         """A transaction has begun. If it has an app's identifier, that begins no other."""
         for tag in self._of(station_id):
             is_it = (tag.id_tag, tag.point_id) == (id_tag, point_id)
-            point = self._server.point(point_id) if is_it else None
+            point = self._node_actor.point(point_id) if is_it else None
             session = None if point is None else transaction_of(point, station_id, transaction_id or "")
             if session is not None and session.driver_id == tag.driver_id:
                 self._keep(station_id, replace(tag, transaction_id=transaction_id))
@@ -70,7 +70,7 @@ class AppTags:
         """
         id_tags = {card.driver_id: card.id_tag for card in self._registry.cards.values() if card.is_app}
         for point_id, (station_id, _) in self._registry.connectors.items():
-            if id_tags and (point := self._server.point(point_id)) is not None:
+            if id_tags and (point := self._node_actor.point(point_id)) is not None:
                 for tag in _under_way(point, id_tags, reserved_until_ms):
                     self._keep(station_id, tag)
         self._registry.delete_app_cards()
@@ -87,7 +87,7 @@ class AppTags:
         self._store(station_id, [*elsewhere, *[*here, tag][-_TAGS_MAX:]])
 
     def _is_needed(self, station_id: str, tag: AppTag) -> bool:
-        point = self._server.point(tag.point_id)
+        point = self._node_actor.point(tag.point_id)
         if point is None or tag.reservation_id in point.reservations:
             return point is not None
         if tag.transaction_id is None:

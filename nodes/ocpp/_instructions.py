@@ -48,11 +48,11 @@ class _Told:
 class Instructions:
     """Compares what each station was told about a point with the point, and tells it the rest, one call after the other."""
 
-    def __init__(self, gateway: "StationGateway", server: NodeActor, clock: Clock, app_tags: AppTags) -> None:
+    def __init__(self, gateway: "StationGateway", node_actor: NodeActor, clock: Clock, app_tags: AppTags) -> None:
         self.stops = RemoteStops(gateway, clock)
         self._gateway = gateway
         self._registry = gateway.registry
-        self._server = server
+        self._node_actor = node_actor
         self._clock = clock
         self._app_tags = app_tags
         self._told: dict[str, _Told] = {}
@@ -102,7 +102,7 @@ class Instructions:
     def on_card_deleted(self, driver_id: str) -> None:
         """Tell stations again of a driver's reservations: they keep a connector for one card."""
         for point_id, told in self._told.items():
-            point = self._server.point(point_id)
+            point = self._node_actor.point(point_id)
             if point is not None and (first := point.first()) is not None and first.driver_id == driver_id:
                 told.has_old_card = True
                 self.update(point_id)
@@ -129,7 +129,7 @@ class Instructions:
             del self._is_outdated[point_id]
 
     async def _tell(self, point_id: str) -> None:
-        place, point = self._registry.connectors.get(point_id), self._server.point(point_id)
+        place, point = self._registry.connectors.get(point_id), self._node_actor.point(point_id)
         if place is None or point is None:
             return
         station_id, connector = place

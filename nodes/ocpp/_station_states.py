@@ -32,10 +32,10 @@ _WITH_CAR = (*IN_USE, "Preparing", "Finishing")
 class StationStates:
     """Derives the state of points from their stations' connections and connectors."""
 
-    def __init__(self, gateway: "StationGateway", server: NodeActor, clock: Clock, ask: Ask) -> None:
+    def __init__(self, gateway: "StationGateway", node_actor: NodeActor, clock: Clock, ask: Ask) -> None:
         self._gateway = gateway
         self._registry = gateway.registry
-        self._server = server
+        self._node_actor = node_actor
         self._clock = clock
         self._ask = ask
         self._awaited: dict[str, object] = {}
@@ -58,7 +58,7 @@ class StationStates:
             if station.last_seen_ms is not None:
                 self._unreported.add(station.id)
                 self.on_disconnected(station.id)
-        for point in self._server.points():
+        for point in self._node_actor.points():
             if point.station_state is not None:
                 self._recovered[point.id, self._registry.connectors.get(point.id)] = point.station_state
             self.update(point.id)
@@ -106,7 +106,7 @@ class StationStates:
 
     def update(self, point_id: str) -> None:
         """Bring a point's state up to date."""
-        point = self._server.point(point_id)
+        point = self._node_actor.point(point_id)
         if point is None or point_id in self._writing or self._state_of(point) is point.station_state:
             return
         now_s = self._clock.monotonic_s()

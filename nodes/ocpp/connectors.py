@@ -37,13 +37,15 @@ _WAITED_MS = 20_000
 class Connectors:
     """What a node knows of a station's connectors while it runs."""
 
-    def __init__(self, station_id: str, registry: StationRegistry, server: NodeActor, clock: Clock, ask: Ask) -> None:
+    def __init__(
+        self, station_id: str, registry: StationRegistry, node_actor: NodeActor, clock: Clock, ask: Ask
+    ) -> None:
         """``ask`` sends commands to points."""
         self.id = station_id
         self.status: dict[int, str] = {}
         """OCPP's state of each connector; 0 is the whole station."""
         self._registry = registry
-        self._server = server
+        self._node_actor = node_actor
         self._clock = clock
         self._ask = ask
         self._faults: dict[int, str] = {}
@@ -60,7 +62,7 @@ class Connectors:
 
     def points(self) -> list[Point]:
         """Return the points of all connectors."""
-        points = (self._server.point(each.point_id) for each in self.record.connectors)
+        points = (self._node_actor.point(each.point_id) for each in self.record.connectors)
         return [point for point in points if point is not None]
 
     def point(self, connector: int | None) -> Point | None:
@@ -71,7 +73,7 @@ class Connectors:
                 return None
             (connector,) = known
         point_id = self.record.point_of(connector)
-        return None if point_id is None else self._server.point(point_id)
+        return None if point_id is None else self._node_actor.point(point_id)
 
     def number_of(self, point_id: str) -> int | None:
         """Return the connector that a point is."""
@@ -96,7 +98,7 @@ class Connectors:
             self._faults[report.connector] = report.fault
         concerned = []
         for each in self.record.connectors:
-            point = self._server.point(each.point_id)
+            point = self._node_actor.point(each.point_id)
             if point is not None and report.connector in (0, each.connector):
                 await self._apply_fault(point, each.connector)
                 if has_given_up:
@@ -147,7 +149,7 @@ class Connectors:
 
         The sessions get no ``stop_reason``, so a station that is added again can still complete their bills.
         """
-        for point in list(self._server.points()):
+        for point in list(self._node_actor.points()):
             if (session := point.session) is not None and session.station_id == self.id:
                 assert session.transaction_id is not None
                 await self.command(

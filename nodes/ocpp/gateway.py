@@ -54,7 +54,7 @@ class StationGateway:
 
     def __init__(
         self,
-        server: NodeActor,
+        node_actor: NodeActor,
         store: Store,
         clock: Clock,
         ask: Ask,
@@ -65,33 +65,33 @@ class StationGateway:
         ``random_bytes`` returns that many bytes that nobody can guess.
         """
         self.registry = StationRegistry(
-            server.journal, clock, server.recovered_stations, server.recovered_cards, random_bytes
+            node_actor.journal, clock, node_actor.recovered_stations, node_actor.recovered_cards, random_bytes
         )
         self.actors: dict[str, StationActor] = {}
-        self._server = server
+        self._node_actor = node_actor
         self._store = store
         self._clock = clock
         self._ask = ask
         self._check_history = check_history
-        self._app_tags = AppTags(self.registry, server, clock)
-        self.instructions = Instructions(self, server, clock, self._app_tags)
+        self._app_tags = AppTags(self.registry, node_actor, clock)
+        self.instructions = Instructions(self, node_actor, clock, self._app_tags)
         self._forgotten = ForgottenCharges(self, clock)
-        self._states = StationStates(self, server, clock, ask)
+        self._states = StationStates(self, node_actor, clock, ask)
         self.registry.on_point = self._states.update
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
         """Stations that have reported the states of their connectors to an earlier process of this node."""
         self._calls = 0
         self._is_closed = False
-        server.why_not_ready = self._why_not_ready
-        server.on_start_repeated = self.instructions.on_start_repeated
+        node_actor.why_not_ready = self._why_not_ready
+        node_actor.on_start_repeated = self.instructions.on_start_repeated
 
     def start(self) -> None:
         """Give stations the time to connect, and drivers who had started by app the time to plug in."""
         self._states.start()
         self._app_tags.replace_app_cards(self._clock.now_ms() + RESERVE_AHEAD_MS)
         for point_id in self.registry.connectors:
-            point = self._server.point(point_id)
+            point = self._node_actor.point(point_id)
             if point is not None and point.session is not None and point.session.station_id is None:
                 self.instructions.on_recovered(point_id, point.session.id)
                 self.await_plug_in(point, point.session)
@@ -205,7 +205,7 @@ class StationGateway:
         return None
 
     def _connector_of(self, point_id: str) -> tuple[StationActor, int, Point] | None:
-        place, point = self.registry.connectors.get(point_id), self._server.point(point_id)
+        place, point = self.registry.connectors.get(point_id), self._node_actor.point(point_id)
         return None if place is None or point is None else (self.actor(place[0]), place[1], point)
 
     def connected(self) -> Iterable[str]:
@@ -218,7 +218,7 @@ class StationGateway:
             self.actors[station_id] = StationActor(
                 station_id,
                 self.registry,
-                self._server,
+                self._node_actor,
                 self._store,
                 self._clock,
                 self._ask,
@@ -252,7 +252,7 @@ class StationGateway:
                 self._app_tags.on_used(event.station_id, point_id, event.id_tag, event.transaction_id)
             if isinstance(event, SessionStarted) and (place := self._connector_of(point_id)) is not None:
                 self._forgotten.on_started(*place)
-            if isinstance(event, SessionSettled) and (point := self._server.point(point_id)) is not None:
+            if isinstance(event, SessionSettled) and (point := self._node_actor.point(point_id)) is not None:
                 self._states.on_late_reading(point, event.session_id)
             if not isinstance(event, SessionSettled) or self.instructions.stops.is_pending(point_id):
                 self.instructions.update(point_id)
@@ -269,13 +269,13 @@ class StationGateway:
     def new_id(self) -> str:
         """Return a message id that no process of this node has used."""
         self._calls += 1
-        return f"{self._server.epoch}-{self._calls}"
+        return f"{self._node_actor.epoch}-{self._calls}"
 
     def is_charging(self, point_id: str, id_tag: str) -> bool:
         """Whether a card is charging at a point. Where the station is away, or shows the connector as available, the transaction
         may have ended long ago, and its end is reported later.
         """
-        point, (station_id, connector) = self._server.point(point_id), self.registry.connectors[point_id]
+        point, (station_id, connector) = self._node_actor.point(point_id), self.registry.connectors[point_id]
         actor = self.actors.get(station_id)
         if point is None or point.session is None or actor is None or actor.connection is None:
             return False

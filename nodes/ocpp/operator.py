@@ -42,10 +42,10 @@ _unassigned_json = compiled("report", dict_display(json_items(UnassignedReport, 
 class StationOperator:
     """Answers requests about the stations and cards of a node."""
 
-    def __init__(self, gateway: StationGateway, server: NodeActor, clock: Clock) -> None:
+    def __init__(self, gateway: StationGateway, node_actor: NodeActor, clock: Clock) -> None:
         self._gateway = gateway
         self._registry = gateway.registry
-        self._server = server
+        self._node_actor = node_actor
         self._clock = clock
 
     def stations(self) -> list[Json]:
@@ -137,7 +137,7 @@ class StationOperator:
         """Remove an unassigned report, if it is still there, and return the station."""
         if station_id in self._registry.stations:
             self._gateway.actor(station_id).transactions.unassigned.dismiss(number)
-            await self._server.flushed()
+            await self._node_actor.flushed()
         return self.station(station_id)
 
     async def command(self, station_id: str, action: str, payload: Json) -> Answer:
@@ -193,7 +193,7 @@ class StationOperator:
         card = self._registry.card(id_tag)
         if card is None or card.is_app:
             return problem(UNKNOWN_CARD, f"this node knows no card {id_tag}")
-        for point in self._server.points():
+        for point in self._node_actor.points():
             if (session := point.session) is not None:
                 is_starting = session.station_id is None and point.id in self._registry.connectors
                 if session.id_tag == card.id_tag or (is_starting and session.driver_id == card.driver_id):
@@ -204,7 +204,7 @@ class StationOperator:
 
     def _point_in_use(self, actor: StationActor) -> str | None:
         """Return a point at which a connected station charges, or at which a driver has just started by app."""
-        for point in self._server.points():
+        for point in self._node_actor.points():
             if (session := point.session) is not None:
                 place = self._registry.connectors.get(point.id)
                 is_starting = session.station_id is None and place is not None and place[0] == actor.id
@@ -214,7 +214,7 @@ class StationOperator:
 
     def _unreported(self, actor: StationActor) -> str | None:
         """Return why a station may have energy that it hasn't reported, if it may."""
-        for point in self._server.points():
+        for point in self._node_actor.points():
             for session in (point.session, *point.open_sessions.values()):
                 if session is not None and session.station_id == actor.id:
                     return f"hasn't reported the end of session {session.id}"
@@ -258,7 +258,7 @@ class StationOperator:
             return _invalid("certificate_name", f"{certificate_name} is the certificate of {holder}")
         for connector, point_id in connectors.items():
             where = f"connectors.{connector}"
-            if self._server.point(point_id) is None:
+            if self._node_actor.point(point_id) is None:
                 return _invalid(where, f"this node has no point {point_id}")
             other, number = self._registry.connectors.get(point_id, (station_id, 0))
             if other != station_id:
@@ -273,7 +273,7 @@ class StationOperator:
         numbers = sorted({each.connector for each in station.connectors} | (status.keys() - {0}))
         return {
             "id": station.id,
-            "node": self._server.config.node_id,
+            "node": self._node_actor.config.node_id,
             "protocol": station.protocol,
             "vendor": station.vendor,
             "model": station.model,
@@ -296,7 +296,7 @@ class StationOperator:
 
     def _connector_json(self, station: Station, number: int, status: str | None) -> Json:
         point_id = station.point_of(number)
-        point = None if point_id is None else self._server.point(point_id)
+        point = None if point_id is None else self._node_actor.point(point_id)
         fault = {} if point is None or point.fault is None else {"fault": point.fault}
         return {"point_id": point_id, "status": status} | fault
 

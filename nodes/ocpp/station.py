@@ -98,7 +98,7 @@ class StationActor:
         self,
         station_id: str,
         registry: StationRegistry,
-        server: NodeActor,
+        node_actor: NodeActor,
         store: Store,
         clock: Clock,
         ask: Ask,
@@ -122,11 +122,11 @@ class StationActor:
         """Held while one of its messages is handled, and while it is deleted."""
         self.knows: Registration | None = None
         """The registration of which the station has been told on this connection."""
-        self.connectors = Connectors(station_id, registry, server, clock, ask)
+        self.connectors = Connectors(station_id, registry, node_actor, clock, ask)
         self.status = self.connectors.status
         self.cards = Authorization(registry, clock, host.is_charging, self.connectors)
         self.warnings = StationWarnings(station_id, registry, clock)
-        self.transactions = Transactions(self.connectors, self.cards, self.warnings, registry, server, store, clock)
+        self.transactions = Transactions(self.connectors, self.cards, self.warnings, registry, node_actor, store, clock)
         self.status_ms = 0
         """When it last reported the state of a connector that had none."""
         self.has_booted = False

@@ -50,20 +50,20 @@ class Transactions:
         cards: Authorization,
         warnings: StationWarnings,
         registry: StationRegistry,
-        server: NodeActor,
+        node_actor: NodeActor,
         store: Store,
         clock: Clock,
     ) -> None:
         self.stopping: dict[str, str] = {}
         """By point, the last session that a card has stopped. It lasts until the cable is pulled."""
         self.unassigned = Unassigned(connectors, registry, warnings)
-        self._matcher = Matcher(connectors, cards, server, store)
+        self._matcher = Matcher(connectors, cards, node_actor, store)
         self._id = connectors.id
         self._connectors = connectors
         self._cards = cards
         self._warnings = warnings
         self._registry = registry
-        self._server = server
+        self._node_actor = node_actor
         self._store = store
         self._clock = clock
 
@@ -95,11 +95,11 @@ class Transactions:
             if report.phase is Phase.STARTED:
                 await self._close_before_unbilled(match)
             self.unassigned.keep(name, _with_known(report, known), cause, match.former)
-            await self._server.flushed()
+            await self._node_actor.flushed()
             return TransactionAnswer(name, self._check(report, None) if may_begin else CardAnswer(CardStatus.INVALID))
         if session is None:
             return await self._record_new(match, known, is_pending=before is not None)
-        point = self._server.point(session.point_id)
+        point = self._node_actor.point(session.point_id)
         if point is None or transaction_of(point, self._id, name) is not session:  # it is closed: this is a repetition
             card = self._check(report, None)
         elif may_begin:
@@ -295,7 +295,7 @@ class Transactions:
         station = self._connectors.record
         others = tuple(each for each in station.pending if each.id != name)
         self._registry.note(replace(station, pending=others if pending is None else with_pending(others, pending)))
-        await self._server.flushed()
+        await self._node_actor.flushed()
 
     def _check(self, report: TransactionReport, point: Point | None) -> CardAnswer | None:
         """Return whether a report's card may charge. One that stops may be charging elsewhere."""

@@ -26,8 +26,8 @@ _AGAIN_S = 0.05
 class PointsImporter:
     """Imports the entries of a points file."""
 
-    def __init__(self, server: NodeActor, clock: Clock) -> None:
-        self._server = server
+    def __init__(self, node_actor: NodeActor, clock: Clock) -> None:
+        self._node_actor = node_actor
         self._clock = clock
 
     async def enter(
@@ -41,8 +41,8 @@ class PointsImporter:
         created = changed = 0
         todo: list[Request] = []
         for slug, spec in entries:
-            identifier = point_id(self._server.config.node_id, slug)
-            point = self._server.point(identifier)
+            identifier = point_id(self._node_actor.config.node_id, slug)
+            point = self._node_actor.point(identifier)
             if point is None:
                 todo.append(Request(identifier, CreatePoint(spec), timeout_ms=_TIMEOUT_MS))
                 created += 1
@@ -50,7 +50,7 @@ class PointsImporter:
                 edit = ChangePoint(spec=_edited(slug, point.spec, spec, (former or {}).get(slug, spec)))
                 todo.append(Request(identifier, edit, timeout_ms=_TIMEOUT_MS))
                 changed += 1
-        at_once = min(_POINTS_AT_ONCE, self._server.config.limits.requests_max)
+        at_once = min(_POINTS_AT_ONCE, self._node_actor.config.limits.requests_max)
         for start in range(0, len(todo), at_once):
             answers = await asyncio.gather(*map(self._enter_one, todo[start : start + at_once]))
             assert all(answer.status in (200, 201) for answer in answers), "a valid entry cannot be refused"
@@ -60,12 +60,12 @@ class PointsImporter:
         """Execute a command; retry it if the node is overloaded."""
         for _ in range(_TRIES - 1):
             try:
-                return await self._server.handle(request)
+                return await self._node_actor.handle(request)
             except (NodeBusy, PointBusy, DeadlineExceeded) as busy:
                 if isinstance(busy, DeadlineExceeded) and busy.started:
                     raise
                 await self._clock.sleep_s(_AGAIN_S)
-        return await self._server.handle(request)
+        return await self._node_actor.handle(request)
 
 
 def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) -> PointSpec:

@@ -41,11 +41,11 @@ class Filters:
 class PointIndex:
     """All known points, sorted by id and by place: own ones in their present state, others in that of the view."""
 
-    def __init__(self, server: NodeActor, view: View, clock: Clock, bus: object = None) -> None:
+    def __init__(self, node_actor: NodeActor, view: View, clock: Clock, bus: object = None) -> None:
         self.connected = False
         """Whether this node is connected to the broker."""
         self._bus = bus if isinstance(bus, ReportsRefusals) else None
-        self._server = server
+        self._node_actor = node_actor
         self._view = view
         self._clock = clock
         self._places = Places()
@@ -53,9 +53,9 @@ class PointIndex:
         self._ids: list[str] = []
         """The known ids that were added since one was last removed."""
         self._is_sorted = True
-        for point_id in (*server.actors, *view.points):
+        for point_id in (*node_actor.actors, *view.points):
             self._update(point_id)
-        server.on_point = view.on_point = self._update
+        node_actor.on_point = view.on_point = self._update
 
     def page(self, filters: Filters, after: str, limit: int) -> tuple[list[Json], str | None]:
         """Return up to ``limit`` points after the id ``after``, and the id to continue from (None: no more).
@@ -177,7 +177,7 @@ class PointIndex:
 
     def _update(self, point_id: str) -> None:
         """Note that a point was created, changed or removed."""
-        known = self._server.point(point_id) or self._view.points.get(point_id)
+        known = self._node_actor.point(point_id) or self._view.points.get(point_id)
         if known is None:
             self._known.pop(point_id, None)
             self._ids.clear()
@@ -223,8 +223,8 @@ def _fits(filters: Filters, name: str, connector: str | None, max_power_w: int, 
 class PointSearch:
     """Searches the index and waits until the result is durable."""
 
-    def __init__(self, server: NodeActor, point_index: PointIndex, clock: Clock) -> None:
-        self._server = server
+    def __init__(self, node_actor: NodeActor, point_index: PointIndex, clock: Clock) -> None:
+        self._node_actor = node_actor
         self._point_index = point_index
         self._clock = clock
 
@@ -238,6 +238,6 @@ class PointSearch:
         items, following = self._point_index.page(filters, after, limit)
         body = orjson.dumps({"items": items, "next_cursor": following})
         found_s = self._clock.stopwatch_s()
-        await self._server.flushed()
+        await self._node_actor.flushed()
         timing = Timing(0.0, found_s - asked_s, self._clock.stopwatch_s() - found_s)
         return Answer(200, body, timing=timing if is_timed else None)

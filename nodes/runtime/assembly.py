@@ -98,7 +98,7 @@ def assemble(
         configured=settings.peers.values(),
     )
     node = Node(config, clock, store, bus, peers if traces is None else traces.peers(peers), url=url)
-    store.watch(node.server.journal.fail)
+    store.watch(node.actor.journal.fail)
     return node, authenticator
 
 

@@ -37,17 +37,17 @@ async def republish_new_points(node: Node) -> None:
 
     A broker whose access list doesn't contain the point yet drops its first messages without an error.
     """
-    assert node.gossiper is not None
+    assert node.publisher is not None
     known: set[str] = set()
     while True:
-        points = node.server.points()
+        points = node.actor.points()
         recent = []
         if len(points) != len(known):
-            recent = [point.id for point in points if point.id not in known and point.epoch == node.server.epoch]
+            recent = [point.id for point in points if point.id not in known and point.epoch == node.actor.epoch]
             known = {point.id for point in points}
         await node.clock.sleep_s(REPUBLISH_PAUSE_S)
         for point_id in recent:
-            node.gossiper.on_time(point_id)
+            node.publisher.on_time(point_id)
 
 
 _GC_THRESHOLDS = (1_000, 2_500, 100)
@@ -95,7 +95,7 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
             each.close()
         raise
     app: ASGIApp = create_app(node, authenticator, settings.seed_contract, settings.web_broker)
-    app = StationEndpoint(app, node.stations, node.clock, node.telemetry.refused)
+    app = StationEndpoint(app, node.stations, node.clock, node.metrics.refused)
     if settings.root_path:
         app = RootPath(app, settings.root_path)
     if traces is not None:

@@ -84,14 +84,14 @@ class DecisionDelivery:
 class Coordinator:
     """Decides the trips whose coordinator this node is. At most ``trips_max`` are in flight."""
 
-    def __init__(self, server: NodeActor, store: Store, clock: Clock, ask: Ask, candidates: Candidates) -> None:
+    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, ask: Ask, candidates: Candidates) -> None:
         """``ask`` sends a request to the owner of its point, this node or another."""
-        self._server = server
-        self._trip_store = TripStore(server, store, clock)
+        self._node_actor = node_actor
+        self._trip_store = TripStore(node_actor, store, clock)
         self._clock = clock
         self._ask = ask
         self._candidates = candidates
-        self._limits = server.config.limits
+        self._limits = node_actor.config.limits
         self._delivery = DecisionDelivery(ask, clock, self._limits)
         self._draining = False
 
@@ -125,7 +125,7 @@ class Coordinator:
         run = known or self._begin(request, request.action, request.key)
         if isinstance(run, Answer):
             with waits.waiting(Part.WRITE):
-                await self._server.journal.flushed()
+                await self._node_actor.journal.flushed()
             return run
         with waits.waiting_with(run.waits):
             return await self._outcome(run, run.planning, deadline_s)
@@ -252,7 +252,7 @@ class Coordinator:
             return  # the node stops; the next process resumes from what is on disk
         except Exception as error:
             # A bug: memory and journal may differ now, so the whole node stops.
-            self._server.journal.fail(StoreFailed(run.trip.id, f"{type(error).__name__}: {error}"))
+            self._node_actor.journal.fail(StoreFailed(run.trip.id, f"{type(error).__name__}: {error}"))
             raise
         self._trip_store.forget(run)
 

@@ -41,13 +41,13 @@ class Known(StrEnum):
 class InDoubtStops:
     """The stops in doubt on this node's points. One task resolves them; it runs only while there are any."""
 
-    def __init__(self, server: NodeActor, store: Store, clock: Clock, ask: Ask) -> None:
+    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, ask: Ask) -> None:
         """``ask`` sends a request to the node that it is for, this one or another."""
-        self._server = server
+        self._node_actor = node_actor
         self._store = store
         self._clock = clock
         self._ask = ask
-        self._limits = server.config.limits
+        self._limits = node_actor.config.limits
         self._due: dict[str, tuple[float, int]] = {}
         """By reservation: when to ask (process time), and how often that was done."""
         self._task: asyncio.Task[None] | None = None
@@ -59,7 +59,7 @@ class InDoubtStops:
 
     def start(self) -> None:
         """Resume the stops in doubt that the previous process left."""
-        for _, actor in sorted(self._server.actors.items()):
+        for _, actor in sorted(self._node_actor.actors.items()):
             for reservation_id in actor.point.in_doubt.values():
                 self._due[reservation_id] = (self._clock.monotonic_s(), 0)
         self._wake()
@@ -97,13 +97,13 @@ class InDoubtStops:
         try:
             await self._resolve_all()
         except Exception as error:
-            self._server.journal.fail(StoreFailed("stops in doubt", f"{type(error).__name__}: {error}"))
+            self._node_actor.journal.fail(StoreFailed("stops in doubt", f"{type(error).__name__}: {error}"))
             raise
         finally:
             self._task = None
 
     async def _resolve_all(self) -> None:
-        while self._due and self._server.journal.failure is None:
+        while self._due and self._node_actor.journal.failure is None:
             now_s = self._clock.monotonic_s()
             due = [each for each, (due_s, _) in self._due.items() if due_s <= now_s][: self._limits.in_doubt_at_once]
             if due:
@@ -126,7 +126,7 @@ class InDoubtStops:
             await self._ask(Request(stop.point_id, command, timeout_ms=_ANSWER_MS))
 
     def _stop(self, reservation_id: str) -> Reservation | None:
-        actor = self._server.actors.get(point_of(reservation_id))
+        actor = self._node_actor.actors.get(point_of(reservation_id))
         stop = None if actor is None else actor.point.reservations.get(reservation_id)
         return stop if stop is not None and stop.status is ReservationStatus.PENDING else None
 

@@ -53,10 +53,10 @@ _READS_MAX = 4
 class TripStore:
     """Finds trips and records their events. At most ``trips_max`` are in flight."""
 
-    def __init__(self, server: NodeActor, store: Store, clock: Clock) -> None:
+    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock) -> None:
         self.runs: dict[str, ActiveTrip] = {}
         """The trips in flight, by id."""
-        self._server = server
+        self._node_actor = node_actor
         self._store = store
         self._clock = clock
         self._count = 0
@@ -76,8 +76,8 @@ class TripStore:
         Raises ``NodeBusy``. A crash before that forgets the trip, which aborts it.
         """
         self._count += 1
-        identifier = trip_id(self._server.config.node_id, self._server.epoch, self._count)
-        run = ActiveTrip(begin(identifier, key, self._server.epoch, event), self._waits(), begun=event)
+        identifier = trip_id(self._node_actor.config.node_id, self._node_actor.epoch, self._count)
+        run = ActiveTrip(begin(identifier, key, self._node_actor.epoch, event), self._waits(), begun=event)
         self.admit(run)
         self._by_key[key] = run
         return run
@@ -90,12 +90,12 @@ class TripStore:
             await self.room(run.waits)
         if run.begun is not None:
             event, run.begun = run.begun, None
-            run.segment = self._server.journal.append(run.trip.id, 0, self._clock.now_ms(), [event], run.trip.key)
+            run.segment = self._node_actor.journal.append(run.trip.id, 0, self._clock.now_ms(), [event], run.trip.key)
         await self.durable(run)
 
     def admit(self, run: ActiveTrip) -> None:
         """Count a trip as in flight. Raises ``NodeBusy``."""
-        if run.trip.id not in self.runs and len(self.runs) >= self._server.config.limits.trips_max:
+        if run.trip.id not in self.runs and len(self.runs) >= self._node_actor.config.limits.trips_max:
             raise NodeBusy(f"{len(self.runs)} trips are in flight")
         self.runs[run.trip.id] = run
 
@@ -104,19 +104,19 @@ class TripStore:
 
         There must be no ``await`` between a None and ``begin``, so that a key begins only one trip.
         """
-        answers, now_ms = self._server.answers, self._clock.now_ms()
+        cache, now_ms = self._node_actor.idempotency_cache, self._clock.now_ms()
         looked: int | None = None
         for _ in range(_READS_MAX):
             if (run := self._by_key.get(key)) is not None:
                 return run if run.trip.fingerprint == fingerprint else key_reused_answer()
-            if (entry := answers.find(key, now_ms)) is not None:
-                await self._server.journal.flushed(entry.segment)
+            if (entry := cache.find(key, now_ms)) is not None:
+                await self._node_actor.journal.flushed(entry.segment)
                 return repeated_answer(entry.cached, fingerprint)
-            if not (answers.may_be_stored(key, now_ms) if looked is None else answers.may_be_evicted(key, looked)):
+            if not (cache.may_be_stored(key, now_ms) if looked is None else cache.may_be_evicted(key, looked)):
                 return None
-            looked = answers.evicted
+            looked = cache.evicted
             stored = await self._store.find_answer(key)
-            if stored is not None and answers.is_valid(stored, now_ms):
+            if stored is not None and cache.is_valid(stored, now_ms):
                 return repeated_answer(stored, fingerprint)
         raise NodeBusy("the response under this key changes faster than it can be read")
 
@@ -140,30 +140,30 @@ class TripStore:
 
     def record(self, run: ActiveTrip, event: TripEvent, answer: Callable[[Trip], Answer] | None = None) -> None:
         """Journal an event of a trip, and cache the response that its key has from now on."""
-        journal, trip = self._server.journal, run.trip
+        journal, trip = self._node_actor.journal, run.trip
         if journal.failure is not None:
             raise journal.failure
         now_ms = self._clock.now_ms()
         begun, run.begun = run.begun, None
         events, seq = ([event], trip.seq) if begun is None else ([begun, event], 0)
         run.segment = journal.append(trip.id, seq, now_ms, events, trip.key)
-        advance(trip, event, self._server.epoch, now_ms)
+        advance(trip, event, self._node_actor.epoch, now_ms)
         if answer is not None:
             run.planning.answer = answer(trip)
             self.keep(trip.key, trip.fingerprint, run.planning.answer)
 
     def keep(self, key: str, fingerprint: str, answer: Answer) -> None:
         """Cache a response in the same transaction as the event that was just recorded. Raises ``StoreError``."""
-        journal = self._server.journal
+        journal = self._node_actor.journal
         if journal.failure is not None:
             raise journal.failure
         now_ms = self._clock.now_ms()
         cached = CachedResponse(key, fingerprint, answer, now_ms)
-        self._server.answers.remember(cached, journal.keep(cached), now_ms)
+        self._node_actor.idempotency_cache.remember(cached, journal.keep(cached), now_ms)
 
     async def room(self, waits: TripTiming) -> None:
         """Wait until the journal has room. There must be no ``await`` between this and ``record``."""
-        journal = self._server.journal
+        journal = self._node_actor.journal
         while not journal.has_room:
             if journal.failure is not None:
                 raise journal.failure
@@ -172,7 +172,7 @@ class TripStore:
 
     def check_room(self) -> None:
         """Raise ``NodeBusy`` if the journal has no room."""
-        if not self._server.journal.has_room:
+        if not self._node_actor.journal.has_room:
             raise NodeBusy("the journal is behind")
 
     def forget(self, run: ActiveTrip) -> None:
@@ -185,7 +185,7 @@ class TripStore:
     async def durable(self, run: ActiveTrip) -> None:
         """Wait until all recorded events of a trip are on disk. Raises ``StoreError``."""
         with run.waits.waiting(Part.WRITE):
-            await self._server.journal.flushed(run.segment)
+            await self._node_actor.journal.flushed(run.segment)
 
     def _waits(self) -> TripTiming:
-        return TripTiming(self._clock, self._server.config.node_id)
+        return TripTiming(self._clock, self._node_actor.config.node_id)

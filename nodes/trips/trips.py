@@ -20,17 +20,17 @@ from nodes.trips.timing import TripTiming
 class Trips:
     """Executes requests about trips, as their coordinator or as the owner of a stop."""
 
-    def __init__(self, server: NodeActor, store: Store, clock: Clock, point_index: PointIndex, ask: Ask) -> None:
+    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, point_index: PointIndex, ask: Ask) -> None:
         """``ask`` sends a request to the node that it is for, this one or another."""
-        limit = server.config.limits.trip_candidates_max
-        self.coordinator = Coordinator(server, store, clock, ask, partial(candidates, point_index, limit=limit))
-        self.in_doubt = InDoubtStops(server, store, clock, ask)
-        self._server = server
+        limit = node_actor.config.limits.trip_candidates_max
+        self.coordinator = Coordinator(node_actor, store, clock, ask, partial(candidates, point_index, limit=limit))
+        self.in_doubt = InDoubtStops(node_actor, store, clock, ask)
+        self._node_actor = node_actor
         self._clock = clock
 
     def start(self) -> None:
         """Resume what the previous process left unfinished."""
-        self.coordinator.start(self._server.recovered_trips)
+        self.coordinator.start(self._node_actor.recovered_trips)
         self.in_doubt.start()
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
@@ -41,7 +41,7 @@ class Trips:
         """Execute a request. Raises ``RequestError`` or ``StoreError``."""
         action = request.action
         assert isinstance(action, TripAction)
-        with self._server.count_request():
+        with self._node_actor.count_request():
             match action:
                 case PlanTrip() | CancelTrip() | ReadTrip():
                     return await self._handle(request, action)
@@ -53,7 +53,7 @@ class Trips:
 
     async def _handle(self, request: Request, action: PlanTrip | CancelTrip | ReadTrip) -> Answer:
         """Execute a driver's request, with ``Server-Timing`` if it asks for that."""
-        waits = TripTiming(self._clock, self._server.config.node_id)
+        waits = TripTiming(self._clock, self._node_actor.config.node_id)
         if isinstance(action, ReadTrip):
             answer = await self.coordinator.read(action, waits)
         elif isinstance(action, PlanTrip):

@@ -46,11 +46,11 @@ async def dead_owner_taken_over(
     from nodes.domain.point import Location, PointSpec, Terms
     from nodes.requests.request import NodeState, Request
 
-    view, server = dispatcher._view, dispatcher._server
+    view, node_actor = dispatcher._view, dispatcher._node_actor
     known = view.points.get(request.point_id)
     if known is None or view.nodes[owner].state is not NodeState.DEAD:
         return await original(dispatcher, request, owner, forwarded_by)
-    if server.point(request.point_id) is None:
+    if node_actor.point(request.point_id) is None:
         data, place = known.data, known.data.location
         spec = PointSpec(
             name=data.name,
@@ -61,8 +61,8 @@ async def dead_owner_taken_over(
             currency=data.currency,
             terms=Terms(**data.terms),
         )
-        await server.handle(Request(request.point_id, CreatePoint(spec)))
-    return await server.handle(request)
+        await node_actor.handle(Request(request.point_id, CreatePoint(spec)))
+    return await node_actor.handle(request)
 
 
 class _NodeActorWithoutBarrier:

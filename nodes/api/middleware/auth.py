@@ -30,7 +30,7 @@ class AuthMiddleware:
         limits = node.config.limits
         self._app = app
         self._authenticator = authenticator
-        self._refused = node.telemetry.refused
+        self._refused = node.metrics.refused
         self._rates = RateLimiter(node.clock, limits.rate_names_max)
         self._guests = RateLimit(*limits.rate_guest)
         self._by_role: dict[Role, RateLimit | None] = {
@@ -154,7 +154,7 @@ def _guarded(handle: _Handle, roles: frozenset[Role], node: Node) -> _Handle:
             error = identity.flaw or Unauthenticated("a token is required: Authorization: Bearer …")
         else:
             error = Forbidden(f"the role {identity.principal.role} may not do this")
-        node.telemetry.refused(type(error).__name__)
+        node.metrics.refused(type(error).__name__)
         await respond(error_answer(error))(scope, receive, send)
 
     return guarded

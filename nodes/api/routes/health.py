@@ -21,7 +21,7 @@ def health_router(exchange: RequestHandler) -> APIRouter:
         body = {
             "status": status,
             "node": node.id,
-            "epoch": node.server.epoch,
+            "epoch": node.actor.epoch,
             "broker_connected": node.point_index.connected,
         }
         return Response(orjson.dumps(body), code, media_type="application/json")
@@ -51,9 +51,9 @@ def health_router(exchange: RequestHandler) -> APIRouter:
             return health("forked", 503)
         if node.fencing.refusal is not None:
             return health("refusing", 503)
-        if node.server.journal.failure is not None:
+        if node.actor.journal.failure is not None:
             return health("failed", 503)
-        return health("draining", 503) if node.server.draining else health("ready", 200)
+        return health("draining", 503) if node.actor.draining else health("ready", 200)
 
     @router.get(
         "/metrics",
@@ -65,6 +65,6 @@ def health_router(exchange: RequestHandler) -> APIRouter:
     async def get_metrics(http: HttpRequest) -> Response:
         """All metrics of the node in Prometheus' text format."""
         check_token_for(http, node.id)
-        return Response(node.telemetry.text(), media_type=_METRICS_TYPE)
+        return Response(node.metrics.text(), media_type=_METRICS_TYPE)
 
     return router

@@ -195,8 +195,8 @@ def legacy_router(exchange: RequestHandler) -> APIRouter:
         async def answer() -> Answer:
             node.check_history()
             now_ms = node.clock.now_ms()
-            found = [_ponto(point, now_ms) for point in node.server.points()]
-            await node.server.flushed()
+            found = [_ponto(point, now_ms) for point in node.actor.points()]
+            await node.actor.flushed()
             wanted = [
                 ponto
                 for ponto in found

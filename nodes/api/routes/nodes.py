@@ -43,7 +43,7 @@ async def remove_node(node: Node, node_id: str) -> Answer:
     if not node.membership.remove(node_id):
         detail = f"{node_id} is {known.state}: only a node that has died or left is removed"
         return problem(NODE_ALIVE, detail, node=node_id, state=known.state)
-    cleared = node.gossiper is not None and await node.gossiper.clear(node_id, points)
+    cleared = node.publisher is not None and await node.publisher.clear(node_id, points)
     removed = {"id": node_id, "state": known.state, "points": len(points), "cleared": cleared}
     return Answer(200, orjson.dumps(removed))
 
@@ -140,7 +140,7 @@ def network_router(exchange: RequestHandler) -> APIRouter:
         after = after_ver if last_event_id is None else resume_ver(node.id, last_event_id)
         identity = identity_of(http)
         reader = None if identity is None else identity.principal
-        reading = read_events(node.server, node.store, reader, after, _while_signed_in(exchange, http, next_item))
+        reading = read_events(node.actor, node.store, reader, after, _while_signed_in(exchange, http, next_item))
         async with aclosing(reading) as items:
             async for item in items:
                 is_wanted = (point_id is None or item.subject == point_id) and (node_id is None or item.node == node_id)

@@ -53,7 +53,7 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
     """Return the routes. Each concerns one node: a station connects to the node that owns its points."""
     router = APIRouter(prefix="/v1", tags=["stations"])
     node = exchange.node
-    operator = StationOperator(node.stations, node.server, node.clock)
+    operator = StationOperator(node.stations, node.actor, node.clock)
 
     async def run(
         http: HttpRequest, operation: str, asked: str | None, answer: Callable[[], Awaitable[Answer]]

@@ -143,7 +143,7 @@ class GossipPublisher:
 
     def __init__(
         self,
-        server: NodeActor,
+        node_actor: NodeActor,
         cluster: str,
         url: str,
         clock: Clock,
@@ -151,12 +151,12 @@ class GossipPublisher:
         limits: Limits,
         buggify: Buggify | None = None,
     ) -> None:
-        """``server`` has the points to publish; ``url`` is where other nodes reach this one."""
+        """``node_actor`` has the points to publish; ``url`` is where other nodes reach this one."""
         self.connected = False
         self.published = 0
         self.failed = 0
-        self._server = server
-        self._node_id = server.config.node_id
+        self._node_actor = node_actor
+        self._node_id = node_actor.config.node_id
         self._cluster = cluster
         self._url = url
         self._clock = clock
@@ -346,7 +346,7 @@ class GossipPublisher:
 
     async def _publish_unknown(self) -> None:
         """Replace the retained states of all points, for subscribers that read nothing else."""
-        points = self._server.points()
+        points = self._node_actor.points()
         for start in range(0, len(points), _POINTS_PER_FLUSH):
             now_ms = self._clock.now_ms()
             messages = []
@@ -360,7 +360,7 @@ class GossipPublisher:
         return self._buggify is not None and self._buggify(place)
 
     def _note_all(self) -> None:
-        for point in self._server.points():
+        for point in self._node_actor.points():
             self._dirty.setdefault(point.id, PendingPointChanges())
 
     def _due(self) -> list[str]:
@@ -387,13 +387,13 @@ class GossipPublisher:
         """Send the public messages of some points. After the last ones follows what is for nodes only: the busy points, and
         the digest if one is due.
         """
-        points = [point for point_id in changes if (point := self._server.point(point_id)) is not None]
+        points = [point for point_id in changes if (point := self._node_actor.point(point_id)) is not None]
         busy = self._busy_points() if is_last else []
         versions = [(point.id, (point.epoch, point.seq)) for point in (*points, *busy)]
         messages = [message for point in points for message in self._messages_of(point, changes[point.id])]
         now_ms, windows_max = self._clock.now_ms(), self._limits.busy_windows_max
         states = [availability_json(point, now_ms, windows_max) for point in busy]
-        await self._server.flushed()
+        await self._node_actor.flushed()
         for point_id, version in versions:
             self._hash.set(point_id, version)
         if states:
@@ -413,7 +413,7 @@ class GossipPublisher:
     def _busy_news(self) -> Iterator[Point]:
         """Yield those of which the other nodes don't have the present version."""
         for point_id in self._dirty:
-            point = self._server.point(point_id) if point_id in self._sent_s else None
+            point = self._node_actor.point(point_id) if point_id in self._sent_s else None
             if point is not None and self._hash.version(point_id) != (point.epoch, point.seq):
                 yield point
 
@@ -448,7 +448,7 @@ class GossipPublisher:
             node=self._node_id,
             subject=point.id,
             epoch=point.epoch,
-            ver=self._server.journal.ver,
+            ver=self._node_actor.journal.ver,
             pointseq=point.seq,
             now_ms=now_ms,
             data=data,
@@ -468,8 +468,8 @@ class GossipPublisher:
             type_="node.validity" if is_public else f"node.{kind}",
             node=self._node_id,
             subject=self._node_id,
-            epoch=self._server.epoch,
-            ver=self._server.journal.durable_ver,
+            epoch=self._node_actor.epoch,
+            ver=self._node_actor.journal.durable_ver,
             pointseq=0,
             now_ms=self._clock.now_ms(),
             data=data,
@@ -478,4 +478,4 @@ class GossipPublisher:
         return Message(topic, payload, retain=kind is not Kind.POINTS)
 
     def _birth(self) -> Json:
-        return {"url": self._url, "points": len(self._server.points()), "life": self._life}
+        return {"url": self._url, "points": len(self._node_actor.points()), "life": self._life}

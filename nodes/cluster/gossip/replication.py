@@ -25,17 +25,17 @@ class ReplicationEndpoint:
 
     def __init__(
         self,
-        server: NodeActor,
+        node_actor: NodeActor,
         store: Store,
         view: View,
-        gossiper: GossipPublisher | None,
+        publisher: GossipPublisher | None,
         clock: Clock,
         limits: Limits,
     ) -> None:
-        self._server = server
+        self._node_actor = node_actor
         self._store = store
         self._view = view
-        self._gossiper = gossiper
+        self._publisher = publisher
         self._clock = clock
         self._limits = limits
         self._hash = PointsHash()
@@ -45,12 +45,12 @@ class ReplicationEndpoint:
 
     def position(self) -> Witness:
         """Return this node's position: the epoch and the journal's head."""
-        return self._server.epoch, self._server.journal.ver
+        return self._node_actor.epoch, self._node_actor.journal.ver
 
     async def find(self, query: FindPoints) -> Answer:
         """Return the points with that name."""
-        found = [{"id": point.id} for point in self._server.points() if point.spec.name == query.name]
-        await self._server.flushed()
+        found = [{"id": point.id} for point in self._node_actor.points() if point.spec.name == query.name]
+        await self._node_actor.flushed()
         return Answer(200, orjson.dumps({"items": found, "next_cursor": None}))
 
     async def journal(self, query: ReadJournal) -> Answer:
@@ -59,13 +59,13 @@ class ReplicationEndpoint:
         If that part of the journal has been trimmed, the response is the problem ``journal-trimmed``, and the
         caller reads a snapshot instead.
         """
-        await self._server.flushed()
+        await self._node_actor.flushed()
         first_ver = await self._first()
         if query.after_ver < first_ver - 1:
             detail = f"the journal begins at ver {first_ver}; read a snapshot instead"
             return problem(JOURNAL_TRIMMED, detail, first_ver=first_ver)
         limit = min(query.limit, self._limits.page_size_max)
-        is_behind = query.after_ver < self._server.journal.ver
+        is_behind = query.after_ver < self._node_actor.journal.ver
         events = await self._store.read_journal(query.after_ver, limit) if is_behind else []
         page = self._position()
         last = events[-1].ver if events else query.after_ver
@@ -73,19 +73,19 @@ class ReplicationEndpoint:
         page["items"] = [_event_json(stamped) for stamped in events]
         page["points"] = self._points(list(dict.fromkeys(stamped.point_id for stamped in events)))
         page["next_after"] = last if last < page["head_ver"] else None
-        await self._server.flushed()
+        await self._node_actor.flushed()
         return Answer(200, orjson.dumps(page))
 
     async def snapshot(self, query: ReadSnapshot) -> Answer:
         """Return points in their present state, sorted by id."""
         limit = min(query.limit, self._limits.page_size_max)
-        points = self._server.points()
+        points = self._node_actor.points()
         first = bisect_right(points, query.after, key=lambda point: point.id)
         wanted = [point.id for point in points[first : first + limit]]
         page = self._position()
         page["items"] = self._points(wanted)
         page["next_after"] = wanted[-1] if first + limit < len(points) else None
-        await self._server.flushed()
+        await self._node_actor.flushed()
         return Answer(200, orjson.dumps(page))
 
     def attested(self, query: ReadConfirmedPosition) -> Answer:
@@ -99,23 +99,23 @@ class ReplicationEndpoint:
 
     def _position(self) -> Json:
         """Return this node's position: epoch, connection to the broker, journal and points hash."""
-        server, points = self._server, self._server.points()
-        if self._hashed_ver != server.journal.ver:
-            self._hashed_ver = server.journal.ver
+        node_actor, points = self._node_actor, self._node_actor.points()
+        if self._hashed_ver != node_actor.journal.ver:
+            self._hashed_ver = node_actor.journal.ver
             for point in points:
                 self._hash.set(point.id, (point.epoch, point.seq))
         return {
-            "node": server.config.node_id,
-            "epoch": server.epoch,
-            "life": None if self._gossiper is None else self._gossiper.life,
-            "head_ver": server.journal.ver,
+            "node": node_actor.config.node_id,
+            "epoch": node_actor.epoch,
+            "life": None if self._publisher is None else self._publisher.life,
+            "head_ver": node_actor.journal.ver,
             "points_hash": self._hash.text,
             "count": len(points),
         }
 
     def _points(self, ids: list[str]) -> list[Json]:
         now_ms, windows_max = self._clock.now_ms(), self._limits.busy_windows_max
-        found = (self._server.point(point_id) for point_id in ids)
+        found = (self._node_actor.point(point_id) for point_id in ids)
         return [availability_json(point, now_ms, windows_max) for point in found if point is not None]
 
     async def _first(self) -> int:

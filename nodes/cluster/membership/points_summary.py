@@ -12,19 +12,19 @@ from nodes.responses.answer import Witness
 class PointsSummary:
     """How many points this node owns, and a fingerprint of their durable versions."""
 
-    def __init__(self, server: NodeActor, gossiper: GossipPublisher | None) -> None:
-        self._server = server
-        self._gossiper = gossiper
+    def __init__(self, node_actor: NodeActor, publisher: GossipPublisher | None) -> None:
+        self._node_actor = node_actor
+        self._publisher = publisher
         self._hash = PointsHash()
         self._changed: dict[str, Witness] = {}
         """New versions that are not in the hash yet. It is read every few seconds; points change many times a second."""
-        for point in server.points():
+        for point in node_actor.points():
             self._hash.set(point.id, (point.epoch, point.seq))
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Note the new versions of points; trip events change none."""
         for stamped in events:
-            if self._server.point(stamped.point_id) is not None:
+            if self._node_actor.point(stamped.point_id) is not None:
                 self._changed[stamped.point_id] = stamped.epoch, stamped.point_seq
 
     def read(self) -> tuple[int, int, str | None]:
@@ -36,6 +36,10 @@ class PointsSummary:
         for point_id, version in self._changed.items():
             self._hash.set(point_id, version)
         self._changed.clear()
-        gossiper = self._gossiper
-        is_published = gossiper is None or not gossiper.connected or gossiper.is_quiet
-        return len(self._server.actors), self._server.journal.durable_ver, self._hash.text if is_published else None
+        publisher = self._publisher
+        is_published = publisher is None or not publisher.connected or publisher.is_quiet
+        return (
+            len(self._node_actor.actors),
+            self._node_actor.journal.durable_ver,
+            self._hash.text if is_published else None,
+        )

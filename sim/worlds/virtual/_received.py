@@ -80,7 +80,7 @@ class ReceivedLog:
             return None
 
         requests: defaultdict[type, deque[Request]] = defaultdict(lambda: deque(maxlen=_TRIED_MAX))
-        async for item in read_events(node.server, node.store, Principal(Role.DRIVER, _STRANGER), 0, no_more):
+        async for item in read_events(node.actor, node.store, Principal(Role.DRIVER, _STRANGER), 0, no_more):
             self._add_if_rare(b"replay", node.id, _STRANGER, item.data)
             if item.source is not None and (request := _read_of(item.source)) is not None:
                 requests[type(request.action)].append(request)

@@ -106,7 +106,7 @@ class StationWatch:
         station, node = self._station, self._hosts[self._place.node_id].node
         before = self._periods.pop(connector.id, None)
         charge = next((each for each in reversed(station.charges) if each.connector_id == connector.id), None)
-        point = None if node is None else node.server.point(self._place.points[connector.id - 1].id)
+        point = None if node is None else node.actor.point(self._place.points[connector.id - 1].id)
         status = station.status(connector.id)
         is_charging = status is Status.CHARGING
         if charge is None or point is None or not (is_charging or status in (Status.AVAILABLE, Status.RESERVED)):

@@ -42,7 +42,7 @@ async def measure_convergence(hosts: Mapping[str, Host], within_s: float) -> dic
         (host, point.id)
         for owner in hosts.values()
         if owner.node is not None
-        for point in owner.node.server.points()
+        for point in owner.node.actor.points()
         for host in hosts.values()
         if host is not owner
     ]
@@ -69,7 +69,7 @@ async def measure_convergence(hosts: Mapping[str, Host], within_s: float) -> dic
 
 def _is_current(hosts: Mapping[str, Host], host: Host, point_id: str) -> bool:
     owner = hosts[owner_of(point_id)].node
-    point = None if owner is None else owner.server.point(point_id)
+    point = None if owner is None else owner.actor.point(point_id)
     known = None if host.node is None else host.node.point_index.foreign(point_id)
     if point is None or known is None:
         return False

@@ -55,18 +55,18 @@ class Gauges:
     def update(self, point_id: str | None = None) -> None:
         """Read all values, with the mailbox of ``point_id``."""
         node, highest = self._node, self._highest
-        server = node.server
-        actor = None if point_id is None else server.actors.get(point_id)
+        node_actor = node.actor
+        actor = None if point_id is None else node_actor.actors.get(point_id)
         now = (
             0 if actor is None else len(actor.mailbox),
-            server.in_flight,
-            server.journal.depth,
-            len(server.answers),
-            len(server.actors),
+            node_actor.in_flight,
+            node_actor.journal.depth,
+            len(node_actor.idempotency_cache),
+            len(node_actor.actors),
             len(node.view.points),
             len(node.view.nodes),
-            server.answers.keys_known,
-            0 if node.gossiper is None else node.gossiper.backlog,
+            node_actor.idempotency_cache.keys_known,
+            0 if node.publisher is None else node.publisher.backlog,
             len(node.trips.coordinator),
         )
         for at, value in enumerate(now):

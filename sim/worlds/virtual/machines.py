@@ -100,7 +100,7 @@ class Machines:
         """Return a function that tells whether the node on a machine has met a later process than the one on
         ``old``.
         """
-        epoch = old.node.server.epoch if old.node is not None else 0
+        epoch = old.node.actor.epoch if old.node is not None else 0
 
         def knows(machine: str) -> bool:
             host = self.all.get(machine)

@@ -55,7 +55,7 @@ class DirectAdapter:
             answer = await self._node.handle(timed, forwarded_by=forwarded_by)
         except RecargaError as error:
             answer = self._node.dispatcher.error_answer(error)
-        return answer if forwarded_by is None else replaced(answer, epoch=self._node.server.epoch)
+        return answer if forwarded_by is None else replaced(answer, epoch=self._node.actor.epoch)
 
     async def search_points(self, search: PointSearch) -> Answer:
         """See ``NodeAdapter.search_points``."""

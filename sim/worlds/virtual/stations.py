@@ -96,7 +96,7 @@ class VirtualStations:
     async def _register_at(self, host: Host, place: CityStation) -> None:
         node = host.node
         assert node is not None
-        operator = StationOperator(node.stations, node.server, node.clock)
+        operator = StationOperator(node.stations, node.actor, node.clock)
         connectors = {str(number): point.id for number, point in enumerate(place.points, 1)}
         answer = await operator.put(place.id, Registration.ACCEPTED, connectors, None)
         assert answer.status == 200, answer.body

@@ -189,4 +189,4 @@ def _points_seen(host: Host) -> int:
     node = host.node
     if node is None or not host.is_listening:
         return -1
-    return len(node.server.points()) + len(node.view.points)
+    return len(node.actor.points()) + len(node.view.points)

@@ -40,13 +40,13 @@ class Bench:
 
     clock: ManualClock
     store: GatedStore
-    server: NodeActor
+    actor: NodeActor
     durable: list[JournalEvent] = field(default_factory=list)
     failures: list[Exception] = field(default_factory=list)
 
     def ask(self, action: Command | Query, key: str | None = None, **more: object) -> "asyncio.Task[Answer]":
         request = replace(Request(POINT, action, key), **more)  # type: ignore[arg-type]
-        return asyncio.create_task(self.server.handle(request))
+        return asyncio.create_task(self.actor.handle(request))
 
     def reserve(self, minute: int, key: str | None = None, driver: str = "ana") -> "asyncio.Task[Answer]":
         start_ms = self.clock.now_ms() + minute * MINUTE
@@ -58,10 +58,10 @@ def start(clock: ManualClock, disk: Disk | None = None, limits: Limits | None = 
     durable: list[JournalEvent] = []
     failures: list[Exception] = []
     config = NodeConfig("server1", limits=limits or Limits())
-    server = NodeActor(
+    node_actor = NodeActor(
         config, clock, store, on_durable=durable.extend, on_time=lambda _: None, on_failed=failures.append
     )
-    return Bench(clock, store, server, durable, failures)
+    return Bench(clock, store, node_actor, durable, failures)
 
 
 @pytest.fixture
@@ -153,7 +153,7 @@ async def test_an_answer_that_left_memory_is_found_on_disk(evicted: bool) -> Non
     first = await bench.reserve(60, key="k")
     for number in range(8):
         await bench.reserve(600 + 60 * number, key=f"other-{number}")
-    assert (len(bench.server.answers) <= 3) is evicted
+    assert (len(bench.actor.idempotency_cache) <= 3) is evicted
     assert (await bench.reserve(60, key="k")).body == first.body
 
 
@@ -212,7 +212,7 @@ async def test_a_mistake_of_ours_stops_the_node_instead_of_the_point(
 
 async def test_a_full_mailbox_refuses_with_429(bench: Bench) -> None:
     """P10: one hot point must not eat the node's memory."""
-    tasks = [bench.ask(ReadPoint()) for _ in range(bench.server.config.limits.mailbox_capacity + 5)]
+    tasks = [bench.ask(ReadPoint()) for _ in range(bench.actor.config.limits.mailbox_capacity + 5)]
     results = await asyncio.gather(*tasks, return_exceptions=True)
     refused = [result for result in results if isinstance(result, PointBusy)]
     assert len(refused) == 5
@@ -227,7 +227,7 @@ async def test_a_disk_that_is_behind_fills_bounded_queues_and_then_refuses() -> 
     bench.store.hold = True
     tasks = [bench.reserve(60 * n) for n in range(1, 40)]
     await settle()
-    assert bench.server.journal.depth <= 2 * limits.segment_records
+    assert bench.actor.journal.depth <= 2 * limits.segment_records
     refused = [task for task in tasks if task.done()]
     assert refused
     assert all(isinstance(task.exception(), NodeBusy | PointBusy) for task in refused)
@@ -235,7 +235,7 @@ async def test_a_disk_that_is_behind_fills_bounded_queues_and_then_refuses() -> 
     done = await asyncio.gather(*tasks, return_exceptions=True)
     accepted = [answer for answer in done if isinstance(answer, Answer)]
     assert len(accepted) == len(tasks) - len(refused)
-    assert len(bench.server.actors[POINT].point.reservations) == len(accepted)
+    assert len(bench.actor.actors[POINT].point.reservations) == len(accepted)
 
 
 async def test_a_wait_that_expired_and_is_then_given_up_leaves_no_error_behind() -> None:
@@ -277,7 +277,7 @@ async def test_a_command_whose_time_ran_out_in_the_mailbox_never_takes_effect() 
     bench.store.release()
     await asyncio.gather(first, second, return_exceptions=True)
     await settle()
-    assert len(bench.server.actors[POINT].point.reservations) <= 2
+    assert len(bench.actor.actors[POINT].point.reservations) <= 2
 
 
 async def test_a_command_whose_time_ran_out_at_the_disk_has_an_unknown_outcome(bench: Bench) -> None:
@@ -315,7 +315,7 @@ async def test_what_is_over_is_told_from_the_store(bench: Bench) -> None:
     await bench.clock.advance(3600)
     await bench.ask(Meter(str(session["id"]), 5_000))
     await bench.ask(Stop(str(session["id"]), 9_000))
-    assert not bench.server.actors[POINT].point.reservations
+    assert not bench.actor.actors[POINT].point.reservations
     reservation = await body(bench.ask(ReadReservation(str(session["reservation_id"]))))
     assert reservation["status"] == "FULFILLED"
     again = await body(bench.ask(Stop(str(session["id"]), 9_000)))
@@ -349,7 +349,7 @@ async def test_a_no_show_is_released_by_time_alone(bench: Bench) -> None:
     """P8: nobody has to ask for the point to become free."""
     reserved = await body(bench.reserve(10))
     await bench.clock.advance(10 * 60 + 900)
-    assert not bench.server.actors[POINT].point.reservations
+    assert not bench.actor.actors[POINT].point.reservations
     told = await body(bench.ask(ReadReservation(str(reserved["id"]))))
     assert told["status"] == "NO_SHOW"
     assert told["released_ms"] == int(str(reserved["start_ms"])) + 900_000
@@ -357,11 +357,11 @@ async def test_a_no_show_is_released_by_time_alone(bench: Bench) -> None:
 
 async def test_an_idle_node_sets_no_timers(bench: Bench) -> None:
     """No periodic work where nothing can change: virtual time must not crawl through idle nights."""
-    assert len(bench.server.alarms) == 0
+    assert len(bench.actor.timers) == 0
     reserved = await body(bench.reserve(60))
-    assert len(bench.server.alarms) == 1
+    assert len(bench.actor.timers) == 1
     await bench.ask(Cancel(str(reserved["id"])))
-    assert len(bench.server.alarms) == 0
+    assert len(bench.actor.timers) == 0
 
 
 async def test_if_match_acts_only_on_what_was_seen(bench: Bench) -> None:
@@ -379,7 +379,7 @@ async def test_a_draining_node_finishes_what_it_has_and_takes_nothing_new(bench:
     bench.store.hold = True
     under_way = bench.reserve(60)
     await settle()
-    draining = asyncio.create_task(bench.server.drain())
+    draining = asyncio.create_task(bench.actor.drain())
     await settle()
     with pytest.raises(Draining):
         await bench.reserve(120)
@@ -398,8 +398,8 @@ async def test_a_restart_raises_the_epoch_and_keeps_what_was_acknowledged(bench:
     lost = bench.reserve(120)
     await settle()
     again = start(bench.clock, bench.store.disk)
-    assert again.server.epoch == bench.server.epoch + 1
-    assert list(again.server.actors[POINT].point.reservations) == [reserved["id"]]
+    assert again.actor.epoch == bench.actor.epoch + 1
+    assert list(again.actor.actors[POINT].point.reservations) == [reserved["id"]]
     started = await again.ask(StartReservation(str(reserved["id"])))
     assert started.status == 409
     assert started.witness == (2, 2)
@@ -411,9 +411,9 @@ async def test_nobody_is_a_no_show_while_the_node_was_down(bench: Bench) -> None
     for is_down, status in ((False, "NO_SHOW"), (True, "CANCELED")):
         held = str((await body(bench.reserve(60)))["id"])
         await bench.clock.advance(3_660)
-        server = start(bench.clock, bench.store.disk) if is_down else bench
+        asked = start(bench.clock, bench.store.disk) if is_down else bench
         await bench.clock.advance(900)
-        assert (await body(server.ask(ReadReservation(held))))["status"] == status
+        assert (await body(asked.ask(ReadReservation(held))))["status"] == status
 
 
 async def test_reservations_of_one_burst_share_one_commit(bench: Bench) -> None:

@@ -27,12 +27,12 @@ class Bench:
 
     clock: ManualClock
     store: GatedStore
-    server: NodeActor
+    actor: NodeActor
 
     def ask(
         self, action: Command | Query, key: str | None = None, point: str = "server1.a", **more: int
     ) -> "asyncio.Task[Answer]":
-        return asyncio.create_task(self.server.handle(Request(point, action, key, **more)))  # type: ignore[arg-type]
+        return asyncio.create_task(self.actor.handle(Request(point, action, key, **more)))  # type: ignore[arg-type]
 
     def reserve(self, minute: int, key: str, **more: int) -> "asyncio.Task[Answer]":
         start_ms = 1_000_000_000_000 + minute * MINUTE
@@ -40,12 +40,12 @@ class Bench:
 
     @property
     def reservations(self) -> int:
-        return len(self.server.actors["server1.a"].point.reservations)
+        return len(self.actor.actors["server1.a"].point.reservations)
 
 
 def start(clock: ManualClock, disk: Disk | None = None, **limits: int) -> Bench:
     store = GatedStore(disk)
-    server = NodeActor(
+    node_actor = NodeActor(
         NodeConfig("server1", limits=Limits(**limits)),
         clock,
         store,
@@ -53,7 +53,7 @@ def start(clock: ManualClock, disk: Disk | None = None, **limits: int) -> Bench:
         on_time=lambda _: None,
         on_failed=lambda _: None,
     )
-    return Bench(clock, store, server)
+    return Bench(clock, store, node_actor)
 
 
 def test_what_a_cancel_is_known_by_does_not_say_who_may() -> None:
@@ -198,11 +198,11 @@ class Shut:
 async def test_a_mailbox_that_never_empties_does_not_keep_a_server_from_stopping() -> None:
     """P10: every loop has a bound; what nobody has taken up by then takes no effect."""
     bench = await started()
-    mailbox = bench.server.actors["server1.a"].mailbox
+    mailbox = bench.actor.actors["server1.a"].mailbox
     mailbox._backpressure = Shut()
     waiting = bench.reserve(60, "k", timeout_ms=60_000)
     await settle()
-    draining = asyncio.create_task(bench.server.drain())
+    draining = asyncio.create_task(bench.actor.drain())
     await settle()
     await bench.clock.advance(9)
     assert not draining.done()
@@ -219,11 +219,11 @@ async def test_a_drained_server_sets_no_alarm_that_would_ring_into_a_closed_stor
     bench.store.hold = True
     waiting = bench.reserve(60, "k", timeout_ms=60_000)
     await settle()
-    draining = asyncio.create_task(bench.server.drain())
+    draining = asyncio.create_task(bench.actor.drain())
     await bench.clock.advance(11)
-    bench.server.actors["server1.a"].wake()
+    bench.actor.actors["server1.a"].wake()
     bench.store.release()
     await bench.clock.advance(1)
     await draining
     assert (await waiting).status == 201
-    assert len(bench.server.alarms) == 0
+    assert len(bench.actor.timers) == 0

@@ -33,14 +33,14 @@ class Bench:
 
     async def start(self) -> "Bench":
         config = NodeConfig("server1", limits=self.limits, strategy=self.strategy)
-        self.server = NodeActor(
+        self.actor = NodeActor(
             config, self.clock, self.store, on_durable=self.durable.extend, on_time=lambda _: None, on_failed=print
         )
         assert (await self.ask(CreatePoint(PointSpec("A", Location(), 22_000, None, 100)))).status == 201
         return self
 
     def ask(self, action: Command | ReadPoint, key: str | None = None) -> "asyncio.Task[Answer]":
-        return asyncio.create_task(self.server.handle(Request(POINT, action, key)))
+        return asyncio.create_task(self.actor.handle(Request(POINT, action, key)))
 
     def reserve(self, minute: int, driver: str, key: str | None = None) -> "asyncio.Task[Answer]":
         start_ms = self.clock.now_ms() + minute * MINUTE
@@ -103,7 +103,7 @@ async def test_what_is_no_reservation_waits_for_the_lock() -> None:
     await settle()
     changed = bench.ask(ChangePoint(maintenance=True))
     await settle()
-    assert bench.server.points()[0].maintenance is False
+    assert bench.actor.points()[0].maintenance is False
     bench.store.release()
     assert (await first).status == 201
     assert (await changed).status == 200
@@ -130,7 +130,7 @@ async def test_who_was_overtaken_reads_again_and_gets_a_window_that_is_free() ->
     second = bench.reserve(600, "rui")
     await settle()
     assert not second.done()
-    assert len(bench.server.points()[0].reservations) == 1, "it waits for the other's commit"
+    assert len(bench.actor.points()[0].reservations) == 1, "it waits for the other's commit"
     bench.store.release()
     assert [(await each).status for each in (first, second)] == [201, 201]
 

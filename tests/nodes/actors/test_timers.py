@@ -13,13 +13,13 @@ class Bench:
     def __init__(self, burst: int = 100) -> None:
         self.clock = ManualClock(1_000_000)
         self.woken: list[tuple[int, str]] = []
-        self.alarms = PointTimers(self.clock, self.wake, burst=burst)
+        self.point_timers = PointTimers(self.clock, self.wake, burst=burst)
 
     def wake(self, point_id: str) -> None:
         self.woken.append((self.clock.now_ms() - 1_000_000, point_id))
 
     def set(self, point_id: str, due_ms: int | None) -> None:
-        self.alarms.set(point_id, None if due_ms is None else 1_000_000 + due_ms)
+        self.point_timers.set(point_id, None if due_ms is None else 1_000_000 + due_ms)
 
     @property
     def timers(self) -> int:
@@ -34,7 +34,7 @@ async def test_points_are_woken_in_order_of_time_whatever_order_they_were_set_in
     assert bench.timers == 1
     await bench.clock.advance(10)
     assert bench.woken == [(1_000, "a"), (2_000, "b"), (3_000, "c"), (4_000, "d")]
-    assert len(bench.alarms) == 0
+    assert len(bench.point_timers) == 0
     assert bench.timers == 0
 
 
@@ -63,7 +63,7 @@ async def test_a_cancelled_alarm_never_rings_and_can_be_set_again() -> None:
     bench = Bench()
     bench.set("a", 1_000)
     bench.set("a", None)
-    assert len(bench.alarms) == 0
+    assert len(bench.point_timers) == 0
     bench.set("a", 1_000)
     bench.set("b", 1_000)
     bench.set("b", None)
@@ -87,14 +87,14 @@ async def test_a_flood_of_alarms_is_woken_in_bursts() -> None:
     for number in range(10):
         bench.set(f"p{number}", 1_000)
     sizes: list[int] = []
-    ring = bench.alarms._wake_due
+    ring = bench.point_timers._wake_due
 
     def counted() -> None:
         before = len(bench.woken)
         ring()
         sizes.append(len(bench.woken) - before)
 
-    bench.alarms._wake_due = counted  # type: ignore[method-assign]
+    bench.point_timers._wake_due = counted  # type: ignore[method-assign]
     bench.set("first", 1_000 - 1)  # arms a new timer, which calls the counted one
     await bench.clock.advance(2)
     assert len(bench.woken) == 11
@@ -105,7 +105,7 @@ async def test_a_clock_that_rings_early_wakes_nobody_early() -> None:
     """``call_at_ms`` may call before the time, to look again: civil time can jump."""
     bench = Bench()
     bench.set("a", 1_000)
-    bench.alarms._wake_due()
+    bench.point_timers._wake_due()
     assert bench.woken == []
     await bench.clock.advance(2)
     assert bench.woken == [(1_000, "a")]
@@ -115,12 +115,12 @@ async def test_after_stop_nobody_is_woken_any_more() -> None:
     """A stopping node still empties its mailboxes; what they set must not ring into a closed store."""
     bench = Bench()
     bench.set("a", 1_000)
-    bench.alarms.stop()
+    bench.point_timers.stop()
     bench.set("b", 2_000)
     bench.set("a", None)
     await bench.clock.advance(10)
     assert bench.woken == []
-    assert len(bench.alarms) == bench.timers == 0
+    assert len(bench.point_timers) == bench.timers == 0
 
 
 async def test_replacing_an_alarm_for_ever_does_not_grow_memory() -> None:
@@ -129,7 +129,7 @@ async def test_replacing_an_alarm_for_ever_does_not_grow_memory() -> None:
     for number in range(5_000):
         bench.set("a", 1_000_000 + number)
         bench.set("b", None if number % 2 else 2_000_000)
-    assert len(bench.alarms._heap) < 100
+    assert len(bench.point_timers._heap) < 100
     assert bench.timers == 1
 
 

@@ -27,7 +27,7 @@ async def besieged_node(folder: Path) -> AsyncIterator[Client]:
         assert (await client.create()).status == 201
         assert (await client.reserve(24 * 60)).status == 201
         yield client
-        assert client.node.server.journal.failure is None
+        assert client.node.actor.journal.failure is None
         assert len((await client.get(f"/v1/points/{P}/calendar")).body["busy"]) == 1
         assert [point["id"] for point in (await client.get("/v1/points")).body["items"]] == [P]
         assert len((await client.get("/metrics")).body.splitlines()) < 1_000
@@ -60,7 +60,7 @@ class Unchanged:
     """Asserts that nothing is written within the context."""
 
     def __init__(self, node: Client) -> None:
-        self.journal = node.node.server.journal
+        self.journal = node.node.actor.journal
 
     def __enter__(self) -> None:
         self.before = self.journal.ver

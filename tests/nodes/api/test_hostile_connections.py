@@ -75,7 +75,7 @@ async def test_a_request_that_is_cut_off_has_no_effect(node: Client, data: bytes
         else:
             writer.close()
         assert (await node.get("/healthz")).status == 200
-        assert node.node.server.in_flight == 0
+        assert node.node.actor.in_flight == 0
 
 
 async def test_disconnecting_clients_do_not_fill_the_log(node: Client, caplog: pytest.LogCaptureFixture) -> None:
@@ -150,7 +150,7 @@ async def test_the_same_reservation_pipelined_twice_takes_effect_once(tmp_path: 
         answers = [part.partition(b"\r\n\r\n") for part in said.split(b"HTTP/1.1 ")[1:4]]
         assert [head[:3] for head, _, _ in answers] == [b"201"] * 3
         assert len({body for _, _, body in answers}) == 1
-        assert node.node.server.journal.ver == 2
+        assert node.node.actor.journal.ver == 2
 
 
 async def test_an_endless_body_is_refused_at_the_limit(node: Client) -> None:

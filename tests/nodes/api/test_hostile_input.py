@@ -197,8 +197,8 @@ async def test_two_preconditions_are_refused(node: Client) -> None:
 
 async def test_the_key_of_a_read_is_ignored(node: Client) -> None:
     """Otherwise clients that always send one would get an old response, and fill the disk by reading."""
-    records = node.node.server.journal.records
+    records = node.node.actor.journal.records
     headers = {"Idempotency-Key": "on everything"}
     assert (await node.get(f"/v1/points/{P}", headers=headers)).status == 200
     assert (await node.get(f"/v1/points/{P}/calendar", headers=headers)).status == 200
-    assert node.node.server.journal.records == records
+    assert node.node.actor.journal.records == records

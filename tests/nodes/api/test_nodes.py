@@ -183,7 +183,7 @@ async def test_an_old_process_refuses_requests_for_the_new_one(network: Network)
     two = await network.node("server2", one)
     await one.create()
     await eventually(lambda: sees(one, server2="ALIVE"))
-    meant = {"Recarga-Forwarded-By": "server2", "Recarga-Epoch": str(two.node.server.epoch)}
+    meant = {"Recarga-Forwarded-By": "server2", "Recarga-Epoch": str(two.node.actor.epoch)}
     path = "/v1/points/server1.centro-01?fresh=true"
     refused = await one.get(path, headers=meant | {"Recarga-Met-Epoch": "2"})
     assert (refused.status, refused.problem) == (503, "superseded")
@@ -199,7 +199,7 @@ async def test_only_nodes_get_the_epoch_in_responses(network: Network) -> None:
     for path in ("/v1/points/server1.centro-01?fresh=true", "/v1/points/server1.none?fresh=true"):
         assert "Recarga-Epoch" not in (await one.get(path)).headers
         answer = await one.get(path, headers={"Recarga-Forwarded-By": "server2"})
-        assert answer.headers["Recarga-Epoch"] == str(one.node.server.epoch)
+        assert answer.headers["Recarga-Epoch"] == str(one.node.actor.epoch)
 
 
 async def test_a_request_from_a_past_epoch_is_refused(network: Network) -> None:

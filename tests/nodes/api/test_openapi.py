@@ -83,4 +83,4 @@ async def test_the_node_conforms_to_its_document(client: Client, tmp_path: Path)
     )
     output, _ = await process.communicate()
     assert process.returncode == 0, output.decode()[-8_000:]
-    assert client.node.server.journal.failure is None
+    assert client.node.actor.journal.failure is None

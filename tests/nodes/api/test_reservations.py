@@ -201,4 +201,4 @@ async def test_the_clients_timeout_is_observed(client: Client, monkeypatch: pyte
     body = {"point_id": "server1.centro-01", "driver_id": "ana", "start_ms": start_ms, "end_ms": start_ms + 30 * MINUTE}
     late = await client.post("/v1/reservations", body, headers={"Idempotency-Key": "k", "Recarga-Timeout-Ms": "1"})
     assert (late.status, late.problem, late.body["outcome"]) == (504, "deadline-exceeded", "unknown")
-    client.node.server.journal.fail(StoreFailed("disk", "the test ends it"))
+    client.node.actor.journal.fail(StoreFailed("disk", "the test ends it"))

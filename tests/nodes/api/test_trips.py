@@ -40,7 +40,7 @@ class Network:
         for node, point in zip(self.nodes, (FIRST, SECOND), strict=True):
             calendar = (await node.get(f"/v1/points/{point}/calendar")).body
             held += [(point, window[0]) for window in calendar["busy"]]
-            found = node.node.server.point(point)
+            found = node.node.actor.point(point)
             assert found is not None
             assert found.in_doubt == {}, "something stays promised"
         return held

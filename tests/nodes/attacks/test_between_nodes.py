@@ -91,7 +91,7 @@ async def test_a_token_handed_on_is_judged_by_who_owns_the_point(net: Network) -
 @pytest.mark.parametrize("role", ["driver", "operator", "reader", None])
 async def test_messages_of_trips_are_for_nodes(net: Network, role: str | None) -> None:
     """A driver who could prepare, commit or abort would hold windows for ever, or take others'."""
-    before = net.nodes["server1"].server.journal.ver
+    before = net.nodes["server1"].actor.journal.ver
     caller = net.guest() if role is None else net.caller(role, "eve")
     at_ms = net.nodes["server1"].clock.now_ms() + 60 * MINUTE
     trip = {"trip_id": "server2.trip.t1-1", "point_id": "server1.a", "stop": 0}
@@ -105,7 +105,7 @@ async def test_messages_of_trips_are_for_nodes(net: Network, role: str | None) -
     ):
         refused = await caller.send(method, path, body, Idempotency_Key="k")
         assert refused.status == (401 if role is None else 403), (method, path)
-    assert net.nodes["server1"].server.journal.ver == before
+    assert net.nodes["server1"].actor.journal.ver == before
 
 
 async def test_a_replayed_message_of_a_trip_changes_nothing(net: Network) -> None:
@@ -119,7 +119,7 @@ async def test_a_replayed_message_of_a_trip_changes_nothing(net: Network) -> Non
     assert owner_of(trip) == "server2"
     stop = planned.body["stops"][1]
     node = net.caller("node", "server2")
-    epoch = str(server2.server.epoch)
+    epoch = str(server2.actor.epoch)
     prepare = {
         "point_id": "server1.a", "trip_id": trip, "stop": 1, "driver_id": "ana",
         "start_ms": stop["start_ms"], "end_ms": stop["end_ms"], "points": ["server2.a"],
@@ -128,7 +128,7 @@ async def test_a_replayed_message_of_a_trip_changes_nothing(net: Network) -> Non
     mine = net.caller("driver", "ana")
     while (await mine.get(f"/v1/reservations/{stop['id']}")).body["status"] != "RESERVED":
         await asyncio.sleep(0.01)  # its commit is on its way
-    before = server1.server.journal.ver
+    before = server1.actor.journal.ver
     again = await node.send("POST", "/v1/stops", prepare, **sent)
     assert (again.status, again.body["id"]) == (201, stop["id"])
     committed = await node.send(
@@ -145,8 +145,8 @@ async def test_a_replayed_message_of_a_trip_changes_nothing(net: Network) -> Non
     assert aborted.problem == "unknown-reservation"
     old = await node.send("POST", "/v1/stops", prepare, **sent | {"Recarga_Epoch": "0", "Idempotency_Key": "new"})
     assert (old.status, old.problem) == (409, "stale-epoch")
-    await server1.server.flushed()
-    assert server1.server.journal.ver == before
+    await server1.actor.flushed()
+    assert server1.actor.journal.ver == before
     assert (await mine.get(f"/v1/reservations/{stop['id']}")).body["status"] == "RESERVED"
 
 
@@ -208,7 +208,7 @@ async def test_a_node_reserves_for_nobody_on_its_own(net: Network) -> None:
 async def test_nothing_is_promised_to_who_could_not_be_asked(net: Network) -> None:
     """A stop is held until its coordinator says what became of it: one that nobody knows would hold it for ever."""
     server1 = net.nodes["server1"]
-    before, at_ms = server1.server.journal.ver, server1.clock.now_ms() + 6_000 * MINUTE
+    before, at_ms = server1.actor.journal.ver, server1.clock.now_ms() + 6_000 * MINUTE
     prepare = {
         "point_id": "server1.a", "trip_id": "server9.trip.t1-1", "stop": 0, "driver_id": "zed",
         "start_ms": at_ms, "end_ms": at_ms + 30 * MINUTE,
@@ -218,4 +218,4 @@ async def test_nothing_is_promised_to_who_could_not_be_asked(net: Network) -> No
             "POST", "/v1/stops", prepare, Idempotency_Key="server9.trip.t1-1/0.0", **claims
         )
         assert (refused.status, refused.problem) == (404, "unknown-node")
-    assert server1.server.journal.ver == before
+    assert server1.actor.journal.ver == before

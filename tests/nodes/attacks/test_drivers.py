@@ -251,10 +251,10 @@ OPERATORS_CALLS = [
 @pytest.mark.parametrize(("method", "path", "body"), OPERATORS_CALLS, ids=lambda part: str(part)[:40])
 async def test_a_driver_is_no_operator_and_no_node(net: Network, method: str, path: str, body: object) -> None:
     """403, and nothing was done."""
-    before = {name: node.server.journal.ver for name, node in net.nodes.items()}
+    before = {name: node.actor.journal.ver for name, node in net.nodes.items()}
     refused = await net.caller("driver", "eve").send(method, path, body)
     assert (refused.status, refused.problem, refused.body["outcome"]) == (403, "forbidden", "none")
-    assert {name: node.server.journal.ver for name, node in net.nodes.items()} == before
+    assert {name: node.actor.journal.ver for name, node in net.nodes.items()} == before
 
 
 async def test_what_everybody_may_watch_names_no_driver(net: Network) -> None:

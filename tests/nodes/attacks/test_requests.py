@@ -29,7 +29,7 @@ async def net(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Network
 @pytest.mark.parametrize("role", ["driver", "operator", None])
 async def test_ten_megabytes_are_no_request(net: Network, told: bool, role: str | None) -> None:
     """413, or 401 before that; nothing is kept, and nothing is done."""
-    before = net.nodes["server1"].server.journal.ver
+    before = net.nodes["server1"].actor.journal.ver
     headers = {"Content-Type": "application/json", "Idempotency-Key": "k"}
     headers |= {} if role is None else net.ring.bearer(role)
 
@@ -45,7 +45,7 @@ async def test_ten_megabytes_are_no_request(net: Network, told: bool, role: str 
                 assert response.status == 413 or role is None or path in ("/v1/points", "/reservar")
         except (aiohttp.ClientOSError, aiohttp.ServerDisconnectedError):
             pass  # it closed the connection while we were still talking
-    assert net.nodes["server1"].server.journal.ver == before
+    assert net.nodes["server1"].actor.journal.ver == before
 
 
 PATHS = [

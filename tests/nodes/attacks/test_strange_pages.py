@@ -53,21 +53,21 @@ async def ask(url: str, method: str, path: str, headers: dict[str, str], data: A
 async def test_an_open_seed_contract_is_not_open_to_every_web_page(net: Network, headers: dict[str, str]) -> None:
     """A form of any page the operator looks at could create points and reserve: no browser asks before it sends one."""
     server1 = net.nodes["server1"]
-    before = server1.server.journal.ver
+    before = server1.actor.journal.ver
     assert (await ask(server1.url, "POST", CREATE.format("Mal"), headers))[0] == 403
     plain = {"Content-Type": "text/plain", **headers}
     wish = '{"server_id": "server1", "nome_posto": "Centro 1", "nome_cliente": "Eva"}'
     assert (await ask(server1.url, "POST", "/reservar", plain, wish))[0] == 403
     token = f'{{"token": "{net.ring.token()}"}}'
     assert (await ask(server1.url, "POST", "/v1/session", plain, token))[0] == 403, "nor is anybody signed in unasked"
-    assert server1.server.journal.ver == before
+    assert server1.actor.journal.ver == before
     assert (await ask(server1.url, "GET", "/", headers))[0] == 200, "what it reads its browser keeps from it"
 
 
 @pytest.mark.parametrize("headers", STRANGE, ids=str)
 async def test_a_node_without_keys_is_not_there_for_web_pages(alone: Client, headers: dict[str, str]) -> None:
     """It listens on this machine only; but so does this machine's browser ask."""
-    before = alone.node.server.journal.ver
+    before = alone.node.actor.journal.ver
     for path, sent, body in (
         (CREATE.format("Mal"), {}, None),
         ("/v1/points", {"Content-Type": "text/plain"}, '{"id": "x"}'),
@@ -76,7 +76,7 @@ async def test_a_node_without_keys_is_not_there_for_web_pages(alone: Client, hea
         status, said = await ask(alone.url, "POST", path, {**headers, **sent}, body)
         assert status == 403, (path, said)
         assert "urn:recarga:problem:forbidden" in said
-    assert alone.node.server.journal.ver == before
+    assert alone.node.actor.journal.ver == before
 
 
 async def test_our_own_pages_and_everybody_who_is_no_page_go_on(net: Network, alone: Client) -> None:

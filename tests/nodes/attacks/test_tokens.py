@@ -106,7 +106,7 @@ async def test_a_token_that_does_not_count_opens_nothing(net: Network, make: Cal
         assert (refused.status, refused.problem) == (401, "unauthenticated"), (method, path)
         assert refused.headers["WWW-Authenticate"].startswith("Bearer")
         assert len(token) < 10 or token not in orjson.dumps(refused.body).decode()
-    assert net.nodes["server1"].server.point("server1.b") is None
+    assert net.nodes["server1"].actor.point("server1.b") is None
 
 
 async def test_without_a_token_only_health_and_pages_are_told(net: Network) -> None:

@@ -50,7 +50,7 @@ def check_same_alarm(recorded: RecordedPoint, model: NaiveState, now_ms: int) ->
     Out of service, a window's start changes nothing that can be seen, nor does the border between a promise and the window
     next to it; being woken there is harmless.
     """
-    alarm_ms, change_ms = recorded.point.next_alarm_ms(now_ms), model.next_change_ms(now_ms)
+    alarm_ms, change_ms = recorded.point.next_timer_ms(now_ms), model.next_change_ms(now_ms)
     if alarm_ms != change_ms:
         assert model.out_of_service() or model.promised()
         assert alarm_ms is not None and change_ms is not None and now_ms < alarm_ms < change_ms

@@ -79,7 +79,7 @@ def check_alarm(recorded: RecordedPoint, clock_ms: int) -> None:
     """After ticking, nothing changes by time alone before the alarm; where there is none, nothing ever does."""
     point = recorded.point
     now_ms = point_time_ms(point, clock_ms)
-    alarm_ms = point.next_alarm_ms(now_ms)
+    alarm_ms = point.next_timer_ms(now_ms)
     if point.seq == 0:
         assert alarm_ms is None
         assert decide(point, Tick(), now_ms) == UnknownPoint(point.id)

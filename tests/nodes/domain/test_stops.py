@@ -180,13 +180,13 @@ def test_the_alarm_of_a_promise_follows_its_window_and_then_is_still() -> None:
     """The feed tells when it begins and ends; then nothing but a decision can change the point."""
     point = new_point(spec(no_show_s=900))
     promised(point, 10, 40)
-    assert point.point.next_alarm_ms(at(0)) == at(10)
-    assert point.point.next_alarm_ms(at(10)) == at(40)
+    assert point.point.next_timer_ms(at(0)) == at(10)
+    assert point.point.next_timer_ms(at(10)) == at(40)
     assert point.point.status(at(40) - 1) is PointStatus.RESERVED
     assert point.point.status(at(40)) is PointStatus.AVAILABLE
-    assert point.point.next_alarm_ms(at(40)) is None
+    assert point.point.next_timer_ms(at(40)) is None
     accepted(point, ReportFault("no voltage"), at(1))
-    assert point.point.next_alarm_ms(at(1)) is None
+    assert point.point.next_timer_ms(at(1)) is None
 
 
 def test_the_alarm_is_the_earlier_of_a_promises_and_a_deadline() -> None:
@@ -194,7 +194,7 @@ def test_the_alarm_is_the_earlier_of_a_promises_and_a_deadline() -> None:
     point = new_point(spec(no_show_s=900))
     promised(point, 10, 40)
     reserved(point, at(50), at(80), at(0), driver="bia")
-    assert [point.point.next_alarm_ms(at(minutes)) for minutes in (0, 10, 40, 50)] == [at(10), at(40), at(50), at(65)]
+    assert [point.point.next_timer_ms(at(minutes)) for minutes in (0, 10, 40, 50)] == [at(10), at(40), at(50), at(65)]
 
 
 def test_a_promise_is_neither_cancelled_nor_started() -> None:

@@ -202,24 +202,24 @@ def test_at_the_end_of_the_lengthened_time_it_is_too_late_to_stop() -> None:
 def test_the_alarm_follows_a_reservation_from_its_start_to_its_deadline() -> None:
     """The actor sleeps until the alarm: one that is late leaves the feed wrong and the point blocked."""
     point = new_point(spec(no_show_s=900))
-    assert point.point.next_alarm_ms(at(0)) is None
+    assert point.point.next_timer_ms(at(0)) is None
     reserved(point, at(10), at(60), at(0))
-    assert point.point.next_alarm_ms(at(0)) == at(10)
-    assert point.point.next_alarm_ms(at(10) - 1) == at(10)
-    assert point.point.next_alarm_ms(at(10)) == at(25)
+    assert point.point.next_timer_ms(at(0)) == at(10)
+    assert point.point.next_timer_ms(at(10) - 1) == at(10)
+    assert point.point.next_timer_ms(at(10)) == at(25)
     point.settle(at(25))
-    assert point.point.next_alarm_ms(at(25)) is None
+    assert point.point.next_timer_ms(at(25)) is None
 
 
 def test_the_alarm_follows_a_session_to_its_end_and_through_the_lengthening() -> None:
     """A session whose alarm is lost would block the point for ever."""
     point = new_point(spec(late_stop_s=600))
     plugged_in(point, at(0), at(30))
-    assert point.point.next_alarm_ms(at(0)) == at(30)
+    assert point.point.next_timer_ms(at(0)) == at(30)
     point.settle(at(30))
-    assert point.point.next_alarm_ms(at(30)) == at(40)
+    assert point.point.next_timer_ms(at(30)) == at(40)
     point.settle(at(40))
-    assert point.point.next_alarm_ms(at(40)) is None
+    assert point.point.next_timer_ms(at(40)) is None
 
 
 @pytest.mark.parametrize("command", [ChangePoint(maintenance=True), ReportFault("no voltage")])
@@ -229,13 +229,13 @@ def test_the_alarm_of_a_point_out_of_service_waits_for_what_will_change(command:
     reserved(point, at(10), at(60), at(0))
     accepted(point, command, at(1))
     assert point.point.status(at(10) - 1) is point.point.status(at(10))
-    assert point.point.next_alarm_ms(at(1)) == at(25)
+    assert point.point.next_timer_ms(at(1)) == at(25)
 
 
 def test_a_point_that_was_not_created_has_nothing_to_wait_for() -> None:
     """Points are read from a file at start; one that is not there yet must not wake its actor."""
     point = new_point()
-    assert point.point.next_alarm_ms(at(0)) is None
+    assert point.point.next_timer_ms(at(0)) is None
     assert accepted(point, Tick(), at(0)) == []
 
 

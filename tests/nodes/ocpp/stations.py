@@ -37,7 +37,7 @@ class Site:
 
     async def ask(self, method: str, path: str, status: int = 200, /, **body: Any) -> Any:
         """Send a request, and return the response, which must have that status."""
-        key = {"Idempotency-Key": f"{self.node.server.epoch}-{next(self._keys)}"}
+        key = {"Idempotency-Key": f"{self.node.actor.epoch}-{next(self._keys)}"}
         reply = await self._client.send(method, path, body or None, headers=key)
         assert reply.status == status, reply.body
         return reply.body

@@ -156,7 +156,7 @@ def test_what_was_under_way_at_the_upgrade_ends_right_and_nothing_new_starts(tmp
         box, other = Box(place, Version.V1_6, "CP1"), Box(place, Version.V1_6, "CP2")
         box.connect()
         other.connect()
-        box.transaction = int(place.node.server.point(POINT).session.transaction_id)
+        box.transaction = int(place.node.actor.point(POINT).session.transaction_id)
         await box.end(2_000)
         assert await bill(place, box) == ("bia", 1_000)
         assert await box.begin(old_tag("caio"), connector=2) == "Accepted"

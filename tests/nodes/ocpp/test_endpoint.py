@@ -219,13 +219,13 @@ async def test_a_flood_of_boots_writes_nothing(place: Site) -> None:
     async with connected(place.url) as station:
         await station.boot()
         async with asyncio.timeout(30):  # the points' states follow in the background
-            while any(point.station_state is not None for point in place.node.server.points()):
+            while any(point.station_state is not None for point in place.node.actor.points()):
                 await station.boot()
-        await place.node.server.flushed()
-        before = place.node.server.journal.records
+        await place.node.actor.flushed()
+        before = place.node.actor.journal.records
         for _ in range(200):
             await station.boot()
-        assert place.node.server.journal.records == before
+        assert place.node.actor.journal.records == before
 
 
 async def test_http_and_websockets_share_the_port(place: Site) -> None:

@@ -232,7 +232,7 @@ async def test_a_station_that_refuses_to_start_ends_the_session(place: Site) -> 
         await station.boot()
         await place.ask("POST", f"/v1/points/{POINTS[0]}/start", 201, driver_id="ana")
         await station.heard("RemoteStartTransaction")
-        point = place.node.server.point(POINTS[0])
+        point = place.node.actor.point(POINTS[0])
         await until(lambda: point.session is None)
     assert point.ended_session.reason == "station"
 
@@ -310,7 +310,7 @@ async def test_a_start_by_app_that_nobody_uses_ends_also_after_a_restart(
             await station.heard("RemoteStartTransaction")
     monkeypatch.setattr(gateway, "PLUG_IN_S", 0.1)
     async with site(tmp_path) as place:
-        await until(lambda: place.node.server.point(POINTS[0]).session is None)
+        await until(lambda: place.node.actor.point(POINTS[0]).session is None)
 
 
 async def test_a_driver_who_charges_may_start_another_car_by_app(place: Site) -> None:
@@ -422,7 +422,7 @@ async def test_a_refused_transaction_without_an_end_is_closed_later(place: Site)
         assert (await place.sessions("ana"))[0]["stop_reason"] is None
         await start(station, "TAG2")
         assert (await place.sessions("ana"))[0]["stop_reason"] == "DeAuthorized"
-        assert len(place.node.server.point(POINTS[0]).open_sessions) == 1
+        assert len(place.node.actor.point(POINTS[0]).open_sessions) == 1
 
 
 async def test_a_charge_whose_start_is_unknown_is_billed_at_the_connector_of_its_readings(place: Site) -> None:

@@ -190,7 +190,7 @@ async def test_a_bill_that_ended_here_after_its_stop_takes_nothing_of_the_next_c
     first = await garage.start("ANA1", 20_000)
     stopped, started, sampled = [await garage.later() for _ in range(3)]
     await garage.later()
-    session = garage.place.node.server.point(POINT).session
+    session = garage.place.node.actor.point(POINT).session
     await garage.place.ask(Stop(session.id, None, "ana"))
     await garage.box.call("StopTransaction", transactionId=first, meterStop=21_000, timestamp=stopped)
     await garage.box.call("StartTransaction", connectorId=1, idTag="BIA1", meterStart=21_000, timestamp=started)
@@ -431,7 +431,7 @@ async def test_a_remote_stop_has_the_stations_id_only_if_no_other_charge_may_hav
     await garage.start("BIA1", 83_000, 2)
     if other_name is not None:
         await garage.sample(other_name, 84_000, 2)
-    await garage.place.ask(Stop(garage.place.node.server.point(POINT).session.id, None, "ana"))
+    await garage.place.ask(Stop(garage.place.node.actor.point(POINT).session.id, None, "ana"))
     await garage.later()
     assert ({"transactionId": 7} in garage.box.heard("RemoteStopTransaction")) is is_used
 

@@ -193,13 +193,13 @@ def test_searches_offer_such_points_only_for_later(tmp_path: Path) -> None:
 def test_a_flapping_connector_writes_little_and_is_never_wrongly_free(tmp_path: Path) -> None:
     async def story(place: VirtualSite) -> None:
         box = await place.box()
-        before = place.node.server.journal.ver
+        before = place.node.actor.journal.ver
         for _ in range(300):
             await box.shows("Preparing")
             assert await state(place) == OCCUPIED
             await box.shows("Available")
             await sleep(0.3)
-        assert place.node.server.journal.ver - before <= 10 + 2 + 300 // 30
+        assert place.node.actor.journal.ver - before <= 10 + 2 + 300 // 30
         await sleep(61)
         assert await state(place) == FREE
 

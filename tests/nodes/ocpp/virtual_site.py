@@ -55,8 +55,8 @@ class VirtualSite:
     async def start(self) -> None:
         store = VirtualStore(self._disk)
         self.node = Node(NodeConfig("server1"), self.clock, store, None, _NoPeers(), url="http://server1")
-        self.operator = StationOperator(self.node.stations, self.node.server, self.clock)
-        is_new = not self.node.server.points()
+        self.operator = StationOperator(self.node.stations, self.node.actor, self.clock)
+        is_new = not self.node.actor.points()
         await self.node.enter((f"p{n}", PointSpec("Centro", Location(), 22_000, None, 1_000)) for n in (1, 2, 3))
         await self.node.start()
         if is_new:

@@ -30,7 +30,7 @@ class Bench:
 
     def __init__(self) -> None:
         self.clock = ManualClock(NOW)
-        self.server = NodeActor(
+        self.actor = NodeActor(
             NodeConfig("server1"),
             self.clock,
             GatedStore(),
@@ -39,12 +39,12 @@ class Bench:
             on_failed=lambda _: None,
         )
         self.view = View("server1", "recarga", Limits())
-        self.point_index = PointIndex(self.server, self.view, self.clock)
+        self.point_index = PointIndex(self.actor, self.view, self.clock)
         self.point_index.connected = True
 
     async def own(self, slug: str, *more: Any, **change: Any) -> None:
         for action in (CreatePoint(replace(SPEC, **change)), *more):
-            assert (await self.server.handle(Request(f"server1.{slug}", action))).status < 300
+            assert (await self.actor.handle(Request(f"server1.{slug}", action))).status < 300
 
     def foreign(self, point_id: str, **change: Any) -> None:
         self.become(point_id.partition(".")[0], NodeState.ALIVE)

@@ -146,7 +146,7 @@ async def test_what_was_confirmed_stands_when_the_coordinator_dies(world: TripWo
     assert coordinator.node is not None
     runs = coordinator.node.trips.coordinator
     await world.eventually(lambda: len(runs) == 1)
-    journal = coordinator.node.server.journal
+    journal = coordinator.node.actor.journal
     while not any(run.trip.stops for run in runs._trip_store.runs.values()):
         await asyncio.sleep(0.0005)
     await journal.flushed()

@@ -42,7 +42,7 @@ class TripWorld:
         """Return a point as its owner has it in memory."""
         host = self.small.world.hosts[point_id.partition(".")[0]]
         assert host.node is not None
-        point = host.node.server.point(point_id)
+        point = host.node.actor.point(point_id)
         assert point is not None
         return point
 

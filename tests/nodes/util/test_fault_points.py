@@ -51,7 +51,7 @@ class Bench:
     def __init__(self, odd: Buggify | None, limits: Limits | None = None) -> None:
         self.clock, self.store = ManualClock(), GatedStore()
         self.durable: list[JournalEvent] = []
-        self.server = NodeActor(
+        self.actor = NodeActor(
             NodeConfig("server1", limits=limits or Limits()),
             self.clock,
             self.store,
@@ -62,11 +62,11 @@ class Bench:
         )
 
     async def create(self) -> Answer:
-        return await self.server.handle(Request(POINT, CreatePoint(SPEC)))
+        return await self.actor.handle(Request(POINT, CreatePoint(SPEC)))
 
     def reserve(self, minute: int, key: str | None = None) -> Awaitable[Answer]:
         start_ms = 1_000_000_000_000 + minute * MINUTE
-        return self.server.handle(Request(POINT, Reserve("ana", start_ms, start_ms + 30 * MINUTE), key))
+        return self.actor.handle(Request(POINT, Reserve("ana", start_ms, start_ms + 30 * MINUTE), key))
 
 
 def test_the_places_in_the_list_are_those_in_the_code() -> None:
@@ -104,7 +104,7 @@ async def test_what_refuses_for_no_reason_has_no_effect_and_can_be_tried_again(
     odd.left = 4  # a request is looked up four times
     with pytest.raises(error):
         await bench.reserve(60, "key")
-    await bench.server.flushed()
+    await bench.actor.flushed()
     assert len(bench.durable) == events
     odd.left = 0
     assert (await bench.reserve(60, "key")).status == 201
@@ -128,7 +128,7 @@ async def test_slow_ways_come_to_the_same_answers(place: str) -> None:
         answers = await asyncio.gather(*(bench.reserve(60 * number, f"key-{number}") for number in range(1, 6)))
         again = await asyncio.gather(*(bench.reserve(60 * number, f"key-{number}") for number in range(1, 6)))
         assert again == answers
-        read = await bench.server.handle(Request(POINT, ReadPoint()))
+        read = await bench.actor.handle(Request(POINT, ReadPoint()))
         told.append([(answer.status, answer.body, answer.witness) for answer in (*answers, read)])
         assert odd is None or odd.asked
     assert told[0] == told[1]
@@ -140,7 +140,7 @@ async def test_answers_that_are_forgotten_at_once_are_in_the_store() -> None:
     await bench.create()
     await bench.reserve(60, "a")
     await bench.reserve(120, "b")
-    assert len(bench.server.answers) == 1
+    assert len(bench.actor.answers) == 1
     assert (await bench.reserve(60, "a")).status == 201
     assert (await bench.reserve(180, "a")).status == 422
 
@@ -172,8 +172,8 @@ async def test_an_alarm_that_is_off_still_wakes(place: str, off_s: float) -> Non
     """Early: it looks at the clock and sleeps again; late: by a second and no more."""
     clock, woken = ManualClock(), []
     due_ms = clock.now_ms() + 5_000
-    alarms = PointTimers(clock, lambda point: woken.append((point, clock.now_ms())), burst=8, buggify=Odd(place))
-    alarms.set("a", due_ms)
+    timers = PointTimers(clock, lambda point: woken.append((point, clock.now_ms())), burst=8, buggify=Odd(place))
+    timers.set("a", due_ms)
     await clock.advance(20)
     assert woken == [("a", due_ms + int(off_s * 1000))]
 
@@ -226,8 +226,8 @@ async def test_gossip_that_is_late_or_repeats_itself_tells_everything_in_the_end
     assert "recarga/recarga/server1/digest" in bus.topics
     missing = {"gossip.skip": f"pontos/{POINT}/disponibilidade", "gossip.no_digest": "recarga/recarga/server1/digest"}
     assert missing.get(place) not in begun
-    assert node.gossiper is not None
-    assert node.gossiper.is_quiet
+    assert node.publisher is not None
+    assert node.publisher.is_quiet
     stopping = asyncio.create_task(node.stop())
     await clock.advance(1)
     await stopping
@@ -257,7 +257,7 @@ async def test_a_points_file_is_entered_however_busy_the_node_seems(place: str) 
 async def test_live_nobody_is_asked() -> None:
     """No cost and no effect: what is marked is not even called."""
     node, _ = node_with(never, Deaf(), Echo())
-    server = node.server
-    parts = (node.dispatcher, server, server.journal, server.answers, server.alarms, node.gossiper)
+    server = node.actor
+    parts = (node.dispatcher, server, server.journal, server.answers, server.timers, node.publisher)
     assert all(part._buggify is None for part in parts if part is not None)
     assert server._context.backpressure is server.journal

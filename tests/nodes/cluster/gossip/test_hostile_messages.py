@@ -210,7 +210,7 @@ def test_a_digest_may_arrive_before_the_birth_and_an_older_one_is_ignored() -> N
 
 async def test_points_can_be_listed_after_any_message() -> None:
     """One invalid message must not turn everybody's ``GET /v1/points`` into a 500."""
-    server = NodeActor(
+    node_actor = NodeActor(
         NodeConfig("server1"), ManualClock(NOW), GatedStore(), on_durable=print, on_time=print, on_failed=print
     )
     for place, values in (
@@ -221,7 +221,7 @@ async def test_points_can_be_listed_after_any_message() -> None:
         for value in values:
             seen = view()
             seen.hear(changed(lawful()["availability"], place, value), OWN, NOW)
-            items, _ = PointIndex(server, seen, ManualClock(NOW)).page(Filters(), "", 10)
+            items, _ = PointIndex(node_actor, seen, ManualClock(NOW)).page(Filters(), "", 10)
             assert orjson.dumps(items)
 
 

@@ -208,19 +208,19 @@ async def test_the_number_of_messages_does_not_depend_on_the_number_of_requests(
     """A hundred requests about one point within an interval cause a few messages."""
     node = await network.node("server1")
     await node.create("a")
-    gossiper = node.node.gossiper
-    assert gossiper is not None
+    publisher = node.node.publisher
+    assert publisher is not None
 
     async def has_published() -> bool:
-        return gossiper.connected and gossiper.is_quiet
+        return publisher.connected and publisher.is_quiet
 
     await eventually(has_published)
-    before, started_s = gossiper.published, time.monotonic()
+    before, started_s = publisher.published, time.monotonic()
     await asyncio.gather(*(node.reserve(60 * n, 30, point_id="server1.a") for n in range(1, 101)))
     await eventually(has_published)
     flushes = 2 + (time.monotonic() - started_s) * 1000 / LIMITS.gossip_flush_ms
-    assert 2 <= gossiper.published - before <= 3 * flushes
-    assert gossiper.published - before < 200
+    assert 2 <= publisher.published - before <= 3 * flushes
+    assert publisher.published - before < 200
 
 
 async def test_hostile_messages_are_counted(network: Network) -> None:

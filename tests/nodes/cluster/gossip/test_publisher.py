@@ -54,7 +54,7 @@ def gossiper_with(
 ) -> GossipPublisher:
     """Return the publisher of a node that has no points yet."""
     clock = clock or ManualClock()
-    server = NodeActor(
+    node_actor = NodeActor(
         NodeConfig("server1"),
         clock,
         GatedStore(),
@@ -62,27 +62,27 @@ def gossiper_with(
         on_time=print,
         on_failed=print,
     )
-    publisher = GossipPublisher(server, "recarga", "http://server1", clock, bus, limits or Limits())  # type: ignore[arg-type] # of Broken
+    publisher = GossipPublisher(node_actor, "recarga", "http://server1", clock, bus, limits or Limits())  # type: ignore[arg-type] # of Broken
     return publisher
 
 
 @pytest.fixture
-async def gossiper() -> GossipPublisher:
+async def publisher() -> GossipPublisher:
     return gossiper_with(Broken())
 
 
 async def test_a_publisher_that_was_never_started_can_republish(
-    gossiper: GossipPublisher,
+    publisher: GossipPublisher,
 ) -> None:
     """A forked node never starts it, but learns from pings that it was removed, which calls ``republish``."""
-    gossiper.republish()
-    assert gossiper.is_quiet
+    publisher.republish()
+    assert publisher.is_quiet
 
 
-async def test_a_failed_deletion_of_retained_messages_is_reported(gossiper: GossipPublisher) -> None:
+async def test_a_failed_deletion_of_retained_messages_is_reported(publisher: GossipPublisher) -> None:
     """Operators are told whether any are left."""
-    assert not await gossiper.clear("server2", ["server2.a"])
-    assert gossiper.failed == 1
+    assert not await publisher.clear("server2", ["server2.a"])
+    assert publisher.failed == 1
 
 
 @pytest.mark.parametrize("forbidden", [(), ("pontos/server2.b/disponibilidade",), ("recarga/recarga/server2/death",)])
@@ -100,7 +100,7 @@ async def test_a_busy_point_is_public_once_a_second_and_ends_with_its_last_state
     bus, clock = Taking(), ManualClock()
     node = gossiper_with(bus, clock=clock)
     for point_id in ("server1.busy", "server1.quiet"):
-        await node._server.handle(Request(point_id, CreatePoint(PointSpec("P", Location(), 22_000, None, 100))))
+        await node._node_actor.handle(Request(point_id, CreatePoint(PointSpec("P", Location(), 22_000, None, 100))))
     node.start()
     node.on_connected()
     await clock.advance(0)
@@ -111,9 +111,9 @@ async def test_a_busy_point_is_public_once_a_second_and_ends_with_its_last_state
 
     for number in range(1, 51):  # 20 a second
         start_ms = begin_ms + number * 3_600_000
-        await node._server.handle(Request("server1.busy", Reserve("ana", start_ms, start_ms + 1_800_000)))
+        await node._node_actor.handle(Request("server1.busy", Reserve("ana", start_ms, start_ms + 1_800_000)))
         if number == 30:
-            await node._server.handle(Request("server1.quiet", Reserve("ana", start_ms, start_ms + 1_800_000)))
+            await node._node_actor.handle(Request("server1.quiet", Reserve("ana", start_ms, start_ms + 1_800_000)))
         await clock.advance(0.05)
     await clock.advance(5)
 
@@ -147,7 +147,9 @@ async def test_busy_points_take_turns_in_messages_that_nodes_accept() -> None:
     node = gossiper_with(bus, clock=clock)
     ids = [f"server1.p{number}" for number in range(80)]
     for point_id in ids:
-        await node._server.handle(Request(point_id, CreatePoint(PointSpec("P" * 30, Location(), 22_000, None, 100))))
+        await node._node_actor.handle(
+            Request(point_id, CreatePoint(PointSpec("P" * 30, Location(), 22_000, None, 100)))
+        )
     node.start()
     node.on_connected()
     await clock.advance(0.1)
@@ -157,7 +159,7 @@ async def test_busy_points_take_turns_in_messages_that_nodes_accept() -> None:
     for number in range(1, 40):
         start_ms = begin_ms + number * 3_600_000
         for point_id in ids:
-            await node._server.handle(Request(point_id, Reserve("ana", start_ms, start_ms + 1_800_000)))
+            await node._node_actor.handle(Request(point_id, Reserve("ana", start_ms, start_ms + 1_800_000)))
     await clock.advance(0.8)
     for_nodes = [each for each in messages if each.topic == "recarga/recarga/server1/points"]
     told = [point["id"] for each in for_nodes for point in orjson.loads(each.payload)["data"]["points"]]
@@ -176,12 +178,12 @@ async def test_what_waits_for_its_turn_is_sent_when_the_node_stops() -> None:
     topics: list[str] = []
     bus.hears = topics.append
     node = gossiper_with(bus, clock=clock)
-    await node._server.handle(Request("server1.a", CreatePoint(PointSpec("P", Location(), 22_000, None, 100))))
+    await node._node_actor.handle(Request("server1.a", CreatePoint(PointSpec("P", Location(), 22_000, None, 100))))
     node.start()
     node.on_connected()
     await clock.advance(0.2)
     start_ms = clock.now_ms() + 3_600_000
-    await node._server.handle(Request("server1.a", Reserve("ana", start_ms, start_ms + 1_800_000)))
+    await node._node_actor.handle(Request("server1.a", Reserve("ana", start_ms, start_ms + 1_800_000)))
     await clock.advance(0.2)
     assert "pontos/server1.a/reserva" not in topics
     stopping = asyncio.ensure_future(node.stop())

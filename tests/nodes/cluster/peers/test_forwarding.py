@@ -23,8 +23,8 @@ FAR = {"point_id": "server2.a"}
 async def node_before(url: str, folder: Path, limits: Limits | None = None) -> AsyncIterator[Client]:
     async with running_node(folder, "server1", limits=limits, peers={"server2": url}) as client:
         yield client
-        assert client.node.server.journal.ver == 0, "the request was another node's; nothing of it belongs here"
-        assert client.node.server.in_flight == 0
+        assert client.node.actor.journal.ver == 0, "the request was another node's; nothing of it belongs here"
+        assert client.node.actor.in_flight == 0
 
 
 def is_problem(reply: Reply, status: int, slug: str, outcome: str) -> None:
@@ -128,18 +128,18 @@ async def test_a_full_or_stopping_owners_response_is_passed_on(tmp_path: Path) -
     """Its breaker stays closed, because it responds."""
     async with running_node(tmp_path, "server2") as owner, node_before(owner.url, tmp_path) as node:
         await owner.create("a")
-        server = owner.node.server
+        node_actor = owner.node.actor
         for attribute, value, slug in (
-            ("in_flight", server.config.limits.requests_max, "node-busy"),
+            ("in_flight", node_actor.config.limits.requests_max, "node-busy"),
             ("draining", True, "draining"),
         ):
-            before = getattr(server, attribute)
-            setattr(server, attribute, value)
+            before = getattr(node_actor, attribute)
+            setattr(node_actor, attribute, value)
             for _ in range(2 * Limits().breaker_failures):
                 reply, own = await node.reserve(**FAR), await owner.reserve(**FAR)
                 assert (reply.status, reply.problem, reply.body) == (503, slug, own.body)
                 assert reply.headers["Retry-After"] == own.headers["Retry-After"]
-            setattr(server, attribute, before)
+            setattr(node_actor, attribute, before)
         assert (await node.reserve(**FAR)).status == 201
 
 
@@ -224,9 +224,9 @@ async def test_nodes_that_take_each_other_for_the_owner_forward_once(tmp_path: P
         two.node.view.configure("server9", one.url)
         reply = await one.reserve(point_id="server9.a")
         assert (reply.status, reply.problem, reply.body["owner"]) == (421, "misdirected", "server9")
-        handed_on = [client.node.telemetry.text().count(b"recarga_answers_total{") for client in (one, two)]
+        handed_on = [client.node.metrics.text().count(b"recarga_answers_total{") for client in (one, two)]
         assert handed_on == [1, 1]
-        assert b'operation="reserve",status="421"} 1.0' in two.node.telemetry.text()
+        assert b'operation="reserve",status="421"} 1.0' in two.node.metrics.text()
 
 
 async def test_a_node_configured_as_its_own_peer_forwards_once(tmp_path: Path) -> None:
@@ -234,7 +234,7 @@ async def test_a_node_configured_as_its_own_peer_forwards_once(tmp_path: Path) -
         node.node.view.configure("server9", node.url)
         reply = await node.reserve(point_id="server9.a")
         assert (reply.status, reply.problem) == (421, "misdirected")
-        assert b'operation="reserve",status="421"} 2.0' in node.node.telemetry.text()
+        assert b'operation="reserve",status="421"} 2.0' in node.node.metrics.text()
 
 
 async def test_a_retry_through_another_node_gets_the_first_response(tmp_path: Path) -> None:

@@ -95,7 +95,7 @@ async def test_requests_and_responses_arrive_unchanged(owner: Owner, kind: type,
     answer = await owner.ask(request, timeout_ms)
     assert owner.arrived == [(replace(request, timeout_ms=deadline_ms(timeout_ms)), "server2")], answer
     assert owner.arrived[0][0].fingerprint == request.fingerprint
-    assert answer == replace(owner.answer, epoch=owner.client.node.server.epoch)
+    assert answer == replace(owner.answer, epoch=owner.client.node.actor.epoch)
 
 
 @pytest.mark.parametrize("key", ["k", '"k"', '""', '"', " k ", " ", "'", "a, b", "~" * 128])
@@ -118,7 +118,7 @@ async def test_points_are_found_by_name(owner: Owner, name: str) -> None:
     """For the legacy API, which needs only their ids."""
     spec = PointSpec(name, Location(), 1, None, 1)
     slug = slug_from(name)
-    await owner.client.node.server.handle(Request(f"server1.{slug}", CreatePoint(spec)))
+    await owner.client.node.actor.handle(Request(f"server1.{slug}", CreatePoint(spec)))
     answer = await owner.ask(Request("server1", FindPoints(name)))
     assert answer.status == 200
     assert [item["id"] for item in orjson.loads(answer.body)["items"]] == [f"server1.{slug}"]

@@ -36,13 +36,13 @@ def test_the_owner_gets_the_remaining_time_of_the_caller(tmp_path: Path, setting
     async def body(small: SmallWorld) -> None:
         _, owner, _ = two(small)
         assert owner.node is not None
-        handle, told = owner.node.server.handle, list[int | None]()
+        handle, told = owner.node.actor.handle, list[int | None]()
 
         async def noted(request: Request) -> Answer:
             told.append(request.timeout_ms)
             return await handle(request)
 
-        owner.node.server.handle = noted  # type: ignore[method-assign]
+        owner.node.actor.handle = noted  # type: ignore[method-assign]
         assert [(await reserve(small, n + 1, ms)).status for n, ms in enumerate((20_000, 1_200))] == [201, 201]
         assert told == [16_200, 972]
 
@@ -56,12 +56,12 @@ def test_an_owners_refusal_is_passed_on_unchanged(tmp_path: Path, settings: tupl
     async def body(small: SmallWorld) -> None:
         _, owner, point_id = two(small)
         assert owner.node is not None
-        owner.node.server.draining = True
+        owner.node.actor.draining = True
         for number in range(20):
             told = await reserve(small, number + 1)
             own = await small.world.target.ask(owner.id, Request(point_id, ReadPoint()), 5_000)
             assert (told.status, told.retry_after_s, told.body) == (503, 5, own.body)
-        owner.node.server.draining = False
+        owner.node.actor.draining = False
         assert (await reserve(small, 1)).status == 201
 
     SmallWorld(tmp_path, *settings).play(body)

@@ -68,7 +68,7 @@ async def test_a_killed_node_disconnects_and_keeps_its_data(small: SmallWorld) -
     """After the restart a repeated request gets the same answer."""
     host, point_id = first(small)
     assert await reserve(small, point_id, 1) == 201
-    epoch = host.node.server.journal.epoch if host.node is not None else 0
+    epoch = host.node.actor.journal.epoch if host.node is not None else 0
     host.kill()
     assert (host.is_running, host.is_listening, host.node) == (False, False, None)
     assert [await reserve(small, point_id, 2) for _ in range(2)] == ["disconnected", "not sent"]
@@ -76,7 +76,7 @@ async def test_a_killed_node_disconnects_and_keeps_its_data(small: SmallWorld) -
     await until(lambda: host.is_listening)
     assert host.starts == 2
     assert host.node is not None
-    assert host.node.server.journal.epoch == epoch + 1
+    assert host.node.actor.journal.epoch == epoch + 1
     assert await reserve(small, point_id, 1) == 201, "the same request has the same answer"
     assert await reserve(small, point_id, 3) == 201
     assert [node_id for node_id, _ in small.told] == [host.id]

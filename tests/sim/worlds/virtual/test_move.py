@@ -88,7 +88,7 @@ async def ask(small: SmallWorld, via: str, request: Request) -> Answer:
 
 
 def version(node: Node, point_id: str) -> tuple[int, int]:
-    point = node.server.point(point_id)
+    point = node.actor.point(point_id)
     assert point is not None
     return point.epoch, point.seq
 
@@ -105,7 +105,7 @@ async def test_after_a_move_all_data_is_found_at_the_new_address(small: SmallWor
     again = [await ask(small, via, request) for via, request in zip((MOVER, A, B), asked, strict=True)]
     assert [answer.body for answer in again] == [answer.body for answer in before]
     assert (await ask(small, C, wish(small, 4))).status == 201
-    assert running(moving.new).server.epoch == 2
+    assert running(moving.new).actor.epoch == 2
     for node_id in (A, B, C):
         assert running(small.world.hosts[node_id]).view.nodes[MOVER].url == moving.new.url
 
@@ -125,14 +125,14 @@ async def test_the_old_process_is_fenced_once_it_is_reachable_again(small: Small
     await asyncio.sleep(2)  # for gossip
     assert moving.past.fencing.refusal is None
     seen: list[tuple[int, int]] = []
-    probes, written = moving.past.membership.prober.probes, moving.past.server.journal.ver
+    probes, written = moving.past.membership.prober.probes, moving.past.actor.journal.ver
     ended = await moving.bring_back()
     while not ended.done():
         seen += [running(small.world.hosts[node_id]).view.points[point_id].witness for node_id in (A, B, C)]
         await asyncio.sleep(0.1)
     assert set(seen) == {version(running(moving.new), point_id)}, "no view went back, nor ahead to what was lost"
     assert moving.past.membership.prober.probes > probes, "it has asked who is there"
-    assert moving.past.server.journal.ver == written > running(moving.new).server.journal.ver
+    assert moving.past.actor.journal.ver == written > running(moving.new).actor.journal.ver
     assert "runs elsewhere at epoch 2" in str(moving.past.fencing.refusal)
     assert not moving.old.is_running
     assert running(moving.new).fencing.refusal is running(moving.new).forked is None
@@ -150,7 +150,7 @@ async def test_other_nodes_reject_what_the_old_process_forwards(small: SmallWorl
     stop_id = orjson.loads(prepared.body)["id"]
     moving = Moving(small)
     await moving.known()
-    point = running(small.world.hosts[B]).server.point(point_of(small, B))
+    point = running(small.world.hosts[B]).actor.point(point_of(small, B))
     assert point is not None
     await until(lambda: point.in_doubt == {}, seconds=60)
     ended = await moving.bring_back()
@@ -174,7 +174,7 @@ async def test_requests_that_are_running_during_the_move_get_no_answer(small: Sm
     for waiting in asking:
         with pytest.raises(NoAnswerError, match="timeout"):
             await waiting
-    assert moving.past.server.journal.durable_ver > 1, "the old disk has it"
+    assert moving.past.actor.journal.durable_ver > 1, "the old disk has it"
     assert sum(count for fate, count in moving.new.disk.counts.items() if fate.startswith("copy_")) == 1
     await moving.known()
     for hour in (1, 2, 3):
@@ -289,7 +289,7 @@ async def test_a_node_can_move_twice_while_gossip_is_forged(small: SmallWorld) -
     await asyncio.gather(ended, second())
     await forging()
     host = small.world.hosts[MOVER]
-    assert (host.machine, running(host).server.epoch) == ("server1~3", 3)
+    assert (host.machine, running(host).actor.epoch) == ("server1~3", 3)
     others = [running(small.world.hosts[node_id]) for node_id in (A, B, C)]
     await until(lambda: all(node.view.nodes[MOVER].url == host.url for node in others), seconds=120)
     await until(lambda: not any(node.view.is_stale(MOVER) for node in others), seconds=120)
@@ -305,11 +305,11 @@ def test_the_old_machine_refuses_requests_that_stale_name_resolution_leads_to_it
         assert running(small.world.hosts[A]).view.nodes[MOVER].is_configured
         await moving.known()
         moving.past.membership.prober.stop_sending()  # it shall not find out by itself
-        written = moving.past.server.journal.ver
+        written = moving.past.actor.journal.ver
         ended = await moving.bring_back()
         told = [(await ask(small, (A, B, C)[hour % 3], wish(small, hour))).status for hour in range(1, 25)]
         assert set(told) == {201, 503}, "some looked here, some there"
-        assert moving.past.server.journal.ver == written
+        assert moving.past.actor.journal.ver == written
         await ended
         assert [(await ask(small, A, wish(small, hour))).status for hour in range(1, 25)] == [201] * 24
         assert len(_reservations(running(moving.new), point_of(small, MOVER))) == 24
@@ -348,6 +348,6 @@ def test_a_fenced_off_machine_reaches_itself() -> None:
 
 
 def _reservations(node: Node, point_id: str) -> list[str]:
-    point = node.server.point(point_id)
+    point = node.actor.point(point_id)
     assert point is not None
     return [str(reservation_id) for reservation_id in point.reservations]

@@ -80,7 +80,7 @@ def test_a_node_on_an_old_backup_refuses_requests_until_the_right_database_is_ba
         assert (await ask(small, other, other, 1)).status == 201, "the rest of the network goes on"
         await mending
         assert running(owner).forked is None
-        point = running(owner).server.point(f"{owner.id}.{owner.entries[0][0]}")
+        point = running(owner).actor.point(f"{owner.id}.{owner.entries[0][0]}")
         assert point is not None
         assert len(point.reservations) == 3, "what was acknowledged is there again"
         await until(lambda: known.shown[0] is NodeState.ALIVE)
@@ -131,7 +131,7 @@ def test_forged_gossip_stops_no_node_and_views_recover(tmp_path: Path) -> None:
         await asyncio.sleep(25)
         for host in (one, other):
             for point_id, view in running(host).view.points.items():
-                point = running(small.world.hosts[point_id.partition(".")[0]]).server.point(point_id)
+                point = running(small.world.hosts[point_id.partition(".")[0]]).actor.point(point_id)
                 assert point is not None
                 assert view.witness == (point.epoch, point.seq)
             assert running(host).forked is None
