@@ -110,11 +110,11 @@ def create_app(
         app.add_middleware(AuthMiddleware, authenticator=authenticator, node=node)
     app.add_middleware(ReadRequests)
     errors.install(app)
-    exchange = RequestHandler(node, authenticator)
+    handler = RequestHandler(node, authenticator)
     app.router.routes.append(_document_route(app, node))
     routers = _ROUTERS if seed_contract is LegacyApi.OFF else (*_ROUTERS, legacy_router)
     for make_router in routers:
-        app.router.routes.extend(make_router(exchange).routes)  # included routers are matched several times as slowly
+        app.router.routes.extend(make_router(handler).routes)  # included routers are matched several times as slowly
     app.router.routes.extend(web_routes("/ui", web_broker))
     app.router.routes.extend(docs_routes())
     if authenticator is not None:

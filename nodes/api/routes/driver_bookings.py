@@ -71,7 +71,7 @@ def page_of_driver_or_point(limits: Limits, id_pattern: str) -> Callable[..., Re
 
 
 async def list_bookings(
-    exchange: RequestHandler, http: HttpRequest, operation: str, kind: BookingKind, page: RequestedPage
+    handler: RequestHandler, http: HttpRequest, operation: str, kind: BookingKind, page: RequestedPage
 ) -> Response:
     """Respond with a page: of the driver who asks, or of the driver or point that an operator names."""
     whose = driver_of(http, page.driver_id)
@@ -80,14 +80,14 @@ async def list_bookings(
     query = ReadBookings(kind, page.limit, whose, page.point_id, page.is_active, page.before)
     node_id = page.node_id or (None if page.point_id is None else owner_of(page.point_id))
     if node_id is not None or read_headers(http).forwarded_by is not None:
-        response = await exchange.ask(http, operation, node_id or exchange.node.id, query)
+        response = await handler.ask(http, operation, node_id or handler.node.id, query)
     else:
 
         async def answer() -> Answer:
-            exchange.node.check_history()
-            return (await exchange.node.driver_bookings.everywhere(query, caller_of(http))).answer()
+            handler.node.check_history()
+            return (await handler.node.driver_bookings.everywhere(query, caller_of(http))).answer()
 
-        response = await exchange.run(operation, answer)
+        response = await handler.run(operation, answer)
     return _linked(response, http)
 
 

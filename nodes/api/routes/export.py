@@ -25,10 +25,10 @@ _CONTENT = {_LINES_TYPE: {"schema": {"type": "string"}, "example": _EXAMPLE}}
 _LINES: Responses = {200: {"description": "Lines of JSON", "content": _CONTENT}}
 
 
-def export_router(exchange: RequestHandler) -> APIRouter:
+def export_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1", tags=["operation"])
-    node = exchange.node
+    node = handler.node
 
     @router.get(
         "/export/{table}",

@@ -12,10 +12,10 @@ from nodes.api.schemas.responses import HealthAnswer
 _METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 
 
-def health_router(exchange: RequestHandler) -> APIRouter:
+def health_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(tags=["operation"])
-    node = exchange.node
+    node = handler.node
 
     def health(status: str, code: int) -> Response:
         body = {

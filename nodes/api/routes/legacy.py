@@ -151,10 +151,10 @@ class ReservaFeita(BaseModel):
     )
 
 
-def legacy_router(exchange: RequestHandler) -> APIRouter:
+def legacy_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(tags=["API legada"])
-    node = exchange.node
+    node = handler.node
 
     @router.post(
         "/",
@@ -181,7 +181,7 @@ def legacy_router(exchange: RequestHandler) -> APIRouter:
             "preco_kwh": preco_kwh,
         }
         ponto = corpo or _from_query({name: value for name, value in given.items() if value is not None})
-        return await exchange.run("criarPonto", lambda: _create(node, http, ponto))
+        return await handler.run("criarPonto", lambda: _create(node, http, ponto))
 
     @router.get(
         "/",
@@ -204,7 +204,7 @@ def legacy_router(exchange: RequestHandler) -> APIRouter:
             ]
             return Answer(200, orjson.dumps(wanted))
 
-        return await exchange.run("listarPontos", answer)
+        return await handler.run("listarPontos", answer)
 
     @router.post(
         "/reservar",
@@ -216,7 +216,7 @@ def legacy_router(exchange: RequestHandler) -> APIRouter:
     )
     async def reservar(reserva: ReservaBody, http: HttpRequest) -> Response:
         """Se o posto é de outro servidor, o pedido é encaminhado a ele. Um posto ocupado é recusado na hora, sem espera."""
-        return await exchange.run("reservar", lambda: _reserve(node, http, reserva))
+        return await handler.run("reservar", lambda: _reserve(node, http, reserva))
 
     return router
 

@@ -52,10 +52,10 @@ _LOOK_AGAIN_S = 1.0
 """How often a stream's token is checked again: as often as the key file."""
 
 
-def network_router(exchange: RequestHandler) -> APIRouter:
+def network_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1", tags=["network"])
-    node = exchange.node
+    node = handler.node
 
     @router.get(
         "/nodes",
@@ -69,7 +69,7 @@ def network_router(exchange: RequestHandler) -> APIRouter:
         async def answer() -> Answer:
             return Answer(200, orjson.dumps({"items": known_nodes(node)}))
 
-        return await exchange.run("listNodes", answer)
+        return await handler.run("listNodes", answer)
 
     @router.delete(
         "/nodes/{id}",
@@ -82,7 +82,7 @@ def network_router(exchange: RequestHandler) -> APIRouter:
         succeeded). The other nodes are informed. A node that comes back is added again.
         """
         check_token_for(http, node_id)
-        return await exchange.run("removeNode", lambda: remove_node(node, node_id))
+        return await handler.run("removeNode", lambda: remove_node(node, node_id))
 
     @router.post(
         "/ping",
@@ -96,7 +96,7 @@ def network_router(exchange: RequestHandler) -> APIRouter:
         which the sender cannot reach.
         """
         check_node(http, body.tidings.sender.node)
-        return await exchange.ask(http, "ping", node.id, Ping(body.tidings, body.reach))
+        return await handler.ask(http, "ping", node.id, Ping(body.tidings, body.reach))
 
     async def event_reader(http: HttpRequest) -> AsyncIterator[NextItem]:
         """Register a reader of the event stream for the duration of the request.
@@ -140,7 +140,7 @@ def network_router(exchange: RequestHandler) -> APIRouter:
         after = after_ver if last_event_id is None else resume_ver(node.id, last_event_id)
         identity = identity_of(http)
         reader = None if identity is None else identity.principal
-        reading = read_events(node.actor, node.store, reader, after, _while_signed_in(exchange, http, next_item))
+        reading = read_events(node.actor, node.store, reader, after, _while_signed_in(handler, http, next_item))
         async with aclosing(reading) as items:
             async for item in items:
                 is_wanted = (point_id is None or item.subject == point_id) and (node_id is None or item.node == node_id)
@@ -160,9 +160,9 @@ def _share(http: HttpRequest, limits: Limits) -> tuple[str | None, int]:
     return f"{principal.role} {principal.sub}", most
 
 
-def _while_signed_in(exchange: RequestHandler, http: HttpRequest, next_item: NextItem) -> NextItem:
+def _while_signed_in(handler: RequestHandler, http: HttpRequest, next_item: NextItem) -> NextItem:
     """Return a function that waits for the next item, and returns None once the token is no longer valid."""
-    authenticator, identity = exchange.authenticator, identity_of(http)
+    authenticator, identity = handler.authenticator, identity_of(http)
     token = None if identity is None else identity.token
     if authenticator is None or token is None:
         return next_item

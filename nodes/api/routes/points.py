@@ -25,10 +25,10 @@ _CALENDAR_SPAN_MS = 7 * 86_400_000
 _NEAR_PATTERN = r"^-?\d{1,3}(\.\d{1,15})?,-?\d{1,3}(\.\d{1,15})?$"
 
 
-def points_router(exchange: RequestHandler) -> APIRouter:
+def points_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1/points", tags=["points"])
-    node = exchange.node
+    node = handler.node
     limits = node.config.limits
 
     @router.get(
@@ -72,7 +72,7 @@ def points_router(exchange: RequestHandler) -> APIRouter:
 
         is_timed = read_headers(http).is_timed
 
-        return await exchange.run(
+        return await handler.run(
             "listPoints", lambda: node.list_points(filters, cursor or "", limit, is_timed=is_timed)
         )
 
@@ -86,7 +86,7 @@ def points_router(exchange: RequestHandler) -> APIRouter:
     async def create_point(body: PointBody, http: HttpRequest) -> Response:
         """An `id` without a dot creates a point of this node; `server2.centro-01` creates one of `server2`."""
         identifier = body.id if "." in body.id else point_id(node.id, body.id)
-        return await exchange.ask(http, "createPoint", identifier, CreatePoint(body.spec()))
+        return await handler.ask(http, "createPoint", identifier, CreatePoint(body.spec()))
 
     @router.get(
         "/{id}",
@@ -100,7 +100,7 @@ def points_router(exchange: RequestHandler) -> APIRouter:
         if not fresh and (view := node.known_point(identifier)) is not None:
             is_stale = orjson.loads(view.body)["stale"]
             return respond_with_etag(view, ReadPoint(), http.headers.get("if-none-match", ""), is_stale=is_stale)
-        return await exchange.ask(http, "getPoint", identifier, ReadPoint())
+        return await handler.ask(http, "getPoint", identifier, ReadPoint())
 
     @router.patch(
         "/{id}",
@@ -132,7 +132,7 @@ def points_router(exchange: RequestHandler) -> APIRouter:
                 body.maintenance,
                 time_zone=body.time_zone,
             )
-        return await exchange.ask(http, "changePoint", identifier, action)
+        return await handler.ask(http, "changePoint", identifier, action)
 
     @router.get(
         "/{id}/calendar",
@@ -158,7 +158,7 @@ def points_router(exchange: RequestHandler) -> APIRouter:
             if item is not None:
                 answer = Answer(200, orjson.dumps(item), item["witness"])
                 return respond_with_etag(answer, query, "", is_stale=item["stale"])
-        return await exchange.ask(http, "getCalendar", identifier, query)
+        return await handler.ask(http, "getCalendar", identifier, query)
 
     @router.post(
         "/{id}/start",
@@ -188,7 +188,7 @@ def points_router(exchange: RequestHandler) -> APIRouter:
         `late_stop_s` (at least five minutes) again and again while the car charges, until somebody else has reserved or
         `max_window_s` is reached.
         """
-        return await exchange.ask(http, "plugIn", identifier, body.action(driver_who(http, body.driver_id)))
+        return await handler.ask(http, "plugIn", identifier, body.action(driver_who(http, body.driver_id)))
 
     return router
 

@@ -14,10 +14,10 @@ from nodes.requests.request import ReadConfirmedPosition, ReadJournal, ReadSnaps
 _VER_MAX = 2**53 - 1
 
 
-def replication_router(exchange: RequestHandler) -> APIRouter:
+def replication_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1", tags=["network"])
-    node = exchange.node
+    node = handler.node
     limits = node.config.limits
     asked = Annotated[
         NodeId | None, Query(alias="node", description="the node to ask; default: the one that receives the request")
@@ -38,7 +38,7 @@ def replication_router(exchange: RequestHandler) -> APIRouter:
         limit: counted = limits.page_size,
     ) -> Response:
         """Sorted by `ver`, which has no gaps, and without drivers. `points` has the present state of the points concerned."""
-        return await exchange.ask(http, "getJournal", node_id or node.id, ReadJournal(after, limit))
+        return await handler.ask(http, "getJournal", node_id or node.id, ReadJournal(after, limit))
 
     @router.get(
         "/snapshot",
@@ -56,7 +56,7 @@ def replication_router(exchange: RequestHandler) -> APIRouter:
         """Sorted by id, in their present state at the node itself. All pages together are complete up to the `head_ver`
         of the first one.
         """
-        return await exchange.ask(http, "getSnapshot", node_id or node.id, ReadSnapshot(after or "", limit))
+        return await handler.ask(http, "getSnapshot", node_id or node.id, ReadSnapshot(after or "", limit))
 
     @router.get(
         "/attested",
@@ -69,6 +69,6 @@ def replication_router(exchange: RequestHandler) -> APIRouter:
         """The highest position that the node `of` itself has confirmed; gossip doesn't count. Before a node serves, it asks
         the others for its own position: a higher one than in its database means that the database is an outdated copy.
         """
-        return await exchange.ask(http, "getAttested", node_id or node.id, ReadConfirmedPosition(of))
+        return await handler.ask(http, "getAttested", node_id or node.id, ReadConfirmedPosition(of))
 
     return router

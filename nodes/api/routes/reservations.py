@@ -17,10 +17,10 @@ from nodes.domain.ids import RESERVATION_ID_PATTERN, point_of
 from nodes.requests.request import BookingKind, ReadReservation
 
 
-def reservations_router(exchange: RequestHandler) -> APIRouter:
+def reservations_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1/reservations", tags=["reservations"])
-    limits = exchange.node.config.limits
+    limits = handler.node.config.limits
 
     @router.post(
         "",
@@ -32,7 +32,7 @@ def reservations_router(exchange: RequestHandler) -> APIRouter:
     )
     async def reserve(body: ReservationBody, http: HttpRequest) -> Response:
         """A start up to a minute in the past counts as now. If the window is taken, the problem names the next free one."""
-        return await exchange.ask(
+        return await handler.ask(
             http, "reserve", body.point_id, body.action(driver_who(http, body.driver_id)), needs_key=True
         )
 
@@ -50,7 +50,7 @@ def reservations_router(exchange: RequestHandler) -> APIRouter:
         """From all nodes, newest first, including the stops of trips. Drivers get their own reservations; other callers
         name a driver or a point. Nodes that did not respond are listed in `missing`.
         """
-        return await list_bookings(exchange, http, "listReservations", BookingKind.RESERVATIONS, page)
+        return await list_bookings(handler, http, "listReservations", BookingKind.RESERVATIONS, page)
 
     @router.get(
         "/{id}",
@@ -66,7 +66,7 @@ def reservations_router(exchange: RequestHandler) -> APIRouter:
     ) -> Response:
         """Also after it has ended. Drivers can only get their own; others are not found."""
         query = ReadReservation(reservation_id, driver_of(http, driver_id))
-        return await exchange.ask(http, "getReservation", point_of(reservation_id), query)
+        return await handler.ask(http, "getReservation", point_of(reservation_id), query)
 
     @router.delete(
         "/{id}",
@@ -85,7 +85,7 @@ def reservations_router(exchange: RequestHandler) -> APIRouter:
         can only cancel stops of trips that it coordinates; other reservations are not found.
         """
         action = Cancel(reservation_id, driver_of(http, driver_id), coordinator_of(http))
-        return await exchange.ask(http, "cancelReservation", point_of(reservation_id), action)
+        return await handler.ask(http, "cancelReservation", point_of(reservation_id), action)
 
     @router.post(
         "/{id}/start",
@@ -112,6 +112,6 @@ def reservations_router(exchange: RequestHandler) -> APIRouter:
         """Possible from `early_start_s` before the window, if the point is free until then, to `no_show_s` after its start."""
         wish = body or StartBody()
         action = StartReservation(reservation_id, driver_of(http, wish.driver_id), wish.max_energy_wh)
-        return await exchange.ask(http, "startReservation", point_of(reservation_id), action)
+        return await handler.ask(http, "startReservation", point_of(reservation_id), action)
 
     return router

@@ -26,13 +26,13 @@ _ANONYMOUS = {"driver_id": "", "id_tag": None, "station_id": None, "transaction_
 """Members that the schema of a session requires."""
 
 
-def sessions_router(exchange: RequestHandler) -> APIRouter:
+def sessions_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1/sessions", tags=["sessions"])
-    limits = exchange.node.config.limits
+    limits = handler.node.config.limits
 
     async def ask(http: HttpRequest, operation: str, action: ReadSession | Meter | Stop) -> Response:
-        response = await exchange.ask(http, operation, point_of(action.session_id), action)
+        response = await handler.ask(http, operation, point_of(action.session_id), action)
         identity = identity_of(http)
         is_charger = identity is not None and identity.principal.role is Role.CHARGER
         return _for_charger(response) if is_charger and response.status_code == 200 else response
@@ -50,7 +50,7 @@ def sessions_router(exchange: RequestHandler) -> APIRouter:
         """From all nodes, newest first. Drivers get their own sessions; other callers name a driver or a point. Nodes that
         did not respond are listed in `missing`.
         """
-        return await list_bookings(exchange, http, "listSessions", BookingKind.SESSIONS, page)
+        return await list_bookings(handler, http, "listSessions", BookingKind.SESSIONS, page)
 
     @router.get(
         "/{id}",

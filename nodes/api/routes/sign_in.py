@@ -40,7 +40,7 @@ class WhoAnswer(AnswerModel):
     nodes: list[str] | None = Field(None, description="the nodes that the token is limited to; null: all nodes")
 
 
-def session_router(exchange: RequestHandler) -> APIRouter:
+def session_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1/session", tags=["signing in"])
 
@@ -57,7 +57,7 @@ def session_router(exchange: RequestHandler) -> APIRouter:
             return _who_response(None, reports_energy=True)
         if identity.principal.role is Role.GUEST:
             raise identity.flaw or Unauthenticated("not signed in")
-        role, metering = identity.principal.role, exchange.node.config.metering
+        role, metering = identity.principal.role, handler.node.config.metering
         is_left_out = role is Role.DRIVER and metering is Metering.CHARGERS
         return _who_response(identity.principal, reports_energy=role in permitted("meter") and not is_left_out)
 
@@ -75,7 +75,7 @@ def session_router(exchange: RequestHandler) -> APIRouter:
         Browsers share cookies between all ports of a host, so the cookie's name ends with the port in the address bar:
         that of `X-Forwarded-Host` or `Host`, by default 80 or 443. Its path is that of `X-Forwarded-Prefix`, by default `/`.
         """
-        identity, authenticator = identity_of(http), exchange.authenticator
+        identity, authenticator = identity_of(http), handler.authenticator
         if identity is None or authenticator is None:
             return Response(status_code=204)
         token = None if identity.caller is None else identity.caller.token
@@ -86,7 +86,7 @@ def session_router(exchange: RequestHandler) -> APIRouter:
         principal = authenticator.principal(token)
         if principal.role is Role.NODE or principal.expires_ms is None:
             raise Forbidden("nodes cannot sign in")
-        left_s = (principal.expires_ms - exchange.node.clock.now_ms()) // 1000
+        left_s = (principal.expires_ms - handler.node.clock.now_ms()) // 1000
         return _with_cookie(http, token, left_s)
 
     @router.delete(

@@ -49,10 +49,10 @@ class _CardConvertor(PathConvertor):
 register_url_convertor("card", _CardConvertor())
 
 
-def stations_router(exchange: RequestHandler) -> APIRouter:
+def stations_router(handler: RequestHandler) -> APIRouter:
     """Return the routes. Each concerns one node: a station connects to the node that owns its points."""
     router = APIRouter(prefix="/v1", tags=["stations"])
-    node = exchange.node
+    node = handler.node
     operator = StationOperator(node.stations, node.actor, node.clock)
 
     async def run(
@@ -62,13 +62,13 @@ def stations_router(exchange: RequestHandler) -> APIRouter:
         if asked is None or asked == node.id:
             check_token_for(http, node.id)
             node.check_history()
-            return await exchange.run(operation, answer)
+            return await handler.run(operation, answer)
         path = "/v1/" + http.scope["raw_path"].decode("ascii").partition("/v1/")[2]
         query = urlencode([each for each in http.query_params.multi_items() if each[0] != "node"])
         body = orjson.loads(await http.body()) if http.method in ("PUT", "POST") else None
         call = CallApi(http.method, f"{path}?{query}" if query else path, body)
         request = Request(asked, call, timeout_ms=_FORWARDED_MS, caller=caller_of(http))
-        return await exchange.run(operation, lambda: node.handle(request))
+        return await handler.run(operation, lambda: node.handle(request))
 
     @router.get(
         "/stations",

@@ -14,7 +14,7 @@ from nodes.domain.ids import owner_of, point_of
 from nodes.requests.request import ReadStop
 
 
-def stops_router(exchange: RequestHandler) -> APIRouter:
+def stops_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1/stops", tags=["between nodes"])
 
@@ -36,7 +36,7 @@ def stops_router(exchange: RequestHandler) -> APIRouter:
     async def prepare_stop(body: PrepareBody, http: HttpRequest) -> Response:
         """Creates a `PENDING` reservation, which blocks its window until the trip is decided, however long that takes."""
         check_node(http, owner_of(body.trip_id))
-        return await exchange.ask(http, "prepareStop", body.point_id, body.action(), needs_key=True)
+        return await handler.ask(http, "prepareStop", body.point_id, body.action(), needs_key=True)
 
     @router.post(
         "/{id}/commit",
@@ -49,9 +49,7 @@ def stops_router(exchange: RequestHandler) -> APIRouter:
     async def commit_stop(reservation_id: ReservationPath, body: CommitBody, http: HttpRequest) -> Response:
         """Sent when the trip has been confirmed."""
         check_node(http, owner_of(body.trip_id))
-        return await exchange.ask(
-            http, "commitStop", point_of(reservation_id), CommitStop(reservation_id, body.trip_id)
-        )
+        return await handler.ask(http, "commitStop", point_of(reservation_id), CommitStop(reservation_id, body.trip_id))
 
     @router.post(
         "/abort",
@@ -65,7 +63,7 @@ def stops_router(exchange: RequestHandler) -> APIRouter:
         """The response `unknown-reservation` means that nothing is promised, so that there is nothing to release."""
         check_node(http, owner_of(body.trip_id))
         action = AbortStop(body.trip_id, body.stop, body.is_replaced)
-        return await exchange.ask(http, "abortStop", body.point_id, action)
+        return await handler.ask(http, "abortStop", body.point_id, action)
 
     @router.get(
         "",
@@ -76,6 +74,6 @@ def stops_router(exchange: RequestHandler) -> APIRouter:
     )
     async def get_stop(point_id: PointId, trip_id: TripId, http: HttpRequest) -> Response:
         """For owners of the trip's other stops, while the coordinator is unreachable."""
-        return await exchange.ask(http, "getStop", point_id, ReadStop(point_id, trip_id))
+        return await handler.ask(http, "getStop", point_id, ReadStop(point_id, trip_id))
 
     return router

@@ -27,10 +27,10 @@ _STOP_PROBLEMS = (
 )
 
 
-def trips_router(exchange: RequestHandler) -> APIRouter:
+def trips_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
     router = APIRouter(prefix="/v1/trips", tags=["trips"])
-    limits = exchange.node.config.limits
+    limits = handler.node.config.limits
 
     @router.post(
         "",
@@ -50,7 +50,7 @@ def trips_router(exchange: RequestHandler) -> APIRouter:
         if coordinator is None:
             detail = "name a point in one of the stops, or a node as coordinator"
             return respond(problem(COORDINATOR_MISSING, detail))
-        return await exchange.ask(http, "planTrip", coordinator, plan, needs_key=True)
+        return await handler.ask(http, "planTrip", coordinator, plan, needs_key=True)
 
     @router.get(
         "",
@@ -65,7 +65,7 @@ def trips_router(exchange: RequestHandler) -> APIRouter:
         """From all nodes, newest first. Drivers get their own trips; other callers name a driver. Nodes that did not respond
         are listed in `missing`.
         """
-        return await list_bookings(exchange, http, "listTrips", BookingKind.TRIPS, page)
+        return await list_bookings(handler, http, "listTrips", BookingKind.TRIPS, page)
 
     @router.get(
         "/{id}",
@@ -82,7 +82,7 @@ def trips_router(exchange: RequestHandler) -> APIRouter:
         """In the state of its decision; a stop's present state is that of its reservation. Drivers can only get their own
         trips; others are not found.
         """
-        return await exchange.ask(http, "getTrip", trip_id, ReadTrip(trip_id, driver_of(http, driver_id)))
+        return await handler.ask(http, "getTrip", trip_id, ReadTrip(trip_id, driver_of(http, driver_id)))
 
     @router.delete(
         "/{id}",
@@ -99,7 +99,7 @@ def trips_router(exchange: RequestHandler) -> APIRouter:
         driver_id: WhoseQuery = None,
     ) -> Response:
         """Cancels every stop whose terms still allow it, and keeps the others. Repeating it changes nothing."""
-        return await exchange.ask(http, "cancelTrip", trip_id, CancelTrip(trip_id, driver_of(http, driver_id)))
+        return await handler.ask(http, "cancelTrip", trip_id, CancelTrip(trip_id, driver_of(http, driver_id)))
 
     @router.get(
         "/{id}/decision",
@@ -111,6 +111,6 @@ def trips_router(exchange: RequestHandler) -> APIRouter:
     async def get_decision(trip_id: TripPath, reservation_id: ReservationId, http: HttpRequest) -> Response:
         """An unknown trip counts as aborted."""
         check_node(http, owner_of(reservation_id))
-        return await exchange.ask(http, "getDecision", trip_id, ReadDecision(trip_id, reservation_id))
+        return await handler.ask(http, "getDecision", trip_id, ReadDecision(trip_id, reservation_id))
 
     return router
