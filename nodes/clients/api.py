@@ -263,7 +263,7 @@ class Network:
     async def _wait_for_decision(self, reply: Reply) -> Trip:
         """Poll a trip that was accepted (202) until its status changes or the deadline passes. Return its last known state."""
         loop = asyncio.get_running_loop()
-        deadline_s = loop.time() + self.client.patience.deadline_s
+        deadline_s = loop.time() + self.client.retry_policy.deadline_s
         trip = Trip.read(reply.data)
         while reply.status == 202 and loop.time() < deadline_s:
             await asyncio.sleep(_PENDING_POLL_S)

@@ -89,16 +89,16 @@ class Token:
 class HttpClient:
     """Sends requests to the first of ``urls`` that responds, and stays with that node. An async context manager.
 
-    ``patience``: timeouts and pauses between attempts.
+    ``retry_policy``: timeouts and pauses between attempts.
     """
 
     def __init__(
-        self, urls: Sequence[str], *, token: Token | str | None = None, patience: RetryPolicy | None = None
+        self, urls: Sequence[str], *, token: Token | str | None = None, retry_policy: RetryPolicy | None = None
     ) -> None:
         if not urls:
             raise BadInput("bad.no_nodes")
         self.urls = tuple(dict.fromkeys(_check_url(url) for url in urls))
-        self.patience = patience or RetryPolicy()
+        self.retry_policy = retry_policy or RetryPolicy()
         self._token = token if isinstance(token, Token) else Token(token)
         self._default_headers = {"Accept": "application/json", "User-Agent": f"recarga-client/{VERSION}"}
         self._current = 0
@@ -115,9 +115,9 @@ class HttpClient:
         """Whether requests carry a token."""
         return bool(self._token.headers)
 
-    def with_patience(self, patience: RetryPolicy) -> "HttpClient":
+    def with_retry_policy(self, retry_policy: RetryPolicy) -> "HttpClient":
         """Return a client for the same nodes with another retry policy and its own connections."""
-        return HttpClient(self.urls, token=self._token, patience=patience)
+        return HttpClient(self.urls, token=self._token, retry_policy=retry_policy)
 
     async def __aenter__(self) -> Self:
         return self
@@ -152,8 +152,8 @@ class HttpClient:
         """
         request = _Request(method, path + _query_text(query), body, key, version)
         loop = asyncio.get_running_loop()
-        deadline_s = loop.time() + self.patience.deadline_s
-        pause_s = self.patience.pause_first_s
+        deadline_s = loop.time() + self.retry_policy.deadline_s
+        pause_s = self.retry_policy.pause_first_s
         attempts = 0
         can_change = method != "GET"
         is_unknown = False  # whether an attempt may have changed something without a response that says so
@@ -162,7 +162,7 @@ class HttpClient:
             retry_after_s = 0.0
             try:
                 left_s = max(1.0, deadline_s - loop.time())
-                return await self._attempt(self.url, request, min(self.patience.attempt_s, left_s))
+                return await self._attempt(self.url, request, min(self.retry_policy.attempt_s, left_s))
             except Problem as error:
                 if self._token.refresh_after(error):
                     continue
@@ -184,7 +184,7 @@ class HttpClient:
             self._current = (self._current + 1) % len(self.urls)
             if attempts % len(self.urls) == 0:
                 wait_s = max(retry_after_s, pause_s)
-                pause_s = min(2 * pause_s, self.patience.pause_max_s)
+                pause_s = min(2 * pause_s, self.retry_policy.pause_max_s)
                 if loop.time() + wait_s >= deadline_s:
                     raise _with_outcome(failure, key, is_unknown=is_unknown) from None
                 await asyncio.sleep(wait_s)
@@ -212,18 +212,18 @@ class HttpClient:
         """Send a GET request to this node only, without retries. Raises the same exceptions as ``ask``."""
         request = _Request("GET", path + _query_text(query), None, None)
         try:
-            return await self._attempt(url, request, self.patience.attempt_s)
+            return await self._attempt(url, request, self.retry_policy.attempt_s)
         except Problem as error:
             if not self._token.refresh_after(error):
                 raise
-        return await self._attempt(url, request, self.patience.attempt_s)
+        return await self._attempt(url, request, self.retry_policy.attempt_s)
 
     async def stream(self, url: str, path: str, headers: Mapping[str, str], silence_s: float) -> aiohttp.ClientResponse:
         """Open an event stream at this node; the caller closes the response. ``silence_s``: read timeout.
 
         Raises ``Problem``, ``Unreachable``, ``InvalidResponse``.
         """
-        timeout = aiohttp.ClientTimeout(total=None, sock_connect=self.patience.connect_s, sock_read=silence_s)
+        timeout = aiohttp.ClientTimeout(total=None, sock_connect=self.retry_policy.connect_s, sock_read=silence_s)
         all_headers = {**self._default_headers, **self._token.headers, "Accept": "text/event-stream", **headers}
         try:
             response = await self._open_session().get(
@@ -241,7 +241,7 @@ class HttpClient:
         raise problem
 
     async def _attempt(self, url: str, request: "_Request", attempt_s: float) -> Reply:
-        timeout = aiohttp.ClientTimeout(total=attempt_s, sock_connect=self.patience.connect_s)
+        timeout = aiohttp.ClientTimeout(total=attempt_s, sock_connect=self.retry_policy.connect_s)
         headers = (
             self._default_headers
             | self._token.headers

@@ -40,6 +40,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "points_table reservations_table sessions_table nodes_table": {"speech": "localizer"}
     },
     "nodes.clients.event_stream": {"follow": {"look": "fetch", "away": "on_disconnect"}},
+    "nodes.clients.http_client": {"HttpClient.__init__ HttpClient.with_retry_policy": {"patience": "retry_policy"}},
     "nodes.clients.input": {"resolve_driver driver_of": {"said": "option"}},
     "nodes.clients.output": {
         "point_status point_sheet": {"speech": "localizer"},

@@ -24,7 +24,10 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
         },
         "Settings": {"over": "with_defaults"},
     },
-    "nodes.clients.http_client": {"Token": {"is_another_after": "refresh_after"}},
+    "nodes.clients.http_client": {
+        "Token": {"is_another_after": "refresh_after"},
+        "HttpClient": {"patience": "retry_policy", "with_patience": "with_retry_policy"},
+    },
     "nodes.clients.terminal.app": {
         "ClientApp": {
             "tell": "show_message",

@@ -241,10 +241,10 @@ async def _create(node: Node, http: HttpRequest, ponto: PontoBody) -> Answer:
         price_per_kwh_minor=round(ponto.preco_kwh * 100),
         connector_label=ponto.tipo_conector,
     )
-    answer, patience = Answer(409, b""), _patience(node, headers)
+    answer, deadline = Answer(409, b""), _deadline(node, headers)
     for number, slug in enumerate(slug_candidates(ponto.nome)):
         key = None if headers.key is None else f"{headers.key}/{number}"
-        point_id, left_ms = ids.point_id(node.id, slug), patience.left_ms()
+        point_id, left_ms = ids.point_id(node.id, slug), deadline.left_ms()
         create = CreatePoint(spec)
         answer = await node.handle(Request(point_id, create, key, headers.if_match, left_ms, caller=caller_of(http)))
         if not is_refusal(answer, refusals.PointExists):
@@ -272,21 +272,21 @@ async def _reserve(node: Node, http: HttpRequest, reserva: ReservaBody) -> Answe
     if server_id is None:
         return problem(UNKNOWN_NODE, f"Servidor {reserva.server_id} não encontrado")
     action = ReserveNow(driver_who(http, reserva.nome_cliente), node.config.seed_window_s)
-    query, patience, caller = FindPoints(reserva.nome_posto), _patience(node, headers), caller_of(http)
-    found = await node.handle(Request(server_id, query, timeout_ms=patience.left_ms(), caller=caller))
+    query, deadline, caller = FindPoints(reserva.nome_posto), _deadline(node, headers), caller_of(http)
+    found = await node.handle(Request(server_id, query, timeout_ms=deadline.left_ms(), caller=caller))
     if found.status != 200:
         return found
     answer = problem(NOT_FOUND, "Posto não encontrado")
     for number, item in enumerate(orjson.loads(found.body)["items"]):
         key = headers.key if number == 0 or headers.key is None else f"{headers.key}/{number}"
-        left_ms = patience.left_ms()
+        left_ms = deadline.left_ms()
         answer = await node.handle(Request(item["id"], action, key, headers.if_match, left_ms, caller=caller))
         if not is_refusal(answer, refusals.WindowTaken, refusals.PointUnavailable):
             break
     return _reserved(answer, reserva) if answer.status == 201 else _in_portuguese(answer)
 
 
-def _patience(node: Node, headers: Headers) -> Deadline:
+def _deadline(node: Node, headers: Headers) -> Deadline:
     return Deadline(node.clock, headers.timeout_ms, node.config.limits.request_timeout_ms)
 
 

@@ -225,9 +225,9 @@ def open_network(settings: Settings) -> "Network":
     from nodes.clients.api import Network
     from nodes.clients.http_client import HttpClient, RetryPolicy, Token
 
-    patience = RetryPolicy() if settings.deadline_s is None else RetryPolicy(deadline_s=settings.deadline_s)
+    retry_policy = RetryPolicy() if settings.deadline_s is None else RetryPolicy(deadline_s=settings.deadline_s)
     token = Token(settings.token(), settings.token)
-    return Network(HttpClient(settings.nodes or DEFAULT_NODES, token=token, patience=patience))
+    return Network(HttpClient(settings.nodes or DEFAULT_NODES, token=token, retry_policy=retry_policy))
 
 
 class CommandContext:

@@ -77,7 +77,7 @@ class ClientApp(App[None]):
     def __init__(self, network: Network, driver: str | None, localizer: Localizer) -> None:
         super().__init__()
         self.network = network
-        self.quick = Network(network.client.with_patience(_BACKGROUND))
+        self.quick = Network(network.client.with_retry_policy(_BACKGROUND))
         self.localizer = localizer
         self.state = AppState()
         self.live = LiveUpdates(self.quick, self.state, self._state_changed)

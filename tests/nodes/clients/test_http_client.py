@@ -92,7 +92,7 @@ async def test_all_attempts_of_a_request_carry_the_same_key() -> None:
     async with server(
         cut, silent, problem(503, "draining"), problem(504, "owner-timeout", outcome="unknown"), fine
     ) as node:
-        async with HttpClient([node.url], patience=_SHORT) as client:
+        async with HttpClient([node.url], retry_policy=_SHORT) as client:
             reply = await client.ask("POST", "/v1/reservations", body={}, key="one")
         assert reply.status == 200
         assert len(node.requests) == 5
@@ -102,7 +102,7 @@ async def test_all_attempts_of_a_request_carry_the_same_key() -> None:
 async def test_the_client_fails_over_at_once_and_stays_with_that_node() -> None:
     """There is a pause only after every node has failed."""
     async with server(problem(503, "draining", retry_after="3600")) as first, server(fine) as second:
-        async with HttpClient([first.url, second.url], patience=_SHORT) as client:
+        async with HttpClient([first.url, second.url], retry_policy=_SHORT) as client:
             for _ in range(3):
                 await client.ask("GET", "/v1/points")
             assert client.url == second.url
@@ -113,12 +113,12 @@ async def test_retry_after_is_respected() -> None:
     """If it lies behind the deadline, the failure is raised at once."""
     loop = asyncio.get_running_loop()
     async with server(problem(429, "point-busy", retry_after="1"), fine) as node:
-        async with HttpClient([node.url], patience=_SHORT) as client:
+        async with HttpClient([node.url], retry_policy=_SHORT) as client:
             began_s = loop.time()
             await client.ask("GET", "/v1/points")
             assert loop.time() - began_s >= 0.99
     async with server(problem(503, "superseded", retry_after="30")) as node:
-        async with HttpClient([node.url], patience=_SHORT) as client:
+        async with HttpClient([node.url], retry_policy=_SHORT) as client:
             with pytest.raises(TemporaryFailure) as caught:
                 await client.ask("POST", "/v1/reservations", body={}, key="one")
         assert (caught.value.kind, caught.value.outcome, len(node.requests)) == ("superseded", "none", 1)
@@ -127,16 +127,16 @@ async def test_retry_after_is_respected() -> None:
 async def test_the_outcome_is_unknown_if_any_attempt_may_have_taken_effect() -> None:
     """A later failure without an effect does not change that."""
     async with server(cut, problem(503, "draining")) as node:
-        async with HttpClient([node.url], patience=_SHORT) as client:
+        async with HttpClient([node.url], retry_policy=_SHORT) as client:
             with pytest.raises(TemporaryFailure) as caught:
                 await client.ask("POST", "/v1/reservations", body={}, key="one")
             assert (caught.value.outcome, caught.value.key) == ("unknown", "one")
     async with server(cut, problem(401, "unauthenticated")) as node:  # the token has expired in the meantime
-        async with HttpClient([node.url], patience=_SHORT) as client:
+        async with HttpClient([node.url], retry_policy=_SHORT) as client:
             with pytest.raises(NotAllowed) as expired:
                 await client.ask("POST", "/v1/reservations", body={}, key="one")
             assert (expired.value.outcome, expired.value.key) == ("unknown", "one")
-    async with HttpClient([refusing.URL], patience=RetryPolicy(deadline_s=0.1)) as client:
+    async with HttpClient([refusing.URL], retry_policy=RetryPolicy(deadline_s=0.1)) as client:
         with pytest.raises(Unreachable) as nobody:
             await client.ask("POST", "/v1/reservations", body={}, key="one")
         assert nobody.value.outcome == "none"
@@ -153,7 +153,7 @@ async def test_the_outcome_is_unknown_if_any_attempt_may_have_taken_effect() -> 
 )
 async def test_final_errors_are_not_retried(status: int, slug: str, error: type[Exception]) -> None:
     async with server(problem(status, slug)) as node:
-        async with HttpClient([node.url], patience=_SHORT) as client:
+        async with HttpClient([node.url], retry_policy=_SHORT) as client:
             with pytest.raises(error):
                 await client.ask("POST", "/v1/reservations", body={}, key="one")
         assert len(node.requests) == 1
@@ -166,7 +166,7 @@ async def test_redirects_are_not_followed() -> None:
         raise web.HTTPTemporaryRedirect(f"{refusing.URL}/steal")
 
     async with server(elsewhere) as node:
-        async with HttpClient([node.url], token="t0ken", patience=_SHORT) as client:
+        async with HttpClient([node.url], token="t0ken", retry_policy=_SHORT) as client:
             with pytest.raises(InvalidResponse):
                 await client.ask("GET", "/v1/points")
             assert "t0ken" not in repr(client)
@@ -192,7 +192,7 @@ async def test_an_expired_token_is_reloaded_once(tmp_path: Path) -> None:
         ):
             file.write_text("first")
             token = Token("first", file.read_text)
-            async with HttpClient([node.url], token=token, patience=_SHORT) as client:
+            async with HttpClient([node.url], token=token, retry_policy=_SHORT) as client:
                 node.requests.clear()
                 with pytest.raises(NotAllowed):
                     await ask(client)
@@ -208,7 +208,7 @@ async def test_a_response_that_is_not_json_is_an_error(text: str) -> None:
     async def answer(_: web.Request) -> web.Response:
         return web.Response(text=text, content_type="text/html" if text == "<html>" else "application/json")
 
-    async with server(answer) as node, HttpClient([node.url], patience=_SHORT) as client:
+    async with server(answer) as node, HttpClient([node.url], retry_policy=_SHORT) as client:
         with pytest.raises(InvalidResponse) as read:
             await client.ask("GET", "/v1/points")
         assert read.value.outcome == "none"
@@ -222,7 +222,7 @@ async def test_a_missing_member_is_an_error_that_names_it() -> None:
     async def answer(_: web.Request) -> web.Response:
         return web.json_response({"id": "server1.a"})
 
-    async with server(answer) as node, HttpClient([node.url], patience=_SHORT) as client:
+    async with server(answer) as node, HttpClient([node.url], retry_policy=_SHORT) as client:
         with pytest.raises(InvalidResponse, match="not a valid point: node"):
             await Network(client).point("server1.a")
 
@@ -233,7 +233,7 @@ async def test_a_page_without_valid_items_is_an_error(data: object) -> None:
     async def answer(_: web.Request) -> web.Response:
         return web.json_response(data)
 
-    async with server(answer) as node, HttpClient([node.url], patience=_SHORT) as client:
+    async with server(answer) as node, HttpClient([node.url], retry_policy=_SHORT) as client:
         with pytest.raises(InvalidResponse):
             await Network(client).nodes()
         with pytest.raises(InvalidResponse):
@@ -252,7 +252,7 @@ async def test_the_size_of_responses_is_limited() -> None:
 
     async with (
         server(endless) as node,
-        HttpClient([node.url], patience=RetryPolicy(deadline_s=30, attempt_s=30)) as client,
+        HttpClient([node.url], retry_policy=RetryPolicy(deadline_s=30, attempt_s=30)) as client,
     ):
         with pytest.raises(InvalidResponse, match="larger than"):
             await client.ask("GET", "/v1/points")
@@ -286,14 +286,14 @@ async def test_a_pending_trip_is_polled_until_it_is_decided() -> None:
         return answer
 
     async with server(response("PENDING", 202), response("PENDING", 200), response("CONFIRMED", 200)) as node:
-        async with HttpClient([node.url], patience=_SHORT) as client:
+        async with HttpClient([node.url], retry_policy=_SHORT) as client:
             found = await Network(client).plan_trip([], "ana")
         assert (found.status, [request.method for request in node.requests]) == ("CONFIRMED", ["POST", "GET", "GET"])
     async with server(response("PENDING", 202), response("PENDING", 200)) as node:
-        async with HttpClient([node.url], patience=RetryPolicy(deadline_s=0.5)) as client:
+        async with HttpClient([node.url], retry_policy=RetryPolicy(deadline_s=0.5)) as client:
             assert (await Network(client).plan_trip([], "ana")).status == "PENDING"
     async with server(response("PENDING", 202), cut) as node:  # the coordinator fails after it has accepted the trip
-        async with HttpClient([node.url], patience=RetryPolicy(deadline_s=0.5)) as client:
+        async with HttpClient([node.url], retry_policy=RetryPolicy(deadline_s=0.5)) as client:
             assert (await Network(client).plan_trip([], "ana")).status == "PENDING"
 
 

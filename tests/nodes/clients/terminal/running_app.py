@@ -90,7 +90,7 @@ async def running_app(
     is_live: bool = True,
 ) -> AsyncIterator[Terminal]:
     """Run the application; by default, until it is connected and has read all points."""
-    client = HttpClient(urls, token=token, patience=RetryPolicy(deadline_s=30))
+    client = HttpClient(urls, token=token, retry_policy=RetryPolicy(deadline_s=30))
     app = ClientApp(Network(client), driver, Localizer(language))
     async with app.run_test(size=size) as pilot:
         terminal = Terminal(app, pilot)
