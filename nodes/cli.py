@@ -311,7 +311,7 @@ def _run(serving: Coroutine[Any, Any, int], *, stop_with_parent: bool) -> int:
 def _watch_parent() -> None:
     """Stop when standard input closes, which happens when the parent process ends."""
 
-    def look() -> None:
+    def stop_at_eof() -> None:
         with suppress(OSError):
             if os.read(0, 1024):
                 return
@@ -319,7 +319,7 @@ def _watch_parent() -> None:
         os.kill(os.getpid(), signal.SIGTERM)
 
     loop = asyncio.get_running_loop()
-    loop.add_reader(0, look)
+    loop.add_reader(0, stop_at_eof)
 
 
 def _set_up_logging(level: str, log_format: LogFormat = LogFormat.TEXT, **members: str) -> None:

@@ -47,7 +47,7 @@ class Node:
         node = Node(config, clock, store, bus, peers, url=url)
         node.view.configure("server2", "http://server2:9000")
         await node.rollback_detector.check()
-        await node.enter(points)
+        await node.import_points(points)
         await node.start()
         # listen for HTTP requests
         node.start_probing()
@@ -58,7 +58,7 @@ class Node:
        open trips. Nothing runs yet.
     2. ``rollback_detector.check`` asks the configured peers whether they have seen a longer history of this node than its store holds.
        If so, the node is *forked*, see below.
-    3. ``enter`` creates and changes points as the points file says.
+    3. ``import_points`` creates and changes points as the points file says.
     4. ``start`` resumes open trips, connects to the broker and begins to publish. It does not wait for the broker.
     5. ``start_probing`` begins to probe the other nodes. They probe back, so the node must be listening by then.
     6. ``handle`` answers requests until ``failed`` is done (the store failed) or the process is told to stop.
@@ -196,13 +196,13 @@ class Node:
         """The evidence that the node's database is an outdated copy; None: there is none."""
         return self.rollback_detector.forked
 
-    async def enter(
+    async def import_points(
         self, entries: Iterable[tuple[str, PointSpec]], former: Mapping[str, PointSpec] | None = None
     ) -> tuple[int, int]:
-        """Create and change points as a points file says; see ``PointsImporter.enter``. Does nothing when the node is forked."""
+        """Create and change points as a points file says; see ``PointsImporter.import_points``. Does nothing when the node is forked."""
         if self.forked is not None:
             return 0, 0
-        return await PointsImporter(self.actor, self.clock).enter(entries, former)
+        return await PointsImporter(self.actor, self.clock).import_points(entries, former)
 
     async def start(self) -> None:
         """Resume trips, connect to the broker and begin to publish. Does nothing when the node is forked."""

@@ -64,7 +64,7 @@ class Authenticator:
             if now_ms < known.expires_ms:
                 return known
             del self._remembered[token]
-        key = key_of(token, keys) or key_of(token, self._look_again())
+        key = key_of(token, keys) or key_of(token, self._reload())
         if key is None:
             raise Unauthenticated("the token's key is unknown")
         if looking is not None:
@@ -98,8 +98,8 @@ class Authenticator:
     def _current(self) -> KeySet:
         return self._take(self._source.keys())
 
-    def _look_again(self) -> KeySet:
-        return self._take(self._source.look_again())
+    def _reload(self) -> KeySet:
+        return self._take(self._source.reload())
 
     def _take(self, keys: KeySet) -> KeySet:
         """Clear the cache if the keys have changed."""

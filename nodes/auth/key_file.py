@@ -15,7 +15,7 @@ from nodes.ports import Clock
 from nodes.requests.principal import Role
 from nodes.util.files import durable_draft, sync_folder
 
-_LOOK_AGAIN_S = 1.0
+_CHECK_INTERVAL_S = 1.0
 """How often the file is checked for changes, and so how long a removed key stays valid."""
 _BYTES_MAX = 4_194_304
 """Size limit of the file: enough for the most keys and revocations."""
@@ -31,7 +31,7 @@ class KeySource(Protocol):
     def keys(self) -> KeySet:
         """Return the present keys: the same object as before if nothing has changed."""
 
-    def look_again(self) -> KeySet:
+    def reload(self) -> KeySet:
         """Return the present keys without caching, because a token names an unknown one."""
 
 
@@ -46,7 +46,7 @@ class FixedKeys:
         """See ``KeySource.keys``."""
         return self._keys
 
-    look_again = keys
+    reload = keys
 
 
 class KeyFile:
@@ -60,19 +60,19 @@ class KeyFile:
         self._signer = signer
         self._path = path
         self._clock = clock
-        self._looked_s = clock.monotonic_s()
+        self._checked_s = clock.monotonic_s()
         self._seen = _state_of(path)
         self._keys = _own_keys(_read(path), str(path), signer)
 
     def keys(self) -> KeySet:
         """See ``KeySource.keys``."""
-        if self._clock.monotonic_s() - self._looked_s >= _LOOK_AGAIN_S:
-            self.look_again()
+        if self._clock.monotonic_s() - self._checked_s >= _CHECK_INTERVAL_S:
+            self.reload()
         return self._keys
 
-    def look_again(self) -> KeySet:
-        """See ``KeySource.look_again``."""
-        self._looked_s = self._clock.monotonic_s()
+    def reload(self) -> KeySet:
+        """See ``KeySource.reload``."""
+        self._checked_s = self._clock.monotonic_s()
         state = _state_of(self._path)
         if state != self._seen:
             self._seen = state

@@ -175,12 +175,12 @@ class AclSync:
         """
         async with aiohttp.ClientSession(timeout=_TIMEOUT, cookie_jar=aiohttp.DummyCookieJar()) as session:
             while True:
-                changed = await asyncio.gather(*(self._look(session, *node) for node in self._urls.items()))
+                changed = await asyncio.gather(*(self._poll(session, *node) for node in self._urls.items()))
                 if any(changed):
                     self.write()
                 await asyncio.sleep(every_s)
 
-    async def _look(self, session: aiohttp.ClientSession, node_id: str, url: str) -> bool:
+    async def _poll(self, session: aiohttp.ClientSession, node_id: str, url: str) -> bool:
         try:
             count = await self._count(session, node_id, url)
             if count == self._listed.get(node_id):

@@ -12,6 +12,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.actors.point_actor": {
         "ActorContext": {"gate": "backpressure", "answers": "idempotency_cache", "alarms": "timers"}
     },
+    "nodes.auth.key_file": {"KeySource FixedKeys KeyFile": {"look_again": "reload"}},
     "nodes.clients.api": {"ListResult": {"away": "errors"}},
     "nodes.clients.commands.command": {
         "CommandContext": {
@@ -64,6 +65,11 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.cluster.membership.reason": {"Reason": {"told": "json"}},
     "nodes.cluster.peers.circuit_breaker": {"Breaker CircuitBreakerPeers": {"hopeful": "retry_now"}},
     "nodes.domain.point": {"Point": {"next_alarm_ms": "next_timer_ms"}},
+    "nodes.http_server.http_protocol": {
+        "ConnectionCounter": {"enter": "add", "leave": "remove"},
+        "LimitedHttpProtocol": {"visitors": "connection_counter", "look_after": "check_timeouts"},
+    },
+    "nodes.http_server.websocket_protocol": {"LimitedWebSocket": {"look_after": "check_timeouts"}},
     "nodes.node": {
         "Node": {
             "greet": "start_probing",
@@ -78,8 +84,10 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
             "server": "actor",
             "gossiper": "publisher",
             "telemetry": "metrics",
+            "enter": "import_points",
         }
     },
+    "nodes.points.importer": {"PointsImporter": {"enter": "import_points"}},
     "nodes.ports": {"Store": {"list_held": "list_bookings"}},
     "nodes.store.database": {"Database": {"list_held": "list_bookings"}},
     "nodes.store.sql_store": {"SqlStore": {"list_held": "list_bookings"}},

@@ -26,7 +26,7 @@ class ConnectionCounter:
         self._by_address: Counter[str] = Counter()
         self._all = 0
 
-    def enter(self, peer: tuple[Any, ...] | None) -> tuple[str, bool]:
+    def add(self, peer: tuple[Any, ...] | None) -> tuple[str, bool]:
         """Count a connection. Returns the name that it is counted under, and whether it is within the limits."""
         address = address_name(peer[0]) if peer else "unknown"
         self._by_address[address] += 1
@@ -35,7 +35,7 @@ class ConnectionCounter:
         fits = self._by_address[address] <= limits.connections_per_address_max
         return address, fits and self._all <= limits.connections_max
 
-    def leave(self, address: str) -> None:
+    def remove(self, address: str) -> None:
         """Remove a connection."""
         self._all -= 1
         self._by_address[address] -= 1
@@ -142,7 +142,7 @@ def _refusal(status: str) -> bytes:
     return f"HTTP/1.1 {status}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n".encode()
 
 
-_LOOK_S = 1.0
+_CHECK_INTERVAL_S = 1.0
 """How often timeouts are checked; all of them are longer."""
 _PIECE_BYTES = 8_192
 """Bytes that are parsed between two checks of the limits. One read may bring 256 kB, such as 60,000 headers."""
@@ -161,7 +161,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     """
 
     limits = Limits()
-    visitors: ConnectionCounter
+    connection_counter: ConnectionCounter
     address: str | None = None
     """The name that this connection is counted under; None: not counted yet."""
 
@@ -182,21 +182,21 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     @classmethod
     def with_limits(cls, limits: Limits) -> type["LimitedHttpProtocol"]:
         """Return the protocol class of one server."""
-        return type("BoundedHttp", (cls,), {"limits": limits, "visitors": ConnectionCounter(limits)})
+        return type("BoundedHttp", (cls,), {"limits": limits, "connection_counter": ConnectionCounter(limits)})
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
         """See ``asyncio.BaseProtocol``. Over the limit, the connection gets a 503 and is closed."""
         super().connection_made(CoalescingTransport(transport, self.loop))
         self._awaited_s = self.loop.time()
         if self.address is None:
-            self.address, fits = self.visitors.enter(transport.get_extra_info("peername"))
+            self.address, fits = self.connection_counter.add(transport.get_extra_info("peername"))
             if not fits:
                 self._close(_TOO_MANY)
 
     def connection_lost(self, exc: Exception | None) -> None:
         """See ``asyncio.BaseProtocol``."""
         if self.address is not None:
-            self.visitors.leave(self.address)
+            self.connection_counter.remove(self.address)
             self.address = None
         super().connection_lost(exc)
 
@@ -255,7 +255,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         assert address is not None
         self.ws_protocol_class = partial(  # type: ignore[assignment] # uvicorn calls it like the class
             LimitedWebSocket,
-            leave=partial(self.visitors.leave, address),
+            leave=partial(self.connection_counter.remove, address),
             stalled_timeout_s=self.limits.stalled_timeout_s,
         )
         # Some stations send it, and websockets 15 takes it for a body.
@@ -319,13 +319,13 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             HttpToolsProtocol.on_message_complete(self)
 
     def on_response_complete(self) -> None:
-        """See ``HttpToolsProtocol``. In the usual case that only sets a timer for keep-alive, which ``look_after`` replaces."""
+        """See ``HttpToolsProtocol``. In the usual case that only sets a timer for keep-alive, which ``check_timeouts`` replaces."""
         if self.pipeline or self.flow.read_paused:
             super().on_response_complete()
         else:
             self._idle_s = self.loop.time()
 
-    def look_after(self, now_s: float) -> None:
+    def check_timeouts(self, now_s: float) -> None:
         """Close the connection if the client sends or reads too slowly, or has no more requests.
 
         Called periodically, so that requests need no timers.
@@ -364,7 +364,7 @@ async def close_idle_connections(connections: set[Any]) -> None:
     """Check the timeouts of all connections periodically, until cancelled."""
     loop = asyncio.get_running_loop()
     while True:
-        await asyncio.sleep(_LOOK_S)
+        await asyncio.sleep(_CHECK_INTERVAL_S)
         now_s = loop.time()
         for connection in list(connections):
-            connection.look_after(now_s)
+            connection.check_timeouts(now_s)

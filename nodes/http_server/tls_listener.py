@@ -76,12 +76,12 @@ class TlsListener:
                 continue
             connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             http = self._make_http()
-            http.address, fits = http.visitors.enter(peer)
+            http.address, fits = http.connection_counter.add(peer)
             if fits:
                 self._begin(self._shake_hands(connection, http))
             else:
                 connection.close()
-                http.visitors.leave(http.address)
+                http.connection_counter.remove(http.address)
 
     async def _shake_hands(self, connection: socket.socket, http: LimitedHttpProtocol) -> None:
         try:
@@ -94,5 +94,5 @@ class TlsListener:
             _log.debug("TLS handshake with %s failed: %s", http.address, error)
         finally:
             if http.transport is None and http.address is not None:  # ``connection_lost`` won't be called
-                http.visitors.leave(http.address)
+                http.connection_counter.remove(http.address)
                 connection.close()

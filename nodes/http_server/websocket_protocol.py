@@ -146,8 +146,8 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
             self.queue.put_nowait({"type": "websocket.disconnect", "code": close.code, "reason": close.reason})
         super().connection_lost(exc)
 
-    def look_after(self, now_s: float) -> None:
-        """Ping, and close the connection if the client sends or reads nothing (``LimitedHttpProtocol.look_after``)."""
+    def check_timeouts(self, now_s: float) -> None:
+        """Ping, and close the connection if the client sends or reads nothing (``LimitedHttpProtocol.check_timeouts``)."""
         if now_s - self._pinged_s >= PING_S and self.conn.state is State.OPEN and not self.transport.is_closing():
             self._pinged_s = now_s
             self.conn.send_ping(b"ping")

@@ -20,7 +20,7 @@ from nodes.ports import Clock
 if TYPE_CHECKING:
     from nodes.ocpp.gateway import StationGateway
 
-_LOOK_S = 10
+_CHECK_INTERVAL_S = 10
 """How often a doubted session is looked at. The end of a transaction mostly follows its connector's state at once."""
 _SILENT_S = 30
 """How long a doubted session lasts without a reading."""
@@ -91,13 +91,13 @@ class ForgottenCharges:
         """Wait until the doubt is gone, or the session has ended."""
         while True:
             seq, read_ms = doubt.session.seq, doubt.session.metered_ms or doubt.session.started_ms
-            await self._clock.sleep_s(_LOOK_S)
+            await self._clock.sleep_s(_CHECK_INTERVAL_S)
             if self._doubts.get(point.id) is not doubt:
                 return
             if point.session is not doubt.session or actor.is_deleted:
                 del self._doubts[point.id]
             elif actor.connection is not None:
-                doubt.silent_s = doubt.silent_s + _LOOK_S if doubt.session.seq == seq else 0
+                doubt.silent_s = doubt.silent_s + _CHECK_INTERVAL_S if doubt.session.seq == seq else 0
                 if doubt.session.seq != seq and not actor.cards.may_be_backlog(read_ms):
                     doubt.interval_s = _interval_s(doubt, read_ms)
                 if _is_forgotten(doubt):
@@ -123,7 +123,7 @@ def _is_forgotten(doubt: _Doubt) -> bool:
 def _interval_s(doubt: _Doubt, before_ms: int) -> float:
     """Return the time from the reading before to the last one; 0 if that was only overtaken by the sign."""
     read_ms = doubt.session.metered_ms or 0
-    return (read_ms - before_ms) / 1000 if read_ms > doubt.since_ms + _LOOK_S * 1000 else 0
+    return (read_ms - before_ms) / 1000 if read_ms > doubt.since_ms + _CHECK_INTERVAL_S * 1000 else 0
 
 
 async def _end(actor: StationActor, point: Point, session: Session, since_ms: int) -> None:

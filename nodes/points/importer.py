@@ -30,7 +30,7 @@ class PointsImporter:
         self._node_actor = node_actor
         self._clock = clock
 
-    async def enter(
+    async def import_points(
         self, entries: Iterable[tuple[str, PointSpec]], former: Mapping[str, PointSpec] | None = None
     ) -> tuple[int, int]:
         """Create new points, and change those whose entry has changed.
@@ -52,11 +52,11 @@ class PointsImporter:
                 changed += 1
         at_once = min(_POINTS_AT_ONCE, self._node_actor.config.limits.requests_max)
         for start in range(0, len(todo), at_once):
-            answers = await asyncio.gather(*map(self._enter_one, todo[start : start + at_once]))
+            answers = await asyncio.gather(*map(self._import_one, todo[start : start + at_once]))
             assert all(answer.status in (200, 201) for answer in answers), "a valid entry cannot be refused"
         return created, changed
 
-    async def _enter_one(self, request: Request) -> Answer:
+    async def _import_one(self, request: Request) -> Answer:
         """Execute a command; retry it if the node is overloaded."""
         for _ in range(_TRIES - 1):
             try:

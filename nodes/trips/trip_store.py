@@ -105,16 +105,16 @@ class TripStore:
         There must be no ``await`` between a None and ``begin``, so that a key begins only one trip.
         """
         cache, now_ms = self._node_actor.idempotency_cache, self._clock.now_ms()
-        looked: int | None = None
+        evicted: int | None = None
         for _ in range(_READS_MAX):
             if (run := self._by_key.get(key)) is not None:
                 return run if run.trip.fingerprint == fingerprint else key_reused_answer()
             if (entry := cache.find(key, now_ms)) is not None:
                 await self._node_actor.journal.flushed(entry.segment)
                 return repeated_answer(entry.cached, fingerprint)
-            if not (cache.may_be_stored(key, now_ms) if looked is None else cache.may_be_evicted(key, looked)):
+            if not (cache.may_be_stored(key, now_ms) if evicted is None else cache.may_be_evicted(key, evicted)):
                 return None
-            looked = cache.evicted
+            evicted = cache.evicted
             stored = await self._store.find_answer(key)
             if stored is not None and cache.is_valid(stored, now_ms):
                 return repeated_answer(stored, fingerprint)

@@ -48,7 +48,7 @@ async def remove_node(node: Node, node_id: str) -> Answer:
     return Answer(200, orjson.dumps(removed))
 
 
-_LOOK_AGAIN_S = 1.0
+_CHECK_INTERVAL_S = 1.0
 """How often a stream's token is checked again: as often as the key file."""
 
 
@@ -170,7 +170,7 @@ def _while_signed_in(handler: RequestHandler, http: HttpRequest, next_item: Next
     async def next_one() -> StreamItem | None:
         while authenticator.counts(token):
             with suppress(TimeoutError):
-                async with asyncio.timeout(_LOOK_AGAIN_S):
+                async with asyncio.timeout(_CHECK_INTERVAL_S):
                     item = await next_item()
                 return item if authenticator.counts(token) else None
         return None

@@ -19,11 +19,11 @@ from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.station_connections import StationConnection, StationConnections
 
 _LOOK_S = 30.0
-_FREE_LOOKS = 6
+_FREE_CHECKS = 6
 """Three minutes, after which a connector without a car must be free at the node (docs/audit.md)."""
-_UNASKED_LOOKS = 20
+_UNASKED_CHECKS = 20
 """Ten minutes, within which a node must ask again to stop a charge."""
-_WARNING_LOOKS = 4
+_WARNING_CHECKS = 4
 """A warning may come two minutes before a late response, when the call has timed out."""
 _WARN_S = 1.0
 """How long a node has for a warning. It needs no disk for that."""
@@ -40,7 +40,7 @@ class _Period:
     """Its last transaction, the requests to stop that, and whether it runs."""
     version: _Version
     """Of the point at the first look."""
-    looks: int = 0
+    checks: int = 0
 
 
 class StationWatch:
@@ -60,7 +60,7 @@ class StationWatch:
         self._connection: StationConnection | None = None
         """At the last look; None: they could not talk."""
         self._periods: dict[int, _Period] = {}
-        self._warnings: deque[_Warning] = deque(maxlen=_WARNING_LOOKS)
+        self._warnings: deque[_Warning] = deque(maxlen=_WARNING_CHECKS)
         """At the last looks over the present connection."""
         self._rejection: str | None = None
         """How the response begins that rejects the last ``ReserveNow``."""
@@ -77,14 +77,14 @@ class StationWatch:
             if connection is not None:
                 self._warnings.append(self._warning())
                 for connector in self._station.connectors.values():
-                    self._look_at(connector)
+                    self._check_connector(connector)
 
     def on_message(self, text: str) -> None:
         """A message has arrived at the station or at its node."""
         if '","ReserveNow",' in text:
             self._rejection = f'[3,{text.split(",")[1]},{{"status":"Rejected"'
         is_rejection = self._rejection is not None and text.startswith(self._rejection)
-        if (is_rejection or BROKEN_JSON in text) and len(self._warnings) == _WARNING_LOOKS and self._can_talk():
+        if (is_rejection or BROKEN_JSON in text) and len(self._warnings) == _WARNING_CHECKS and self._can_talk():
             asyncio.get_running_loop().call_later(_WARN_S, self._expect_warning, text, self._warnings[0])
 
     def _expect_warning(self, text: str, before: _Warning) -> None:
@@ -102,7 +102,7 @@ class StationWatch:
         warnings = node.stations.actor(self._place.id).warnings
         return warnings.last, warnings.last_ms
 
-    def _look_at(self, connector: Connector) -> None:
+    def _check_connector(self, connector: Connector) -> None:
         station, node = self._station, self._hosts[self._place.node_id].node
         before = self._periods.pop(connector.id, None)
         charge = next((each for each in reversed(station.charges) if each.connector_id == connector.id), None)
@@ -113,16 +113,16 @@ class StationWatch:
             return
         state, version = (charge.transaction, charge.stop_requests, is_charging), (point.epoch, point.seq)
         if before is not None and before.state == state:
-            before.looks += 1
+            before.checks += 1
             self._periods[connector.id] = before
             self._note(charge, before, version)
         elif not station.memory.messages:  # the node knows all that has happened
             self._periods[connector.id] = _Period(state, version)
 
     def _note(self, charge: Charge, period: _Period, version: _Version) -> None:
-        if charge.end_ms is not None and period.looks == _FREE_LOOKS:
+        if charge.end_ms is not None and period.checks == _FREE_CHECKS:
             self.notes.setdefault(charge.transaction, {}).setdefault("free_at", version)
-        elif charge.end_ms is None and period.looks == _UNASKED_LOOKS:
+        elif charge.end_ms is None and period.checks == _UNASKED_CHECKS:
             unasked = {"unasked_from": period.version, "stops_before": charge.stop_requests}
             self.notes.setdefault(charge.transaction, {}).update(unasked)
-            period.version, period.looks = version, 0
+            period.version, period.checks = version, 0

@@ -263,7 +263,7 @@ class Host:
                 node.view.configure(host.id, host.url)
         # The same order as in a real process: the node listens only once its points exist and its bus is started.
         await node.rollback_detector.check()
-        await node.enter(self.entries)
+        await node.import_points(self.entries)
         await node.start()
         adapter = ApiAdapter if shared.virtual.through_api else DirectAdapter
         self._adapter = adapter(node, self._gauges.update)

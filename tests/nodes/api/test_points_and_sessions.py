@@ -35,7 +35,7 @@ async def test_a_points_file_that_gains_a_time_zone_keeps_what_the_api_changed(c
     """OCPI files always had one, so that a newer node finds it in every entry."""
     spec = PointSpec("A", Location(), 22_000, None, 100)
     for entry, price in ((spec, 5), (replace(spec, time_zone="America/Recife"), 6)):
-        await client.node.enter([("a", replace(entry, file_digest=digest_of("a", entry)))])
+        await client.node.import_points([("a", replace(entry, file_digest=digest_of("a", entry)))])
         found = (await client.get("/v1/points/server1.a")).body
         await client.send("PATCH", "/v1/points/server1.a", {"price_per_kwh_minor": price})
     assert (found["time_zone"], found["price_per_kwh_minor"]) == ("America/Recife", 5)

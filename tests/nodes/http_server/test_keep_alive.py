@@ -25,10 +25,10 @@ async def test_an_idle_connection_is_closed_but_not_one_that_waits_for_its_respo
         for _ in range(2):
             writer.write(b"GET / HTTP/1.1\r\nhost: a\r\n\r\n")
             may_answer = await requests.get()
-            protocol.look_after(loop.time() + 600)
+            protocol.check_timeouts(loop.time() + 600)
             may_answer.set()
             assert b"204" in await reader.readuntil(b"\r\n\r\n")
-            protocol.look_after(loop.time() + 20)
-        protocol.look_after(loop.time() + 61)
+            protocol.check_timeouts(loop.time() + 20)
+        protocol.check_timeouts(loop.time() + 61)
         assert await reader.read() == b""
         writer.close()

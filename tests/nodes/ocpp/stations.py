@@ -59,7 +59,7 @@ async def site(folder: Path, **settings: Any) -> AsyncIterator[Site]:
     """Have a running node."""
     async with running_node(folder, **settings) as client:
         spec = PointSpec("Centro", Location(), 22_000, None, 1_000)
-        await client.node.enter((point_id.partition(".")[2], spec) for point_id in POINTS)
+        await client.node.import_points((point_id.partition(".")[2], spec) for point_id in POINTS)
         yield Site(client)
 
 

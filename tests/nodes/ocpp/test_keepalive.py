@@ -17,7 +17,7 @@ Socket = aiohttp.ClientWebSocketResponse
 async def station(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Socket]:
     """A connection that answers no ping by itself, and is pinged all the time."""
     monkeypatch.setattr(websocket_protocol, "PING_S", 0.01)
-    monkeypatch.setattr(http_protocol, "_LOOK_S", 0.01)
+    monkeypatch.setattr(http_protocol, "_CHECK_INTERVAL_S", 0.01)
     async with (
         site(tmp_path) as place,
         aiohttp.ClientSession() as session,

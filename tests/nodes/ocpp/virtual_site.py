@@ -57,7 +57,9 @@ class VirtualSite:
         self.node = Node(NodeConfig("server1"), self.clock, store, None, _NoPeers(), url="http://server1")
         self.operator = StationOperator(self.node.stations, self.node.actor, self.clock)
         is_new = not self.node.actor.points()
-        await self.node.enter((f"p{n}", PointSpec("Centro", Location(), 22_000, None, 1_000)) for n in (1, 2, 3))
+        await self.node.import_points(
+            (f"p{n}", PointSpec("Centro", Location(), 22_000, None, 1_000)) for n in (1, 2, 3)
+        )
         await self.node.start()
         if is_new:
             await self.operator.put("CP1", Registration.ACCEPTED, {"1": POINT, "2": SECOND}, None)

@@ -216,7 +216,7 @@ async def test_gossip_that_is_late_or_repeats_itself_tells_everything_in_the_end
     """The news of a flush that was left out goes with the next one."""
     bus = Deaf()
     node, clock = node_with(Odd(place, times=3), bus, Echo())
-    await node.enter([("a", SPEC)])
+    await node.import_points([("a", SPEC)])
     await node.start()
     node.bus_listener.on_connected()
     await clock.advance(0.25)
@@ -247,7 +247,7 @@ async def test_a_peers_answer_that_is_lost_leaves_the_outcome_unknown() -> None:
 async def test_a_points_file_is_entered_however_busy_the_node_seems(place: str) -> None:
     """A start that fails for a full queue would be a node that stays down."""
     node, clock = node_with(Odd(place, times=10), Deaf(), Echo(), Limits(requests_max=2))
-    entering = asyncio.create_task(node.enter([(f"p{number}", SPEC) for number in range(7)]))
+    entering = asyncio.create_task(node.import_points([(f"p{number}", SPEC) for number in range(7)]))
     while not entering.done():
         await clock.advance(0.05)
         await settle()
