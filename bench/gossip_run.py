@@ -26,7 +26,7 @@ from sim.scenario.load import scenario_from_data
 from sim.worlds.virtual.world import VirtualWorld
 
 POINTS_PER_NODE = 4
-_SETTLE_S = 60.0
+_READY_WITHIN_S = 60.0
 _WARMUP_S = 1.0
 _HOUR_MS = 3_600_000
 _TIMEOUT_MS = 5_000
@@ -103,7 +103,7 @@ class _Run:
 
     async def _main(self) -> None:
         await self._world.start()
-        await self._world.settled(_SETTLE_S)
+        await self._world.wait_until_ready(_READY_WITHIN_S)
         for host in self._world.hosts.values():
             assert host.node is not None
             self._count_traffic(host.node)

@@ -106,9 +106,9 @@ class RoughHistory:
         last_ns = max(booking.asked_ns for booking in self.bookings)
         end_ns, quiet_ns, mended_ns = -round(within_s * 1e9), 0, 0
         for begin_ns, next_ns in [*((phase.begin_ns, phase.end_ns) for phase in self.phases), (last_ns, last_ns)]:
-            settled_ns = min(end_ns + round(within_s * 1e9), begin_ns)
-            mended_ns += max(0, settled_ns - max(end_ns, 0))
-            quiet_ns += max(0, begin_ns - max(settled_ns, 0))
+            recovered_ns = min(end_ns + round(within_s * 1e9), begin_ns)
+            mended_ns += max(0, recovered_ns - max(end_ns, 0))
+            quiet_ns += max(0, begin_ns - max(recovered_ns, 0))
             end_ns = max(end_ns, next_ns)
         return quiet_ns / 1e9, mended_ns / 1e9
 

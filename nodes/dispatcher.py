@@ -117,9 +117,9 @@ class Dispatcher:
 
     async def ask(self, request: Request) -> Answer:
         """Answer a request of this node's own; an error is returned as the answer that a client would get."""
-        return await self.settle(self.handle(request))
+        return await self.catch_errors(self.handle(request))
 
-    async def settle(self, handling: Awaitable[Answer]) -> Answer:
+    async def catch_errors(self, handling: Awaitable[Answer]) -> Answer:
         """Return the awaited answer, or the one that stands for the error raised instead (see ``error_answer``)."""
         try:
             return await handling

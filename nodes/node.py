@@ -246,9 +246,9 @@ class Node:
         """Answer a request, here or at the node that owns its point: see ``Dispatcher.handle``."""
         return self.dispatcher.handle(request, forwarded_by=forwarded_by)
 
-    async def settle(self, handling: Awaitable[Answer]) -> Answer:
-        """Return the awaited answer, or the one that stands for an error: see ``Dispatcher.settle``."""
-        return await self.dispatcher.settle(handling)
+    async def catch_errors(self, handling: Awaitable[Answer]) -> Answer:
+        """Return the awaited answer, or the one that stands for an error: see ``Dispatcher.catch_errors``."""
+        return await self.dispatcher.catch_errors(handling)
 
     def check_history(self) -> None:
         """Raise when this node's data is outdated: see ``Dispatcher.check_history``."""

@@ -171,7 +171,7 @@ class PointActor:
             # The same idempotency key again: the first response, once that is durable.
             if request.key is not None and (known := self._cached_response(envelope, request.key, now_ms)) is not None:
                 segment, cached = known
-                context.journal.settle(segment, reply, repeated_answer(cached, request.fingerprint))
+                context.journal.reply_when_durable(segment, reply, repeated_answer(cached, request.fingerprint))
                 return
             answer = self._act(envelope, now_ms)
         except RetryLookup as signal:  # nothing has changed yet; ``NodeActor.handle`` reads the store again and retries
@@ -182,7 +182,7 @@ class PointActor:
             cached = CachedResponse(request.key, request.fingerprint, answer, now_ms)
             segment = context.journal.keep(cached)  # with its events in one transaction: a crash leaves both or neither
             context.idempotency_cache.remember(cached, segment, now_ms)
-        context.journal.settle(segment, reply, answer)
+        context.journal.reply_when_durable(segment, reply, answer)
 
     def _cached_response(self, envelope: Envelope, key: str, now_ms: int) -> tuple[int, CachedResponse] | None:
         """Return the cached response under this key, and the segment that must be durable before it is repeated."""

@@ -124,7 +124,7 @@ class RequestHandler:
     async def run(self, operation: str, handle: Callable[[], Awaitable[Answer]]) -> Response:
         """Await an answer, and return it, or the error raised instead, as a response."""
         started_s = time.perf_counter()
-        answer = await self.node.settle(handle())
+        answer = await self.node.catch_errors(handle())
         self.node.metrics.answered(operation, answer.status, time.perf_counter() - started_s)
         return respond(answer)
 

@@ -64,6 +64,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.cluster.membership.prober": {"Prober": {"fall_silent": "stop_sending", "say_farewell": "send_farewell"}},
     "nodes.cluster.membership.reason": {"Reason": {"told": "json"}},
     "nodes.cluster.peers.circuit_breaker": {"Breaker CircuitBreakerPeers": {"hopeful": "retry_now"}},
+    "nodes.dispatcher": {"Dispatcher": {"settle": "catch_errors"}},
     "nodes.domain.point": {"Point": {"next_alarm_ms": "next_timer_ms"}},
     "nodes.http_server.http_protocol": {
         "ConnectionCounter": {"enter": "add", "leave": "remove"},
@@ -85,17 +86,22 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
             "gossiper": "publisher",
             "telemetry": "metrics",
             "enter": "import_points",
+            "settle": "catch_errors",
         }
     },
     "nodes.points.importer": {"PointsImporter": {"enter": "import_points"}},
     "nodes.ports": {"Store": {"list_held": "list_bookings"}},
     "nodes.store.database": {"Database": {"list_held": "list_bookings"}},
+    "nodes.store.journal": {"Journal": {"settle": "reply_when_durable"}},
     "nodes.store.sql_store": {"SqlStore": {"list_held": "list_bookings"}},
     "nodes.trips.trip_store": {
         "TripStore": {"enter": "ensure_journaled"},
         "Outcome": {"is_promised": "caller_got_202", "told": "ready"},
     },
     "sim.audit.point_model": {"PointLog": {"oddities": "anomalies"}},
+    "sim.charger.dialect": {"Dialect": {"settled": "on_stored_response"}},
+    "sim.charger.v16": {"Dialect16": {"settled": "on_stored_response"}},
+    "sim.charger.v201": {"Dialect201": {"settled": "on_stored_response"}},
     "sim.engine.real_io_guard": {"RealIOGuard": {"fenced": "guarded"}},
     "sim.engine.simulated_process": {"SimulatedProcess": {"held": "deferred"}},
     "sim.experiments.engines": {"Engine LocalEngine ExecutorEngine": {"renew": "restart"}},
@@ -118,14 +124,24 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "sim.fleet.point_queue": {"PointQueue": {"is_spoken_for": "is_claimed_before", "stay": "keep_position"}},
     "sim.fleet.target": {"Target": {"look": "search_points", "view": "read_view"}},
     "sim.fleet.vehicle": {"Vehicle": {"life": "run"}},
+    "sim.measure.columns": {"Stops": {"settle": "set_outcomes"}, "Operations": {"settle_stops": "set_stop_outcomes"}},
     "sim.planted_bugs.planting": {"PlantedBug": {"story": "description"}},
     "sim.runs.limit_watch": {"LimitWatch": {"hear": "record", "or_ended": "or_aborted"}},
     "sim.runs.liveness_phase": {"LivenessPhase": {"ask_everywhere": "read_all_points", "go_on": "resolve_unknown"}},
     "sim.runs.run_folder": {"RunRecord": {"agreement": "view_convergence", "calm": "local_convergence"}},
     "sim.scenario.distribution": {"Distribution": {"named": "parameter_range"}},
     "sim.worlds.http_target": {"HttpTarget": {"look": "search_points", "view": "read_view"}},
-    "sim.worlds.local": {"LocalWorld": {"let_time_run": "start_clock", "use": "resource_usage"}},
-    "sim.worlds.remote": {"RemoteWorld": {"let_time_run": "start_clock", "meet": "discover", "use": "resource_usage"}},
+    "sim.worlds.local": {
+        "LocalWorld": {"let_time_run": "start_clock", "use": "resource_usage", "settled": "wait_until_ready"}
+    },
+    "sim.worlds.remote": {
+        "RemoteWorld": {
+            "let_time_run": "start_clock",
+            "meet": "discover",
+            "use": "resource_usage",
+            "settled": "wait_until_ready",
+        }
+    },
     "sim.worlds.virtual.broker": {"VirtualBroker": {"miss": "expect_silence"}},
     "sim.worlds.virtual.disk": {
         "VirtualDisk": {"put_old": "install_backup", "put_right": "restore_current", "settle": "flush"}
@@ -155,6 +171,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
             "all_back": "wait_until_listening",
             "mischief": "injected_faults",
             "breakage": "fault_injector",
+            "settled": "wait_until_ready",
         }
     },
 }

@@ -17,7 +17,7 @@ from nodes.ports import Clock
 if TYPE_CHECKING:
     from nodes.ocpp.gateway import StationGateway
 
-_SETTLE_S = 5
+_SWITCH_OFF_S = 5
 """How long a station takes to switch off. Energy that it reports later shows that it hasn't."""
 _PAUSES_S = (15, 30, 60, 120, 300)
 """Between attempts. The last one is repeated."""
@@ -76,7 +76,7 @@ class RemoteStops:
             if status not in ACCEPTING or stop.was_accepted:
                 actor.warnings.warn(f"{_may_flow(session)}: {_failure(status)}. The stop is repeated")
             stop.was_accepted |= status in ACCEPTING
-            self._gateway.later(_SETTLE_S, partial(self._pause, actor, connector, stop, status))
+            self._gateway.later(_SWITCH_OFF_S, partial(self._pause, actor, connector, stop, status))
 
     async def _pause(self, actor: StationActor, connector: int, stop: _Stop, status: str | None) -> None:
         """Wait until the next attempt is due. A station that has rejected the stop may not know the transaction."""
@@ -84,7 +84,7 @@ class RemoteStops:
         stop.reading_wh = session.reading_wh
         if status == "Rejected" and session.is_open:
             stop.is_unknown = await self._gateway.is_running(actor, connector, session) is False
-        await self._clock.sleep_s(_PAUSES_S[min(stop.attempts, len(_PAUSES_S)) - 1] - _SETTLE_S)
+        await self._clock.sleep_s(_PAUSES_S[min(stop.attempts, len(_PAUSES_S)) - 1] - _SWITCH_OFF_S)
         if self._stops.get(session.point_id) is not stop:
             return
         stop.is_waiting = False

@@ -145,9 +145,9 @@ class Connection:
             case [2, str(message_id), str(action), payload] if 0 < len(message_id) <= ID_CHARS_MAX:
                 self._take(_WaitingCall(message_id, action, payload, len(data)))
             case [3, str(message_id), payload]:
-                self._settle(message_id, payload)
+                self._complete_call(message_id, payload)
             case [4, str(message_id), str(code), description, *details]:
-                self._settle(message_id, CallFailed(code, str(description), _object(details)))
+                self._complete_call(message_id, CallFailed(code, str(description), _object(details)))
             case [int(kind), *_] if kind not in (_CALL, _RESULT, _ERROR):
                 if self.version is not Version.V1_6:  # where unknown types are ignored (1.6 J, 4.1.3)
                     self._refuse(_id_of(frame), CallFailed(ErrorCode.TYPE_NOT_SUPPORTED, f"message type {kind}"))
@@ -269,7 +269,7 @@ class Connection:
             return self._answer_invalid(action, payload, error)
         return self._answer(action, payload)
 
-    def _settle(self, message_id: str, result: object) -> None:
+    def _complete_call(self, message_id: str, result: object) -> None:
         """Pass a response to the call that waits for it. Others are late: their call has timed out."""
         if self._response is None or self._response[0] != message_id or self._response[1].done():
             return
@@ -284,7 +284,7 @@ class Connection:
         if kind == _CALL:
             self._refuse_message(message_id, error)
             return
-        self._settle(message_id, CallFailed(error.code, f"the response is unreadable: {error.description}"))
+        self._complete_call(message_id, CallFailed(error.code, f"the response is unreadable: {error.description}"))
         if self._observer is not None:
             self._observer.on_refused(error)
 

@@ -64,7 +64,7 @@ async def serve(settings: Settings, ready: Callable[[Node], None]) -> int:
     """
     _allow_connections(settings.config.limits.connections_max)
     async with running(settings) as node:
-        _settle_memory()
+        _freeze_gc()
         with stop_signals() as stop_requested:
             ready(node)
             waiting = asyncio.ensure_future(stop_requested.wait())
@@ -181,7 +181,7 @@ def _allow_connections(connections_max: int) -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, limit), hard))
 
 
-def _settle_memory() -> None:
+def _freeze_gc() -> None:
     """Exclude present objects from garbage collection."""
     gc.collect()
     gc.freeze()

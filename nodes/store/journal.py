@@ -130,7 +130,7 @@ class Journal:
         oldest = self._writing or self._open
         return segment < oldest.number
 
-    def settle(self, segment: int, reply: Reply, answer: Answer) -> None:
+    def reply_when_durable(self, segment: int, reply: Reply, answer: Answer) -> None:
         """Send the answer as soon as the segment is durable: now, if it is already."""
         if self.failure is not None:
             return _refuse(reply, self.failure)
@@ -149,7 +149,7 @@ class Journal:
         last = self.head if segment is None else segment
         if self.failure is not None or not self.is_durable(last):
             reply: Reply = asyncio.get_running_loop().create_future()
-            self.settle(last, reply, _NOTHING)
+            self.reply_when_durable(last, reply, _NOTHING)
             await reply
 
     def fail(self, error: StoreError) -> None:

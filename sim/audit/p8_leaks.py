@@ -89,7 +89,7 @@ def _lived_through(lived_ms: list[int], due_ms: int) -> bool:
     return soon is not None and max(lived_ms[soon:]) > due_ms + 2 * _GRACE_MS
 
 
-_SETTLING_NS = 60_000_000_000
+_RECOVERY_NS = 60_000_000_000
 """Allowed time after the last fault, for restarts, reconnects and delayed writes."""
 _TRIES_MIN = 5
 
@@ -99,7 +99,7 @@ def check_progress(evidence: AuditInput, findings: Findings) -> None:
     circumstances = evidence.history.circumstances
     if circumstances.heal_ns is None or not circumstances.ended:
         return
-    since_ns = circumstances.heal_ns + _SETTLING_NS
+    since_ns = circumstances.heal_ns + _RECOVERY_NS
     places: dict[tuple[str, str], list[Operation]] = defaultdict(list)
     for operation in evidence.history.operations:
         if operation.time_ns >= since_ns and operation.node is not None and operation.point is not None:

@@ -89,7 +89,7 @@ class Dialect(ABC):
         """Return a stored message's payload, with what wasn't known when it was stored."""
         return message.payload
 
-    def settled(self, message: StoredMessage, response: Json | None) -> None:  # noqa: B027 - not every version needs it
+    def on_stored_response(self, message: StoredMessage, response: Json | None) -> None:  # noqa: B027 - not every version needs it
         """Learn from the response to a stored message; None: it was given up."""
 
     def reservation_ended(self, reservation_id: int) -> None:  # noqa: B027 - not every version needs it

@@ -257,7 +257,7 @@ class Uplink:
             if self._has_to_repeat(message, error):
                 return
         self._memory.messages.popleft()
-        self._dialect.settled(message, response)
+        self._dialect.on_stored_response(message, response)
         self._on_change()
 
     def _with_quirks(self, message: StoredMessage) -> str | None:

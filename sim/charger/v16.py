@@ -121,8 +121,8 @@ class Dialect16(Dialect):
             return message.payload
         return message.payload | {"transactionId": self.station.quirks.id_of(message.transaction)}
 
-    def settled(self, message: StoredMessage, response: Json | None) -> None:
-        """See ``Dialect.settled``."""
+    def on_stored_response(self, message: StoredMessage, response: Json | None) -> None:
+        """See ``Dialect.on_stored_response``."""
         transaction, found = message.transaction, self.authorization(response or {})
         if transaction is None or response is None:
             return

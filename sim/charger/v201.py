@@ -130,8 +130,8 @@ class Dialect201(Dialect):
             "meterValue": self._meter_values([reading], _setting(reading)),
         }
 
-    def settled(self, message: StoredMessage, response: Json | None) -> None:
-        """See ``Dialect.settled``."""
+    def on_stored_response(self, message: StoredMessage, response: Json | None) -> None:
+        """See ``Dialect.on_stored_response``."""
         found = self.authorization(response or {})
         if message.transaction is None or found is None:
             return

@@ -100,8 +100,8 @@ class Sweeping(SweepPlan):
 
 def _cut_short(report: SweepReport) -> Iterator[str]:
     """Yield the settings whose figures the length of runs or the number of replications has limited, as the page does."""
-    if unsettled := listed(cell.label for cell in report.cells if cell.settled < len(cell.runs)):
-        yield f"no steady state in some runs of {unsettled}: their figures depend on time.duration_s"
+    if unsteady := listed(cell.label for cell in report.cells if cell.settled < len(cell.runs)):
+        yield f"no steady state in some runs of {unsteady}: their figures depend on time.duration_s"
     if imprecise := listed(cell.label for cell in report.cells if cell.precise is False):
         yield f"intervals of {imprecise} are wider than requested: --replications-max is {report.replications_max}"
 

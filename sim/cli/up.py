@@ -55,7 +55,7 @@ async def _up(nodes: int, points_per_node: int, port: int, data: Path, *, json: 
     await world.start(ports=range(port, port + nodes))
     charging = None
     try:
-        await world.settled()
+        await world.wait_until_ready()
         with stop_signals() as stop:
             _say_where(world.urls, json=json, has_stations=has_stations)
             if has_stations:

@@ -111,7 +111,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "two_lines": _two_lines,
         "range_of_runs": format_range,
         "difference": _difference,
-        "unsettled": [cell for cell in report.cells if cell.settled < len(cell.runs)],
+        "unsteady": [cell for cell in report.cells if cell.settled < len(cell.runs)],
         "imprecise": [cell for cell in report.cells if cell.precise is False],
         "replications": _replications(report),
     }

@@ -89,7 +89,7 @@ class Stops:
         self.fate.extend([Outcome.UNKNOWN] * (len(self.point) - first))
         return first
 
-    def settle(self, first: int, stops: int, found: Iterable[tuple[int, int]]) -> None:
+    def set_outcomes(self, first: int, stops: int, found: Iterable[tuple[int, int]]) -> None:
         """Set points and outcomes of that many stops."""
         for at, (point, fate) in enumerate(found):
             if at < stops:
@@ -242,10 +242,10 @@ class Operations:
         """Add the stops of a trip; return the row of the first."""
         return self.stops.ask(self.points[points[0]] for points in wishes)
 
-    def settle_stops(self, first: int, wishes: Wishes, outcome: Outcome, told: Mapping[str, Any]) -> None:
+    def set_stop_outcomes(self, first: int, wishes: Wishes, outcome: Outcome, told: Mapping[str, Any]) -> None:
         """Set the outcomes of a trip's stops; ``told`` is the response in the history."""
         fates = ((self.points[point], fate) for point, fate in fates_of(wishes, outcome, told))
-        self.stops.settle(first, len(wishes), fates)
+        self.stops.set_outcomes(first, len(wishes), fates)
 
     @property
     def _timings(self) -> "tuple[array[int], array[int], array[int], array[int]]":

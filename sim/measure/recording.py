@@ -181,7 +181,7 @@ class Recorder:
     def _take_stops(self, line: Json, first: int, wishes: Wishes, outcome: Outcome) -> None:
         """Add the outcomes of a trip's stops. Drivers plan trips without reading the points' state."""
         response = line.get("value") or {}
-        self.recording.operations.settle_stops(first, wishes, outcome, response)
+        self.recording.operations.set_stop_outcomes(first, wishes, outcome, response)
         if line.get("error") in TERMS_BY_ERROR:
             fates = fates_of(wishes, outcome, response)
             self.recording.refused_by_terms.update(point for point, fate in fates if fate == Outcome.REFUSED)

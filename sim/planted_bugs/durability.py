@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from nodes.store.sqlite.batch_statement import BatchStatement
 
 
-@planted_bug("nodes.store.journal:Journal.settle", "P2", budget_seeds=20, scenario=("crash",))
+@planted_bug("nodes.store.journal:Journal.reply_when_durable", "P2", budget_seeds=20, scenario=("crash",))
 def reply_before_fsync(
     original: Callable[..., None], journal: Journal, segment: int, reply: Reply, answer: Answer
 ) -> None:
@@ -182,7 +182,9 @@ def evicted_while_it_waited(original: Callable[..., bool], cache: IdempotencyCac
     return False
 
 
-@planted_bug("nodes.store.journal:Journal.settle", "P5", budget_seeds=100, scenario=("crash_at_commit_share",))
+@planted_bug(
+    "nodes.store.journal:Journal.reply_when_durable", "P5", budget_seeds=100, scenario=("crash_at_commit_share",)
+)
 def refusal_from_memory(
     original: Callable[..., None], journal: Journal, segment: int, reply: Reply, answer: Answer
 ) -> None:

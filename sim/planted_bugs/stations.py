@@ -70,7 +70,7 @@ def offline_session_billed_to_another(
 
 
 @planted_bug(
-    "nodes.store.journal:Journal.settle",
+    "nodes.store.journal:Journal.reply_when_durable",
     "P11",
     budget_seeds=50,
     scenario=("crash_at_commit_share",),

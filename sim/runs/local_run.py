@@ -131,7 +131,7 @@ class LocalRun:
         _allow_open_files(len(self._world.urls) * self._scenario.client.connections_max + _OTHER_FILES)
         target = HttpTarget(self._world.urls, self._scenario.client.connections_max, self._credentials)
         try:
-            await self._world.settled()
+            await self._world.wait_until_ready()
             with self._folder.history.open("wb") as file:
                 await self._run_vehicles(target, file, start_ms)
         finally:

@@ -159,7 +159,7 @@ class VirtualRun:
         world.record_received(received)
         try:
             await world.start()
-            await world.settled(_WARM_UP_S * 0.9)
+            await world.wait_until_ready(_WARM_UP_S * 0.9)
             await world.stations.register(self._fleet.city.stations)
             await asyncio.sleep(-self._loop.time())  # the clock starts at -_WARM_UP_S, the scenario at 0
             client = self._fleet_client(history, world)

@@ -129,11 +129,11 @@ _BATCHES_MIN = 10
 
 
 def mser5(series: Sequence[float]) -> int | None:
-    """Return how many initial values to discard as warm-up; None if the series doesn't settle in its first half.
+    """Return how many initial values to discard as warm-up; None if the series reaches no steady state in its first half.
 
     The Marginal Standard Error Rule over means of five values: discard as many as minimize the standard error of the
     mean of the rest (White, *Simulation* 69(6), 1997; White, Cobb and Spratt, WSC 2000). A minimum in the second
-    half means that the series is too short, or never settles (overload).
+    half means that the series is too short, or has none (overload).
     """
     means = [fmean(series[at : at + _BATCH]) for at in range(0, len(series) - _BATCH + 1, _BATCH)]
     if len(means) < _BATCHES_MIN:

@@ -99,7 +99,7 @@ class LocalWorld:
         for watcher in done:
             watcher.result()
 
-    async def settled(self, timeout_s: float = 30.0) -> None:
+    async def wait_until_ready(self, timeout_s: float = 30.0) -> None:
         """Wait until every node knows all points. Raises ``ChildError`` after ``timeout_s``."""
         total = len(self._city.points)
         deadline_s = time.monotonic() + timeout_s

@@ -178,7 +178,7 @@ class RemoteWorld:
     async def start(self, *, civil_ms: int) -> None:
         """Do nothing: the nodes are running."""
 
-    async def settled(self) -> None:
+    async def wait_until_ready(self) -> None:
         """Do nothing: how far the nodes know each other is up to their operators."""
 
     def start_clock(self, *, wall_ms: int, civil_ms: int, factor: float) -> None:

@@ -93,13 +93,13 @@ class AntiEntropy:
             await self._wake.wait()
             while self._due:
                 node_id = next(iter(self._due))
-                await self._settle(node_id)
+                await self._sync(node_id)
                 del self._due[node_id]
                 if self._view.needs_sync(self._view.nodes[node_id]) and node_id not in self._timers:
                     self._later(node_id)
             self._wake.clear()
 
-    async def _settle(self, node_id: str) -> None:
+    async def _sync(self, node_id: str) -> None:
         """Ask a node, unless the view has come to agree by itself."""
         node = self._view.nodes[node_id]
         if not self._view.needs_sync(node) or node.url is None:

@@ -63,7 +63,9 @@ class DirectAdapter:
         if search.free_from_ms is not None and search.free_until_ms is not None:
             free = Window(search.free_from_ms, search.free_until_ms)
         filters = Filters(connector=search.connector, near=Near(search.lat, search.lon, search.radius_m), free=free)
-        return await self._node.dispatcher.settle(self._node.list_points(filters, "", search.limit, is_timed=True))
+        return await self._node.dispatcher.catch_errors(
+            self._node.list_points(filters, "", search.limit, is_timed=True)
+        )
 
     async def read_view(self, point_id: str) -> Answer:
         """See ``NodeAdapter.read_view``."""

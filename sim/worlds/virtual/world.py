@@ -98,7 +98,7 @@ class VirtualWorld:
         for host in self.hosts.values():
             host.start()
 
-    async def settled(self, within_s: float) -> None:
+    async def wait_until_ready(self, within_s: float) -> None:
         """Wait until every node knows all points. Raises ``NotSettledError``."""
         total = sum(len(host.entries) for host in self.hosts.values())
         deadline_s = self.loop.time() + within_s

@@ -162,7 +162,7 @@ async def test_a_node_without_our_keys_is_a_stranger(net: Network, tmp_path_fact
             PrepareStop("server3.trip.t1-1", 0, "eve", 1, 2),
             CommitStop("server1.a.r1-2", "server3.trip.t1-1"),
         ):
-            answer = await stranger.settle(stranger.handle(Request("server1.a", action, "k")))
+            answer = await stranger.catch_errors(stranger.handle(Request("server1.a", action, "k")))
             assert answer.status == 503
         assert "server3" not in net.nodes["server1"].view.nodes
 

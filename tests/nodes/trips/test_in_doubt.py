@@ -191,7 +191,7 @@ async def test_a_coordinator_that_stops_promises_an_outcome_and_the_next_life_ha
     assert answer.status == 202
     coordinator.start()
     await mend()
-    await world.small.world.settled(60)
+    await world.small.world.wait_until_ready(60)
     told = await world.read(body(answer)["id"], via=1)
     assert (told["status"], told["reason"]) == ("ABORTED", "its coordinator restarted before it was decided")
     await world.eventually(lambda: world.statuses() == [])

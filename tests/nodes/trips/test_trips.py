@@ -119,7 +119,7 @@ async def test_an_owner_that_cannot_be_reached_refuses_the_trip_for_now(world: T
     answer = await world.plan(*stops)
     assert (answer.status, kind(answer)) == (503, "owner-unreachable")
     await mend()
-    await world.small.world.settled(60)
+    await world.small.world.wait_until_ready(60)
     assert world.statuses() == []
     assert (await world.plan(*stops)).status == 201
 
@@ -133,7 +133,7 @@ async def test_a_coordinator_that_dies_undecided_leaves_nothing(world: TripWorld
     world.hosts[0].kill()
     assert await asking
     world.hosts[0].start()
-    await world.small.world.settled(60)
+    await world.small.world.wait_until_ready(60)
     await world.eventually(lambda: world.statuses() == [])
 
 
@@ -153,7 +153,7 @@ async def test_what_was_confirmed_stands_when_the_coordinator_dies(world: TripWo
     coordinator.kill()
     await asking
     coordinator.start()
-    await world.small.world.settled(60)
+    await world.small.world.wait_until_ready(60)
     await world.eventually(lambda: world.statuses() == [RESERVED] * 3)
     assert (await world.plan(*stops, via=1)).status == 201
     await world.told()
@@ -170,7 +170,7 @@ async def test_an_owner_that_dies_with_a_promise_keeps_it(world: TripWorld) -> N
     world.hosts[2].kill()
     world.hosts[2].start()
     answer = await asking
-    await world.small.world.settled(60)
+    await world.small.world.wait_until_ready(60)
     expected = [RESERVED] * 3 if answer.status == 201 else []
     await world.eventually(lambda: world.statuses() == expected)
 
@@ -191,7 +191,7 @@ async def test_a_promise_outlives_its_window_while_nobody_can_be_asked(world: Tr
     for host in world.hosts[:2]:
         host.is_kept_down = False
         host.start()
-    await world.small.world.settled(60)
+    await world.small.world.wait_until_ready(60)
     await world.eventually(lambda: world.statuses() == [])
 
 
@@ -211,7 +211,7 @@ async def test_a_trip_whose_decision_is_late_is_promised_an_outcome(world: TripW
     await asyncio.sleep(20)
     assert (await world.read(trip_id))["status"] == "ABORTED"
     await mend()
-    await world.small.world.settled(60)
+    await world.small.world.wait_until_ready(60)
     await world.eventually(lambda: world.statuses() == [])
     again = await world.plan(*stops)
     assert (again.status, kind(again)) == (409, "trip-aborted")

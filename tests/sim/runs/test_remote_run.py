@@ -40,7 +40,7 @@ MINUTE_MS = 60_000
 @pytest.fixture
 async def network(tmp_path: Path) -> AsyncIterator[LocalWorld]:
     async with own_network(tmp_path) as world:
-        await world.settled()
+        await world.wait_until_ready()
         yield world
 
 

@@ -128,7 +128,7 @@ export function bookingForm(point, { onTrip }) {
   async function watch(entry) {
     setChildren(outcome, progress(entry));
     reserve.disabled = true;
-    await entry.settled;
+    await entry.finished;
     reserve.disabled = false;
     if (!isOver) markReported(entry);
     if (entry.state === "done") {

@@ -101,7 +101,7 @@ onIdentity(() => {
 });
 /** Report the result of a request that an earlier page load has left, unless a view does so first. */
 async function reportResult(entry) {
-  await entry.settled;
+  await entry.finished;
   await pause(VIEW_REPORTS_MS).done;
   if (!markReported(entry)) return;
   if (entry.state === "done") toast(t("outbox.left_done"));

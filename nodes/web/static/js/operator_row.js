@@ -57,7 +57,7 @@ async function switchService(point) {
   if (isOut(point)) {
     if (point.fault) {
       if (!(await confirm(t("operator.fault_ask", { name: point.name, fault: point.fault }), t("operator.fault_yes"), t("operator.fault_no")))) return;
-      if ((await patch(point, { fault: "" }).settled).state !== "done") return;
+      if ((await patch(point, { fault: "" }).finished).state !== "done") return;
     }
     if (point.maintenance) patch(point, { maintenance: false });
   } else if (await confirm(t("operator.out_ask", { name: point.name }), t("operator.out_yes"), t("operator.out_no"), reservationList(point))) {
@@ -73,7 +73,7 @@ function patch(point, body) {
 }
 
 async function reportResult(entry, point) {
-  await entry.settled;
+  await entry.finished;
   if (entry.state === "done") {
     storePoint(entry.answer);
     toast(t("operator.changed", { name: point.name }));

@@ -24,7 +24,7 @@ export const onOutbox = (listener) => changed.subscribe(listener);
 
 /**
  * Return the entries of a kind whose result a view has to show: open ones, and those of an earlier page load that
- * have settled before the view was there.
+ * have finished before the view was there.
  */
 export const unreported = (kind) => [...new Set([...unreportedEntries, ...entries.values()])].filter((entry) => entry.kind === kind);
 
@@ -35,7 +35,7 @@ export const markReported = (entry) => unreportedEntries.delete(entry);
 export const openRequests = (kind) => [...entries.values()].filter((entry) => kind === undefined || entry.kind === kind);
 
 /**
- * Send a request until its response is final. Returns the entry; `entry.settled` resolves to it once its `state` is
+ * Send a request until its response is final. Returns the entry; `entry.finished` resolves to it once its `state` is
  * `done`, `refused`, or `abandoned`, in which case the outcome is unknown.
  */
 export function submit({ kind, method, path, body, note = {} }) {
@@ -55,12 +55,12 @@ export function resumeRequests() {
 
 /** Stop retrying a request. */
 export function abandon(entry) {
-  settle(entry, "abandoned");
+  finish(entry, "abandoned");
 }
 
 function enqueue(entry) {
   Object.assign(entry, { state: "sending", tries: 0, answer: null, problem: null, waiting: null });
-  entry.settled = new Promise((resolve) => (entry.resolve = resolve));
+  entry.finished = new Promise((resolve) => (entry.resolve = resolve));
   entries.set(entry.key, entry);
   while (entries.size > ENTRIES_MAX) abandon(entries.values().next().value);
   store();
@@ -76,12 +76,12 @@ async function run(entry) {
       update(entry, entry.state === "deciding" ? "deciding" : "sending", { tries: entry.tries + 1 });
       const answer = await call(entry.method, entry.path, { body: entry.body, key: entry.key });
       if (entry.state === "abandoned") return;
-      if (answer.status !== 202) return settle(entry, "done", { answer: answer.data });
+      if (answer.status !== 202) return finish(entry, "done", { answer: answer.data });
       pauseMs = Number(answer.headers.get("Retry-After") ?? 1) * 1000;
       update(entry, "deciding", { answer: answer.data });
     } catch (error) {
       if (entry.state === "abandoned") return;
-      if (error instanceof Problem && !error.isPassing) return settle(entry, "refused", { problem: error });
+      if (error instanceof Problem && !error.isPassing) return finish(entry, "refused", { problem: error });
       if (!(error instanceof Problem || error instanceof Unreachable)) throw error;
       pauseMs = Math.max(waits.next(), error.retryAfterMs ?? 0);
       update(entry, "waiting", { problem: error, retryAtMs: Date.now() + pauseMs });
@@ -96,7 +96,7 @@ function update(entry, state, more = {}) {
   changed.emit(entry);
 }
 
-function settle(entry, state, more = {}) {
+function finish(entry, state, more = {}) {
   entries.delete(entry.key);
   store();
   update(entry, state, more);

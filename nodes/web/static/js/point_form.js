@@ -96,7 +96,7 @@ export function pointForm({ nodes, onCreated }) {
     button.disabled = true;
     const entry = submit({ kind: "create", method: "POST", path: "/v1/points", body });
     setChildren(outcome, progress(entry));
-    await entry.settled;
+    await entry.finished;
     button.disabled = false;
     setChildren(outcome);
     if (entry.state === "done") {

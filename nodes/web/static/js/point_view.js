@@ -118,7 +118,7 @@ function plugIn() {
     button.disabled = true;
     const entry = submit({ kind: "plug_in", method: "POST", path: `/v1/points/${point.id}/start`, body: { driver_id: driver(), duration_s: length.ms() / 1000 } });
     setChildren(outcome, progress(entry));
-    await entry.settled;
+    await entry.finished;
     button.disabled = false;
     if (entry.state === "done") {
       storeBooking("sessions", entry.answer);

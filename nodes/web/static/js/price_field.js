@@ -54,7 +54,7 @@ export function priceField(change) {
     if (differsMuch(minor, point.price_per_kwh_minor) && !(await confirmChange(minor))) return;
     const entry = change(point, minor);
     setChildren(message, progress(entry));
-    await entry.settled;
+    await entry.finished;
     setChildren(message);
     if (entry.state === "done") point = entry.answer;
   }

@@ -6,7 +6,7 @@ import { t } from "./i18n.js";
 import { abandon, onOutbox } from "./outbox.js";
 import { explain } from "./problems.js";
 
-/** Return an element that shows an entry's progress until it has settled; then the element is empty. */
+/** Return an element that shows an entry's progress until it has finished; then the element is empty. */
 export function progress(entry) {
   const text = h("span", {});
   const stop = h("button", { type: "button", class: "link", onclick: () => abandon(entry) }, t("outbox.stop"));

@@ -24,7 +24,7 @@ export function requestButton(label, request, onDone, { className = "", symbol =
     button.disabled = true;
     const entry = submit(prepared);
     setChildren(outcome, progress(entry));
-    await entry.settled;
+    await entry.finished;
     button.disabled = false;
     setChildren(outcome);
     if (entry.state === "done") onDone(entry.answer);

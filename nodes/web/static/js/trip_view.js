@@ -144,7 +144,7 @@ export function tripView(place) {
 
   async function watch(entry) {
     setChildren(outcome, progress(entry));
-    await entry.settled;
+    await entry.finished;
     if (outcome.isConnected) markReported(entry);
     if (entry.state === "done") {
       storeBooking("trips", entry.answer);

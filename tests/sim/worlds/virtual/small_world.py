@@ -36,7 +36,7 @@ class SmallWorld:
 
         async def main() -> None:
             await self.world.start()
-            await self.world.settled(60)
+            await self.world.wait_until_ready(60)
             await body(self)
             await self.world.stop()
 

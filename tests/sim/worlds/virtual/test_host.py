@@ -211,7 +211,7 @@ def test_after_overlapping_faults_the_world_is_as_before(tmp_path: Path) -> None
         assert state() == (network, broker, moved)
         await asyncio.sleep(30)
         assert await reserve(small, point_id, 1) == 201
-        await small.world.settled(60)
+        await small.world.wait_until_ready(60)
 
     small.play(body)
 

@@ -155,7 +155,7 @@ async def test_other_nodes_reject_what_the_old_process_forwards(small: SmallWorl
     await until(lambda: point.in_doubt == {}, seconds=60)
     ended = await moving.bring_back()
     for late in (wish(small, 1, A), Request(stop_id.rpartition(".")[0], CommitStop(stop_id, trip_id))):
-        answer = await moving.past.settle(moving.past.handle(late))
+        answer = await moving.past.catch_errors(moving.past.handle(late))
         assert (answer.status, slug_of(answer)) == (503, "superseded")
     stops = await running(small.world.hosts[B]).store.find_stops(trip_id)
     assert [stop.status for stop in stops] == [ReservationStatus.REJECTED]
