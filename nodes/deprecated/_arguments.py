@@ -113,6 +113,30 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "TripStore.__init__": {"server": "node_actor"},
     },
     "nodes.trips.trips": {"Trips.__init__": {"catalogue": "point_index", "server": "node_actor"}},
+    "sim.audit.export": {"elle_lines porcupine_lines": {"evidence": "audit_input"}},
+    "sim.audit.history": {"History.__init__": {"circumstances": "metadata"}},
+    "sim.audit.p10_bounds": {"check_bounds": {"evidence": "audit_input"}},
+    "sim.audit.p11_energy": {"check_energy": {"evidence": "audit_input"}},
+    "sim.audit.p1_double_booking": {"check_no_double_booking": {"evidence": "audit_input"}},
+    "sim.audit.p2_durability": {"check_durability": {"evidence": "audit_input"}},
+    "sim.audit.p2_tables": {"check_journal_order check_tables_agree": {"evidence": "audit_input"}},
+    "sim.audit.p3_trips": {"check_trips": {"evidence": "audit_input"}},
+    "sim.audit.p4_idempotency": {
+        "check_reused_keys check_trip_keys check_kept_answers check_idempotency": {"evidence": "audit_input"}
+    },
+    "sim.audit.p5_black_box": {"overlap_groups check_black_box": {"evidence": "audit_input"}},
+    "sim.audit.p5_explanations": {
+        "decided_between": {"circumstances": "metadata"},
+        "objection_to_repeat": {"evidence": "audit_input"},
+    },
+    "sim.audit.p5_linearizability": {
+        "check_preconditions check_real_time check_authorization check_linearizability": {"evidence": "audit_input"}
+    },
+    "sim.audit.p6_ownership": {"check_ownership": {"evidence": "audit_input"}},
+    "sim.audit.p7_convergence": {"check_convergence": {"evidence": "audit_input"}},
+    "sim.audit.p7_membership": {"check_membership": {"evidence": "audit_input"}},
+    "sim.audit.p8_leaks": {"check_no_shows check_progress check_leaks": {"evidence": "audit_input"}},
+    "sim.audit.p9_billing": {"check_billing": {"evidence": "audit_input"}},
     "sim.engine.loop": {
         "defer_sigint": {"note": "on_sigint"},
         "VirtualLoop.hold VirtualLoop.release VirtualLoop.kill": {"life": "process"},

@@ -98,6 +98,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
         "TripStore": {"enter": "ensure_journaled"},
         "Outcome": {"is_promised": "caller_got_202", "told": "ready"},
     },
+    "sim.audit.history": {"History": {"circumstances": "metadata"}},
     "sim.audit.point_model": {"PointLog": {"oddities": "anomalies"}},
     "sim.charger.dialect": {"Dialect": {"settled": "on_stored_response"}},
     "sim.charger.v16": {"Dialect16": {"settled": "on_stored_response"}},

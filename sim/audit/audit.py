@@ -70,15 +70,15 @@ def audit(run_dir: Path, on_line: OnLine = lambda _: None) -> AuditResult:
     """
     if not has_nodes(run_dir / "history.jsonl"):
         return AuditResult({name: PromiseResult(name, Verdict.NO_DATA, 0, note=_NO_NODES) for name in CHECKS})
-    evidence = read_audit_input(run_dir, on_line)
-    return AuditResult({name: _result(name, check, evidence) for name, check in CHECKS.items()})
+    audit_input = read_audit_input(run_dir, on_line)
+    return AuditResult({name: _result(name, check, audit_input) for name, check in CHECKS.items()})
 
 
-def _result(name: str, check: Check, evidence: AuditInput) -> PromiseResult:
+def _result(name: str, check: Check, audit_input: AuditInput) -> PromiseResult:
     findings = Findings(name)
-    check(evidence, findings)
+    check(audit_input, findings)
     result = findings.result()
-    if evidence.history.ended:
+    if audit_input.history.ended:
         return result
     verdict = Verdict.NO_DATA if result.verdict is Verdict.PASS else result.verdict
     return replace(result, verdict=verdict, note="; ".join(filter(None, (_CUT, result.note))))

@@ -36,7 +36,7 @@ class AuditInput:
     """Results of ``callers_of``, by the event's point and ``ver``: several checks need them."""
 
     def __post_init__(self) -> None:
-        self.requests = requests_of(self.history.operations, self.history.circumstances.copied)
+        self.requests = requests_of(self.history.operations, self.history.metadata.copied)
         databases = self.databases.values()
         self.logs = {name: log for found in databases for name, log in point_logs(found.own_events()).items()}
         self.reservations = {name: row for found in databases for name, row in found.reservations.items()}
@@ -61,7 +61,7 @@ class AuditInput:
     @property
     def has_other_clients(self) -> bool:
         """Whether the databases may have data of requests that are not in the history: those of deployed nodes do."""
-        return self.history.circumstances.mode == "remote"
+        return self.history.metadata.mode == "remote"
 
     def askers(self, *subjects: str) -> list[Operation]:
         """Return the operations that created these reservations and sessions, as far as they were acknowledged."""
@@ -90,7 +90,7 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
             raise AuditError(
                 f"{folder / 'nodes' / owner}.db: missing, but {where} is a request about {operation.point}"
             )
-    if history.circumstances.mode == "remote":  # elsewhere nodes have no keys, and know a client's as it was sent
+    if history.metadata.mode == "remote":  # elsewhere nodes have no keys, and know a client's as it was sent
         sent = {operation.key for operation in history.operations if operation.key is not None}
         databases = {node_id: under_clients_keys(found, sent) for node_id, found in databases.items()}
     return AuditInput(history, databases, read_stations(folder))

@@ -233,12 +233,12 @@ class History:
     operations: list[Operation]
     views: list[Operation]
     """Reads of other nodes' points from a view, in order of invocation."""
-    circumstances: RunMetadata
+    metadata: RunMetadata
 
     @property
     def ended(self) -> bool:
         """Whether the run was completed."""
-        return self.circumstances.ended
+        return self.metadata.ended
 
 
 def read_operations(path: Path, on_line: OnLine = lambda _: None) -> History:
@@ -246,7 +246,7 @@ def read_operations(path: Path, on_line: OnLine = lambda _: None) -> History:
 
     ``on_line`` is called with every line, and must not change it.
     """
-    pairing, circumstances = Pairing(path), RunMetadata()
+    pairing, metadata = Pairing(path), RunMetadata()
     last_ns = -1
     try:
         for line in read_history(path):
@@ -256,12 +256,12 @@ def read_operations(path: Path, on_line: OnLine = lambda _: None) -> History:
             last_ns = time_ns
             on_line(line)
             if line["process"] in _NOT_A_PROCESS:
-                circumstances.take(path, line)
+                metadata.take(path, line)
             else:
                 pairing.take(line)
     except HistoryError as error:
         raise AuditError(str(error)) from error
     if last_ns < 0:
         raise AuditError(f"{path}: is empty")
-    circumstances.end_ns = last_ns
-    return History(path, pairing.operations, pairing.views, circumstances)
+    metadata.end_ns = last_ns
+    return History(path, pairing.operations, pairing.views, metadata)

@@ -7,18 +7,18 @@ _OVERLOADED = (429, 503)
 _RETRY_MIN_S = 1
 
 
-def check_bounds(evidence: AuditInput, findings: Findings) -> None:
+def check_bounds(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P10."""
-    _check_gauges(evidence, findings)
-    if evidence.history.circumstances.mode == "virtual":
-        _check_retry_after(evidence, findings)
+    _check_gauges(audit_input, findings)
+    if audit_input.history.metadata.mode == "virtual":
+        _check_retry_after(audit_input, findings)
     if not findings.checked:
         findings.notes.append("no node reported its gauges")
 
 
-def _check_gauges(evidence: AuditInput, findings: Findings) -> None:
+def _check_gauges(audit_input: AuditInput, findings: Findings) -> None:
     """Check the highest value of every limited quantity."""
-    for gauge in evidence.history.circumstances.gauges:
+    for gauge in audit_input.history.metadata.gauges:
         findings.checked += 1
         if not gauge.value <= gauge.bound:
             message = (
@@ -27,9 +27,9 @@ def _check_gauges(evidence: AuditInput, findings: Findings) -> None:
             findings.violated("over-bound", None, message)
 
 
-def _check_retry_after(evidence: AuditInput, findings: Findings) -> None:
+def _check_retry_after(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every 429 and 503 has a ``Retry-After``. Histories of local runs don't contain it."""
-    for operation in (*evidence.history.operations, *evidence.history.views):
+    for operation in (*audit_input.history.operations, *audit_input.history.views):
         if operation.status in _OVERLOADED:
             findings.checked += 1
             told_s = operation.retry_after_s

@@ -11,9 +11,9 @@ from sim.audit.violation_story import civil
 _BILL = ("energy_wh", "cost_minor", "driver_id")
 
 
-def check_energy(evidence: AuditInput, findings: Findings) -> None:
+def check_energy(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P11."""
-    stations = evidence.stations
+    stations = audit_input.stations
     if stations is None:
         findings.notes.append("there were no charging stations")
         return
@@ -25,19 +25,19 @@ def check_energy(evidence: AuditInput, findings: Findings) -> None:
     for station, text in stations.unwarned:
         message = f"station {station} sent invalid JSON or rejected a reservation, and got no warning: {text[:200]}"
         findings.violated("no-warning", None, message)
-    sessions = [row for row in evidence.sessions.values() if row.station_id is not None]
+    sessions = [row for row in audit_input.sessions.values() if row.station_id is not None]
     billed, unexplained = _matched(stations, sessions)
     for transaction in stations.transactions:
         findings.checked += 1
-        _check(evidence, stations, transaction, billed.get(transaction, []), findings)
+        _check(audit_input, stations, transaction, billed.get(transaction, []), findings)
         for row in billed.get(transaction, []):
-            _check_end(evidence, transaction, row, findings)
+            _check_end(audit_input, transaction, row, findings)
     for row in sessions:
-        _check_closed_bill(evidence, row, findings)
+        _check_closed_bill(audit_input, row, findings)
     for row in unexplained:
         if _billed_wh(row):
             message = f"{_described(row)}, but its station charged nothing then"
-            findings.violated("never-charged", row.point_id, message, rows=[row], events=_events(evidence, row))
+            findings.violated("never-charged", row.point_id, message, rows=[row], events=_events(audit_input, row))
     forgotten = sum(each.is_forgotten for each in stations.transactions)
     if forgotten:
         findings.notes.append(f"stations lost their memory before they had reported {forgotten} of the transactions")
@@ -74,7 +74,7 @@ def _matched(
 
 
 def _check(
-    evidence: AuditInput, stations: Stations, transaction: Transaction, rows: list[SessionRow], findings: Findings
+    audit_input: AuditInput, stations: Stations, transaction: Transaction, rows: list[SessionRow], findings: Findings
 ) -> None:
     """Compare one transaction with its bills."""
     counted_wh, billed_wh = transaction.energy_wh, sum(_billed_wh(row) for row in rows)
@@ -82,7 +82,7 @@ def _check(
     what = f"station {station} counted {counted_wh} Wh from {civil(transaction.start_ms)} on (transaction {transaction.id})"
     if transaction.stop != "sent":
         what += f", of which it reported {transaction.sampled_wh} Wh before its stop ({transaction.stop})"
-    events = [event for row in rows for event in _events(evidence, row)]
+    events = [event for row in rows for event in _events(audit_input, row)]
 
     def violated(check: str, message: str) -> None:
         findings.violated(check, transaction.point, f"{what}, {message}", rows=rows, events=events)
@@ -102,9 +102,9 @@ def _check(
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")
 
 
-def _check_end(evidence: AuditInput, transaction: Transaction, row: SessionRow, findings: Findings) -> None:
+def _check_end(audit_input: AuditInput, transaction: Transaction, row: SessionRow, findings: Findings) -> None:
     """Check that a session doesn't outlast its charge for long, nor the charge its session."""
-    events = _events(evidence, row)
+    events = _events(audit_input, row)
     end = next((event for event in events if event.type in ("session.stopped", "session.recorded")), None)
     what = f"transaction {transaction.id} of station {transaction.station}"
     free_at = transaction.free_at
@@ -124,11 +124,11 @@ def _check_end(evidence: AuditInput, transaction: Transaction, row: SessionRow, 
             findings.violated("stop-not-repeated", row.point_id, message, rows=[row], events=events)
 
 
-def _check_closed_bill(evidence: AuditInput, row: SessionRow, findings: Findings) -> None:
+def _check_closed_bill(audit_input: AuditInput, row: SessionRow, findings: Findings) -> None:
     """Check that nothing changes a bill after the event with the station's reason for the stop."""
     bill: dict[str, object] = {}
     closing: Event | None = None
-    for event in _events(evidence, row):
+    for event in _events(audit_input, row):
         after = bill | {name: event.data[name] for name in _BILL if name in event.data}
         if closing is not None and after != bill:
             changes = ", ".join(
@@ -151,6 +151,6 @@ def _described(row: SessionRow) -> str:
     return f"session {row.id} bills {_billed_wh(row)} Wh from {civil(row.started_ms)} on"
 
 
-def _events(evidence: AuditInput, row: SessionRow) -> list[Event]:
-    log = evidence.logs.get(row.point_id)
+def _events(audit_input: AuditInput, row: SessionRow) -> list[Event]:
+    log = audit_input.logs.get(row.point_id)
     return [] if log is None else list(log.about.get(row.id, []))

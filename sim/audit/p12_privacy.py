@@ -39,10 +39,10 @@ class _Secret:
 class _Secrets:
     """All secrets of a run, indexed by their longest word, so that the cost of a search doesn't depend on their number."""
 
-    def __init__(self, evidence: AuditInput) -> None:
+    def __init__(self, audit_input: AuditInput) -> None:
         self.kinds: set[str] = set()
         self._by_word: defaultdict[bytes, dict[str, _Secret]] = defaultdict(dict)
-        for kind, text, owner in set(_owned(evidence)):
+        for kind, text, owner in set(_owned(audit_input)):
             if words := text.encode().translate(_SPACES).split():
                 self.kinds.add(kind)
                 longest = max(words, key=len)
@@ -57,26 +57,28 @@ class _Secrets:
         return [secret for secret in secrets if secret.text.encode() in text] if found else []
 
 
-def _owned(evidence: AuditInput) -> Iterator[tuple[str, str, str]]:
+def _owned(audit_input: AuditInput) -> Iterator[tuple[str, str, str]]:
     """Yield kind, text and owner of every secret."""
     names = {
-        row.driver_id for rows in (evidence.reservations, evidence.sessions, evidence.trips) for row in rows.values()
+        row.driver_id
+        for rows in (audit_input.reservations, audit_input.sessions, audit_input.trips)
+        for row in rows.values()
     }
-    for operation in evidence.history.operations:
+    for operation in audit_input.history.operations:
         if (driver := operation.asked.get("driver_id")) is not None:
             names.add(driver)
             if operation.f == "trip" and operation.trip is not None:  # a crash may have lost its row
                 yield "trip", operation.trip, driver
-    for trip in evidence.trips.values():
+    for trip in audit_input.trips.values():
         yield "trip", trip.id, trip.driver_id
-    if (stations := evidence.stations) is not None:
+    if (stations := audit_input.stations) is not None:
         names.update(stations.cards.values())
         for card, driver in stations.cards.items():
             yield "card", card, driver
         # The others are identifiers of apps, or cards that nobody registered: of whoever used them, or pays.
         shown = [(each.card, each.visitor) for each in stations.transactions]
         used = {card.upper() for card, _ in shown}
-        billed = [(row.id_tag, row.driver_id) for row in evidence.sessions.values() if row.id_tag in used]
+        billed = [(row.id_tag, row.driver_id) for row in audit_input.sessions.values() if row.id_tag in used]
         for tag, user in (*shown, *billed):
             if tag and user is not None and tag.upper() not in stations.cards:
                 yield "card", tag.upper(), user
@@ -84,18 +86,18 @@ def _owned(evidence: AuditInput) -> Iterator[tuple[str, str, str]]:
         yield "name", name, name
 
 
-def check_privacy(evidence: AuditInput, findings: Findings) -> None:
+def check_privacy(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P12."""
-    path = evidence.history.path.with_name(FILE)
+    path = audit_input.history.path.with_name(FILE)
     if not path.exists():
         findings.notes.append(f"not tested: only virtual runs record what clients receive ({FILE})")
         return
-    secrets, routes = _Secrets(evidence), _routes(evidence)
+    secrets, routes = _Secrets(audit_input), _routes(audit_input)
     if not secrets.kinds:
         findings.notes.append("there were no drivers")
         return
     searched: Counter[bytes] = Counter()
-    for received in read_received(path, is_whole=evidence.history.ended):
+    for received in read_received(path, is_whole=audit_input.history.ended):
         searched[received.channel] += 1
         text = received.source + b" " + received.text
         words = text.translate(_SPACES).split()
@@ -103,9 +105,9 @@ def check_privacy(evidence: AuditInput, findings: Findings) -> None:
             if received.driver.decode(errors="replace") not in secret.owners:
                 owner = min(secret.owners)
                 what = f"the name {owner}" if secret.kind == "name" else f"{owner}'s {secret.kind} {secret.text}"
-                _report(evidence, findings, f"{secret.kind}-shown", received, what, owner, secret.text)
+                _report(audit_input, findings, f"{secret.kind}-shown", received, what, owner, secret.text)
         if routes and _is_about_one_point(received):
-            _check_route(evidence, findings, routes, received, words)
+            _check_route(audit_input, findings, routes, received, words)
     findings.checked += searched.total()
     if untested := [f"{kind}s" for kind in ("card", "trip") if kind not in secrets.kinds]:
         findings.notes.append(f"not tested: {' and '.join(untested)}, because nobody had one")
@@ -117,9 +119,9 @@ _Routes = dict[bytes, dict[bytes, str]]
 """For two points that were stops of one trip, in both orders: the driver of such a trip."""
 
 
-def _routes(evidence: AuditInput) -> _Routes:
+def _routes(audit_input: AuditInput) -> _Routes:
     stops: defaultdict[tuple[str, str], set[bytes]] = defaultdict(set)
-    for row in evidence.reservations.values():
+    for row in audit_input.reservations.values():
         if row.trip_id is not None:
             stops[row.trip_id, row.driver_id].add(row.point_id.encode())
     routes: _Routes = defaultdict(dict)
@@ -135,7 +137,7 @@ def _is_about_one_point(received: Received) -> bool:
 
 
 def _check_route(
-    evidence: AuditInput, findings: Findings, routes: _Routes, received: Received, words: list[bytes]
+    audit_input: AuditInput, findings: Findings, routes: _Routes, received: Received, words: list[bytes]
 ) -> None:
     """Report an event that names two stops of a trip: it tells the route, even without the trip's id."""
     points = sorted(routes.keys() & words)
@@ -143,12 +145,12 @@ def _check_route(
         for other in points:
             if (driver := routes[one].get(other)) is not None and driver.encode() != received.driver:
                 what = f"two stops of a trip of {driver}, {one.decode()} and {other.decode()},"
-                _report(evidence, findings, "route-shown", received, what, driver, other.decode())
+                _report(audit_input, findings, "route-shown", received, what, driver, other.decode())
                 return
 
 
 def _report(
-    evidence: AuditInput, findings: Findings, check: str, received: Received, what: str, owner: str, found: str
+    audit_input: AuditInput, findings: Findings, check: str, received: Received, what: str, owner: str, found: str
 ) -> None:
     who = received.driver.decode(errors="replace") or "anybody"
     where = _CHANNELS.get(received.channel, "{}").format(received.source.decode(errors="replace"))
@@ -157,11 +159,11 @@ def _report(
     message = f"{who} can read {what} in {where}, at {received.time_s.decode(errors='replace')} s: …{excerpt}…"
     # Searching the history for each violation takes long, and only the first ones are listed.
     is_listed = findings.violation_count == len(findings.violations)
-    findings.violated(check, None, message, operations=_first_request(evidence, owner) if is_listed else ())
+    findings.violated(check, None, message, operations=_first_request(audit_input, owner) if is_listed else ())
 
 
-def _first_request(evidence: AuditInput, driver: str) -> list[Operation]:
+def _first_request(audit_input: AuditInput, driver: str) -> list[Operation]:
     """Return the driver's first successful request, by which the shrinker knows the vehicle."""
-    own = (each for each in evidence.history.operations if each.asked.get("driver_id") == driver and each.is_ok)
+    own = (each for each in audit_input.history.operations if each.asked.get("driver_id") == driver and each.is_ok)
     first = next(own, None)
     return [] if first is None else [first]

@@ -25,17 +25,17 @@ _GRANTS = frozenset({"reservation.reserved", "session.started", "reservation.ext
 RowT = TypeVar("RowT", ReservationRow, SessionRow)
 
 
-def check_no_double_booking(evidence: AuditInput, findings: Findings) -> None:
+def check_no_double_booking(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P1."""
-    _check_journal(evidence, findings)
-    _check_reservations(evidence, findings)
-    _check_sessions(evidence, findings)
-    _check_acknowledged(evidence, findings)
+    _check_journal(audit_input, findings)
+    _check_reservations(audit_input, findings)
+    _check_sessions(audit_input, findings)
+    _check_acknowledged(audit_input, findings)
 
 
-def _check_journal(evidence: AuditInput, findings: Findings) -> None:
+def _check_journal(audit_input: AuditInput, findings: Findings) -> None:
     """Check every moment: no overlap in force, at most one session, and no window in the past."""
-    for log in evidence.logs.values():
+    for log in audit_input.logs.values():
         findings.checked += sum(event.type in _GRANTS for event in log.events)
         for anomaly in log.anomalies:
             if anomaly.kind not in {"overlap", "second-session", "past"}:
@@ -46,14 +46,14 @@ def _check_journal(evidence: AuditInput, findings: Findings) -> None:
                 f"{anomaly.kind}-in-journal",
                 log.point_id,
                 anomaly.text,
-                operations=evidence.askers(*anomaly.subjects),
+                operations=audit_input.askers(*anomaly.subjects),
                 events=[event for event in makers if event.ver < anomaly.event.ver] + [anomaly.event],
             )
 
 
-def _check_reservations(evidence: AuditInput, findings: Findings) -> None:
+def _check_reservations(audit_input: AuditInput, findings: Findings) -> None:
     """Check the final tables: a window is used until its release, and one released early wasn't used."""
-    for point_id, rows in _by_point(evidence.reservations.values()).items():
+    for point_id, rows in _by_point(audit_input.reservations.values()).items():
         used = [row for row in rows if row.status != "REJECTED" and row.start_ms < row.used_until_ms]
         used.sort(key=lambda row: row.start_ms)
         findings.checked += len(used)
@@ -65,33 +65,33 @@ def _check_reservations(evidence: AuditInput, findings: Findings) -> None:
                     f"{latest.id} {span(latest.start_ms, latest.used_until_ms)}"
                 )
                 both = [latest, row]
-                asked = evidence.askers(latest.id, row.id)
+                asked = audit_input.askers(latest.id, row.id)
                 findings.violated("overlap-in-table", point_id, message, operations=asked, rows=both)
             if latest is None or row.used_until_ms > latest.used_until_ms:
                 latest = row
 
 
-def _check_sessions(evidence: AuditInput, findings: Findings) -> None:
+def _check_sessions(audit_input: AuditInput, findings: Findings) -> None:
     """Check the final tables: at most one active session, and none overlapped another or ran outside its
     reservation.
 
     Those of charging stations have the station's times, and were perhaps reported hours later.
     """
-    of_drivers = (row for row in evidence.sessions.values() if row.station_id is None)
+    of_drivers = (row for row in audit_input.sessions.values() if row.station_id is None)
     for point_id, sessions in _by_point(of_drivers).items():
         findings.checked += len(sessions)
         latest: SessionRow | None = None
         for row in sorted(sessions, key=lambda session: (session.started_ms, _until_ms(session))):
             if latest is not None and row.started_ms < _until_ms(latest) and row.started_ms < _until_ms(row):
                 message = f"session {row.id} started at {civil(row.started_ms)} while session {latest.id} ran"
-                asked = evidence.askers(latest.id, row.id)
+                asked = audit_input.askers(latest.id, row.id)
                 findings.violated("second-session-in-table", point_id, message, operations=asked, rows=[latest, row])
             if latest is None or _until_ms(row) > _until_ms(latest):
                 latest = row
-            held = evidence.reservations.get(row.reservation_id)
+            held = audit_input.reservations.get(row.reservation_id)
             if held is not None and not held.start_ms <= row.started_ms <= max(held.start_ms, held.used_until_ms):
                 message = f"session {row.id} started at {civil(row.started_ms)}, outside its reservation's window"
-                asked = evidence.askers(row.id)
+                asked = audit_input.askers(row.id)
                 findings.violated("session-outside-window", point_id, message, operations=asked, rows=[held, row])
 
 
@@ -120,9 +120,9 @@ class _Grant:
     """The line of the first request that may have released it; infinite: none."""
 
 
-def _check_acknowledged(evidence: AuditInput, findings: Findings) -> None:
+def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
     """Check the responses to vehicles alone, in the order of their witnesses."""
-    for point_id, grants in _grants(evidence).items():
+    for point_id, grants in _grants(audit_input).items():
         findings.checked += len(grants)
         held, by_id = Windows(), {grant.id: grant for grant in grants}
         for grant in grants:
@@ -142,16 +142,16 @@ def _check_acknowledged(evidence: AuditInput, findings: Findings) -> None:
             held.put(grant.start_ms, grant.end_ms, grant.id)
 
 
-def _grants(evidence: AuditInput) -> dict[str, list[_Grant]]:
+def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
     """Return the acknowledged reservations of every point, in the order in which they were made."""
     found: dict[str, dict[str, _Grant]] = defaultdict(dict)
-    no_show_ms = {point_id: _shortest_no_show_ms(log) for point_id, log in evidence.logs.items()}
-    for operation in evidence.acknowledged("reserve"):
+    no_show_ms = {point_id: _shortest_no_show_ms(log) for point_id, log in audit_input.logs.items()}
+    for operation in audit_input.acknowledged("reserve"):
         if operation.point is None or operation.witness is None or operation.told["id"] in found[operation.point]:
             continue
         told, point_id = operation.told, operation.point
         free_from_ms = min(told["end_ms"], told["start_ms"] + no_show_ms.get(point_id, 0))
-        release = _releasable_index(evidence, operation)
+        release = _releasable_index(audit_input, operation)
         grant = _Grant(operation, told["id"], told["start_ms"], told["end_ms"], free_from_ms, release)
         found[point_id][grant.id] = grant
     return {
@@ -160,16 +160,16 @@ def _grants(evidence: AuditInput) -> dict[str, list[_Grant]]:
     }
 
 
-def _releasable_index(evidence: AuditInput, operation: Operation) -> float:
+def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
     """Return the line of the first request to cancel the reservation, or to start (and later end) a session.
 
     At charging stations drivers do that without a request.
     """
-    if any(session.station_id is not None for session in evidence.sessions_of[operation.told["id"]]):
+    if any(session.station_id is not None for session in audit_input.sessions_of[operation.told["id"]]):
         return 0
     name, driver_id = operation.told["id"], operation.told["driver_id"]
     assert operation.point is not None
-    callers = evidence.callers
+    callers = audit_input.callers
     requests = [*callers.about("cancel", name), *callers.starts_of(name, operation.point, driver_id)]
     return min((request.first_index for request in requests if request.may_have_acted), default=inf)
 

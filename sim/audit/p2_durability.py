@@ -19,12 +19,12 @@ _SHOWN = 3
 """Events shown with a violation."""
 
 
-def check_durability(evidence: AuditInput, findings: Findings) -> None:
+def check_durability(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P2."""
-    check_journal_order(evidence, findings)
-    check_tables_agree(evidence, findings)
-    kept = _Kept(evidence, findings)
-    for operation in evidence.history.operations:
+    check_journal_order(audit_input, findings)
+    check_tables_agree(audit_input, findings)
+    kept = _Kept(audit_input, findings)
+    for operation in audit_input.history.operations:
         if operation.outcome == "ok" and operation.f in TOLD:
             findings.checked += 1
             kept.check(operation)
@@ -33,11 +33,11 @@ def check_durability(evidence: AuditInput, findings: Findings) -> None:
 class _Kept:
     """Looks up acknowledgements."""
 
-    def __init__(self, evidence: AuditInput, findings: Findings) -> None:
-        self._evidence = evidence
+    def __init__(self, audit_input: AuditInput, findings: Findings) -> None:
+        self._audit_input = audit_input
         self._findings = findings
         self._about: dict[str, list[Event]] = defaultdict(list)
-        for log in evidence.logs.values():
+        for log in audit_input.logs.values():
             for subject, events in log.about.items():
                 self._about[subject] += events
 
@@ -51,7 +51,7 @@ class _Kept:
 
     def reserved(self, operation: Operation) -> None:
         """Check the reservation's row and its event."""
-        told, row = operation.told, self._evidence.reservations.get(operation.told["id"])
+        told, row = operation.told, self._audit_input.reservations.get(operation.told["id"])
         if row is None:
             self._lost(
                 "reservation-lost", operation, f"reservation {told['id']} was acknowledged, but is not in the database"
@@ -62,7 +62,7 @@ class _Kept:
 
     def canceled(self, operation: Operation) -> None:
         """Check that row and event show the cancellation."""
-        row = self._evidence.reservations.get(operation.told["id"])
+        row = self._audit_input.reservations.get(operation.told["id"])
         if row is None or row.status != "CANCELED" or operation.told["status"] != "CANCELED":
             found = "is not in the database" if row is None else f"is {row.status} in the database"
             text = f"reservation {operation.told['id']} was acknowledged as {operation.told['status']}, but {found}"
@@ -74,7 +74,7 @@ class _Kept:
 
     def started(self, operation: Operation) -> None:
         """Check the session's row and its event."""
-        told, row = operation.told, self._evidence.sessions.get(operation.told["id"])
+        told, row = operation.told, self._audit_input.sessions.get(operation.told["id"])
         if row is None:
             return self._lost(
                 "session-lost", operation, f"session {told['id']} was acknowledged, but is not in the database"
@@ -88,7 +88,7 @@ class _Kept:
     def metered(self, operation: Operation) -> None:
         """Check that the session has at least that energy, and the journal that reading."""
         name, energy_wh = operation.told["id"], operation.told["energy_wh"]
-        row = self._evidence.sessions.get(name)
+        row = self._audit_input.sessions.get(name)
         is_corrected = any(event.data.get("implausible_wh") for event in self._about[name])
         if row is None or (row.energy_wh < energy_wh and not is_corrected):
             found = "is not in the database" if row is None else f"has {row.energy_wh} Wh in the database"
@@ -98,7 +98,7 @@ class _Kept:
 
     def stopped(self, operation: Operation) -> None:
         """Check that the session has ended with the acknowledged energy and cost."""
-        told, row = operation.told, self._evidence.sessions.get(operation.told["id"])
+        told, row = operation.told, self._audit_input.sessions.get(operation.told["id"])
         if row is None or row.status == "ACTIVE":
             found = "is not in the database" if row is None else "is still active in the database"
             self._lost("stop-lost", operation, f"session {told['id']} was acknowledged as stopped, but {found}")
@@ -109,7 +109,7 @@ class _Kept:
                     "event-lost", operation, f"the journal has no event for the {told['energy_wh']} Wh of {row.id}"
                 )
             return
-        log = self._evidence.logs.get(row.point_id)
+        log = self._audit_input.logs.get(row.point_id)
         settled = None if log is None else log.settled.get(row.id)
         if settled is None or (operation.witness or (0, 0)) >= settled.witness:
             self._compare("stop-differs", operation, row, "energy_wh", "cost_minor", "ended_ms")
@@ -136,13 +136,13 @@ class _Kept:
 
     def _ended_by_session(self, reservation_id: str) -> bool:
         """Whether the end of a session released the reservation (the point failed)."""
-        sessions = self._evidence.sessions_of[reservation_id]
+        sessions = self._audit_input.sessions_of[reservation_id]
         return any(event.type == "session.stopped" for row in sessions for event in self._about[row.id])
 
     def _lost(self, check: str, operation: Operation, text: str) -> None:
         """Add a violation with what is left in the database."""
-        evidence, subjects = self._evidence, [str(operation.told.get(name)) for name in ("id", "reservation_id")]
-        rows = [evidence.reservations.get(name) or evidence.sessions.get(name) for name in subjects]
+        audit_input, subjects = self._audit_input, [str(operation.told.get(name)) for name in ("id", "reservation_id")]
+        rows = [audit_input.reservations.get(name) or audit_input.sessions.get(name) for name in subjects]
         kind = EVENT_OF[operation.f]
         events = [event for name in subjects for event in self._about.get(name, ()) if event.type == kind]
         left = [row for row in rows if row is not None]

@@ -13,9 +13,9 @@ from sim.audit.rows import Event, PointRow, ReservationRow, SessionRow, canonica
 from sim.audit.verdicts import Findings
 
 
-def check_journal_order(evidence: AuditInput, findings: Findings) -> None:
+def check_journal_order(audit_input: AuditInput, findings: Findings) -> None:
     """Check that ``ver`` and every point's ``seq`` increase without gaps, and that epochs never decrease."""
-    for database in evidence.databases.values():
+    for database in audit_input.databases.values():
         findings.checked += len(database.journal)
         _check_versions(database, findings)
         _check_head(database, findings)
@@ -66,22 +66,22 @@ _NOT_IN_JOURNAL = frozenset({"idempotency_key"})
 """Columns that don't follow from events."""
 
 
-def check_tables_agree(evidence: AuditInput, findings: Findings) -> None:
+def check_tables_agree(audit_input: AuditInput, findings: Findings) -> None:
     """Replay every journal and compare the result with the tables."""
-    for database in evidence.databases.values():
-        states = [log.final for name, log in evidence.logs.items() if database.owns(name)]
-        _compare(evidence, findings, "charging_point", _points(states), _with_plain_terms(database))
-        _compare(evidence, findings, "reservation", _reservations(states), database.reservations)
-        _compare(evidence, findings, "session", _sessions(states), database.sessions)
-        _check_anomalies(evidence, database, findings)
+    for database in audit_input.databases.values():
+        states = [log.final for name, log in audit_input.logs.items() if database.owns(name)]
+        _compare(audit_input, findings, "charging_point", _points(states), _with_plain_terms(database))
+        _compare(audit_input, findings, "reservation", _reservations(states), database.reservations)
+        _compare(audit_input, findings, "session", _sessions(states), database.sessions)
+        _check_anomalies(audit_input, database, findings)
 
 
-def _check_anomalies(evidence: AuditInput, database: Database, findings: Findings) -> None:
+def _check_anomalies(audit_input: AuditInput, database: Database, findings: Findings) -> None:
     """Report events about something that was never created, or twice: others must be missing."""
-    for name, log in evidence.logs.items():
+    for name, log in audit_input.logs.items():
         for anomaly in log.anomalies:
             if database.owns(name) and anomaly.kind in {"unknown", "twice"}:
-                asked = evidence.askers(*anomaly.subjects)
+                asked = audit_input.askers(*anomaly.subjects)
                 findings.violated(
                     f"{anomaly.kind}-in-journal", name, anomaly.text, operations=asked, events=[anomaly.event]
                 )
@@ -111,23 +111,23 @@ def _with_plain_terms(database: Database) -> dict[str, PointRow]:
 
 
 def _compare(
-    evidence: AuditInput, findings: Findings, table: str, replayed: Mapping[str, AnyRow], kept: Mapping[str, AnyRow]
+    audit_input: AuditInput, findings: Findings, table: str, replayed: Mapping[str, AnyRow], kept: Mapping[str, AnyRow]
 ) -> None:
     """Compare the rows of both sides."""
     findings.checked += len(kept)
     for name, row in replayed.items():
         if name not in kept:
-            message, events = f"{name} is in the journal, but not in table {table}", _events(evidence, row)
-            asked = evidence.askers(name)
+            message, events = f"{name} is in the journal, but not in table {table}", _events(audit_input, row)
+            asked = audit_input.askers(name)
             findings.violated("row-lost", _point_of(row), message, operations=asked, events=events)
     for name, row in kept.items():
-        asked = evidence.askers(name)
+        asked = audit_input.askers(name)
         if name not in replayed:
             message = f"{name} is in table {table}, but no event in the journal created it"
             findings.violated("row-unexplained", _point_of(row), message, operations=asked, rows=[row])
         elif different := _difference(row, replayed[name]):
             message = f"{name} in table {table} differs from the replayed journal: {different}"
-            events = _events(evidence, replayed[name])
+            events = _events(audit_input, replayed[name])
             findings.violated("row-differs", _point_of(row), message, operations=asked, events=events, rows=[row])
 
 
@@ -145,7 +145,7 @@ def _point_of(row: AnyRow) -> str:
     return row.id if isinstance(row, PointRow) else row.point_id
 
 
-def _events(evidence: AuditInput, row: AnyRow) -> list[Event]:
+def _events(audit_input: AuditInput, row: AnyRow) -> list[Event]:
     """Return the event that last changed the row."""
-    event = evidence.logs[_point_of(row)].by_witness.get((row.epoch, row.seq))
+    event = audit_input.logs[_point_of(row)].by_witness.get((row.epoch, row.seq))
     return [] if event is None else [event]

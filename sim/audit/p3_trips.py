@@ -27,30 +27,30 @@ _CLOCKS_MS = 2_000
 """Allowed difference between the clocks of remote nodes."""
 
 
-def check_trips(evidence: AuditInput, findings: Findings) -> None:
+def check_trips(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P3."""
     stops: dict[str, list[ReservationRow]] = defaultdict(list)
-    for row in evidence.reservations.values():
+    for row in audit_input.reservations.values():
         if row.trip_id is not None:
             stops[row.trip_id].append(row)
-    asked = [request for request in evidence.requests if request.attempts[0].f == "trip"]
-    if not stops and not asked and not evidence.trips:
+    asked = [request for request in audit_input.requests if request.attempts[0].f == "trip"]
+    if not stops and not asked and not audit_input.trips:
         findings.notes.append("there were no trips in this run")
         return
     unchecked = 0
-    for trip_id in {**stops, **evidence.trips}:
-        if evidence.has_other_clients and not _is_exported_whole(evidence, trip_id, stops.get(trip_id, [])):
+    for trip_id in {**stops, **audit_input.trips}:
+        if audit_input.has_other_clients and not _is_exported_whole(audit_input, trip_id, stops.get(trip_id, [])):
             unchecked += 1
             continue
         findings.checked += 1
-        _check_trip(evidence, trip_id, stops.get(trip_id, []), findings)
+        _check_trip(audit_input, trip_id, stops.get(trip_id, []), findings)
     if unchecked:
         findings.notes.append(f"trips that the exports don't show whole were not checked: {unchecked:,}")
     for request in asked:
         for attempt in request.attempts:
             findings.checked += 1
-            _check_answer(evidence, request, attempt, findings)
-    _check_unilateral(evidence, findings)
+            _check_answer(audit_input, request, attempt, findings)
+    _check_unilateral(audit_input, findings)
 
 
 def stops_of(trip: TripRow) -> list[dict[str, Any]]:
@@ -67,31 +67,31 @@ def _list_in(column: str) -> list[Any]:
     return found if isinstance(found, list) else []
 
 
-def _is_exported_whole(evidence: AuditInput, trip_id: str, stops: list[ReservationRow]) -> bool:
+def _is_exported_whole(audit_input: AuditInput, trip_id: str, stops: list[ReservationRow]) -> bool:
     """Whether the exports of remote nodes must agree about a trip.
 
     They need not if a node of the trip is no target. And they are made one after the other, while other clients go on.
     """
-    trip = evidence.trips.get(trip_id)
-    if any(name.partition(".")[0] not in evidence.databases for name in (trip_id, *_named(trip))):
+    trip = audit_input.trips.get(trip_id)
+    if any(name.partition(".")[0] not in audit_input.databases for name in (trip_id, *_named(trip))):
         return False
-    if trip is not None and not _is_context(evidence, trip):
+    if trip is not None and not _is_context(audit_input, trip):
         return True
-    circumstances = evidence.history.circumstances
-    ended_ms = circumstances.civil_ms(circumstances.end_ns)
-    logs = [(row.id, evidence.logs[row.point_id]) for row in stops if row.point_id in evidence.logs]
+    metadata = audit_input.history.metadata
+    ended_ms = metadata.civil_ms(metadata.end_ns)
+    logs = [(row.id, audit_input.logs[row.point_id]) for row in stops if row.point_id in audit_input.logs]
     changed_ms = [event.at_ms for name, log in logs for event in log.about.get(name, ())]
     changed_ms += [] if trip is None else [trip.created_ms]
     return ended_ms is None or all(at_ms < ended_ms - _CLOCKS_MS for at_ms in changed_ms)
 
 
-def _check_trip(evidence: AuditInput, trip_id: str, stops: list[ReservationRow], findings: Findings) -> None:
+def _check_trip(audit_input: AuditInput, trip_id: str, stops: list[ReservationRow], findings: Findings) -> None:
     """Check that a stop was confirmed exactly if the decision names it."""
-    trip = evidence.trips.get(trip_id)
+    trip = audit_input.trips.get(trip_id)
     named = _named(trip)
     by_id = {row.id: row for row in stops}
     about: list[ReservationRow | TripRow] = [*([] if trip is None else [trip]), *stops]
-    asked = _askers(evidence, trip)
+    asked = _askers(audit_input, trip)
 
     def violated(check: str, point: str | None, message: str) -> None:
         findings.violated(check, point, message, operations=asked, rows=about)
@@ -105,7 +105,7 @@ def _check_trip(evidence: AuditInput, trip_id: str, stops: list[ReservationRow],
             violated("half-a-trip", row.point_id, f"stop {row.id} of {trip_id} is {row.status}, but {decision}")
         elif row.status == "REJECTED" and row.id in named:
             violated("half-a-trip", row.point_id, f"stop {row.id} was rejected, but {trip_id} was confirmed with it")
-        elif row.id in named and _was_taken_back(evidence, row) and not _is_context(evidence, trip):
+        elif row.id in named and _was_taken_back(audit_input, row) and not _is_context(audit_input, trip):
             violated("half-a-trip", row.point_id, f"stop {row.id} of {trip_id} was cancelled without a request")
     for name in _given_back(trip):
         if name in by_id and by_id[name].status in _HELD:
@@ -129,34 +129,34 @@ def _given_back(trip: TripRow | None) -> list[str]:
     return [name for name, outcome in zip(_named(trip), outcomes, strict=False) if outcome == "CANCELED"]
 
 
-def _was_taken_back(evidence: AuditInput, row: ReservationRow) -> bool:
+def _was_taken_back(audit_input: AuditInput, row: ReservationRow) -> bool:
     """Whether the stop was cancelled without a request to cancel it or its trip, and without a fault of the point."""
     if row.status != "CANCELED" or row.reason in _BY_THE_POINT:
         return False
-    asked = [*evidence.callers.about("cancel", row.id), *evidence.callers.about("cancel_trip", row.trip_id or "")]
+    asked = [*audit_input.callers.about("cancel", row.id), *audit_input.callers.about("cancel_trip", row.trip_id or "")]
     return not any(request.may_have_acted for request in asked)
 
 
-def _is_context(evidence: AuditInput, trip: TripRow | None) -> bool:
+def _is_context(audit_input: AuditInput, trip: TripRow | None) -> bool:
     """Whether the trip is another client's: deployed nodes may have some, whose requests aren't in the history."""
-    return evidence.has_other_clients and trip is not None and trip.idempotency_key not in evidence.callers.by_key
+    return audit_input.has_other_clients and trip is not None and trip.idempotency_key not in audit_input.callers.by_key
 
 
-def _askers(evidence: AuditInput, trip: TripRow | None) -> list[Operation]:
-    request = None if trip is None else evidence.callers.by_key.get(trip.idempotency_key)
+def _askers(audit_input: AuditInput, trip: TripRow | None) -> list[Operation]:
+    request = None if trip is None else audit_input.callers.by_key.get(trip.idempotency_key)
     return [] if request is None else request.attempts[:3]
 
 
-def _check_answer(evidence: AuditInput, request: Request, operation: Operation, findings: Findings) -> None:
+def _check_answer(audit_input: AuditInput, request: Request, operation: Operation, findings: Findings) -> None:
     """Check that an acknowledged trip exists with these stops, as requested, and that a refused one was not
     confirmed.
     """
     if operation.outcome == "ok":
-        _check_acknowledged(evidence, operation, findings)
+        _check_acknowledged(audit_input, operation, findings)
     elif operation.outcome == "fail" and operation in request.decisions:
         confirmed = [
             trip
-            for trip in evidence.trips.values()
+            for trip in audit_input.trips.values()
             if trip.idempotency_key == operation.key and trip.status in CONFIRMED
         ]
         if confirmed:
@@ -167,9 +167,9 @@ def _check_answer(evidence: AuditInput, request: Request, operation: Operation, 
             findings.violated("refused-and-reserved", None, message, operations=[operation], rows=confirmed)
 
 
-def _check_acknowledged(evidence: AuditInput, operation: Operation, findings: Findings) -> None:
+def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings: Findings) -> None:
     trip_id = operation.told.get("id")
-    trip = evidence.trips.get(str(trip_id))
+    trip = audit_input.trips.get(str(trip_id))
     told = _told_stops(operation)
     rows = [] if trip is None else [trip]
 
@@ -210,9 +210,9 @@ def _told_stops(operation: Operation) -> list[dict[str, Any]]:
     return [stop if isinstance(stop, dict) else {"id": stop} for stop in found]
 
 
-def _check_unilateral(evidence: AuditInput, findings: Findings) -> None:
+def _check_unilateral(audit_input: AuditInput, findings: Findings) -> None:
     """Check that promised stops end only by the trip's decision."""
-    for log in evidence.logs.values():
+    for log in audit_input.logs.values():
         for anomaly in log.anomalies:
             if anomaly.kind == "unilateral":
                 findings.violated("unilateral-end", log.point_id, anomaly.text, events=[anomaly.event])

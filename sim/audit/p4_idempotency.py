@@ -16,15 +16,15 @@ from sim.audit.verdicts import Findings
 from sim.audit.violation_story import members_text, version_text
 
 
-def check_reused_keys(evidence: AuditInput, findings: Findings) -> None:
+def check_reused_keys(audit_input: AuditInput, findings: Findings) -> None:
     """Check that no owner executes two different requests under one key. Reported as ``two-effects`` or
     ``not-as-asked``.
     """
-    for request in evidence.requests:
+    for request in audit_input.requests:
         if not request.is_reuse:
             continue
         findings.checked += 1
-        first = evidence.callers.by_key[request.key or ""]
+        first = audit_input.callers.by_key[request.key or ""]
         if not first.decisions or not request.decisions:
             continue
         before, decision = first.decisions[0], request.decisions[0]
@@ -36,9 +36,9 @@ def check_reused_keys(evidence: AuditInput, findings: Findings) -> None:
             findings.violated("reused-key-accepted", decision.point, message, operations=[before, decision])
 
 
-def _is_of_the_run(evidence: AuditInput, key: str) -> bool:
+def _is_of_the_run(audit_input: AuditInput, key: str) -> bool:
     """Whether a key is unique for sure. Other clients may use one at two nodes, or again after it has expired."""
-    return not evidence.has_other_clients or key in evidence.callers.by_key
+    return not audit_input.has_other_clients or key in audit_input.callers.by_key
 
 
 def _owner(operation: Operation) -> str:
@@ -46,21 +46,21 @@ def _owner(operation: Operation) -> str:
     return (operation.point or "").partition(".")[0]
 
 
-def check_trip_keys(evidence: AuditInput, findings: Findings) -> None:
+def check_trip_keys(audit_input: AuditInput, findings: Findings) -> None:
     """Check that no key confirmed two trips, and no stop of a trip was promised twice on one point."""
     by_key: dict[str, list[TripRow]] = defaultdict(list)
-    for trip in evidence.trips.values():
-        if trip.status in CONFIRMED and _is_of_the_run(evidence, trip.idempotency_key):
+    for trip in audit_input.trips.values():
+        if trip.status in CONFIRMED and _is_of_the_run(audit_input, trip.idempotency_key):
             by_key[trip.idempotency_key].append(trip)
     for key, trips in by_key.items():
         findings.checked += 1
         if len(trips) > 1:
-            request = evidence.callers.by_key.get(key)
+            request = audit_input.callers.by_key.get(key)
             message = f"key {key} made {len(trips)} trips: {', '.join(trip.id for trip in trips)}"
             asked = [] if request is None else request.attempts
             findings.violated("two-effects", None, message, operations=asked, rows=trips)
     by_promise: dict[str, list[ReservationRow]] = defaultdict(list)
-    for row in evidence.reservations.values():
+    for row in audit_input.reservations.values():
         if row.trip_id is not None and row.idempotency_key is not None:
             by_promise[row.idempotency_key].append(row)
     for key, rows in by_promise.items():
@@ -75,13 +75,13 @@ _CLOCKS_MS = 60_000
 """Allowed difference between a node's clock and the scenario's time."""
 
 
-def check_kept_answers(evidence: AuditInput, made: Mapping[str, list[ReservationRow]], findings: Findings) -> None:
+def check_kept_answers(audit_input: AuditInput, made: Mapping[str, list[ReservationRow]], findings: Findings) -> None:
     """Check every cached response, and that none is missing. ``made`` are the reservations of each key."""
-    for database in evidence.databases.values():
+    for database in audit_input.databases.values():
         for kept in database.answers:
             findings.checked += 1
-            request = evidence.callers.by_key.get(kept.key)
-            _check_kept(evidence, database, kept, request, findings)
+            request = audit_input.callers.by_key.get(kept.key)
+            _check_kept(audit_input, database, kept, request, findings)
             if kept.status >= 400 and made.get(kept.key):
                 row = made[kept.key][0]
                 message = (
@@ -89,7 +89,7 @@ def check_kept_answers(evidence: AuditInput, made: Mapping[str, list[Reservation
                 )
                 asked = [] if request is None else telling(request)
                 findings.violated("refused-and-done", row.point_id, message, operations=asked, rows=[kept, row])
-        _check_missing(evidence, database, made, findings)
+        _check_missing(audit_input, database, made, findings)
 
 
 def telling(request: Request) -> list[Operation]:
@@ -102,7 +102,7 @@ def telling(request: Request) -> list[Operation]:
 
 
 def _check_kept(
-    evidence: AuditInput, database: Database, kept: AnswerRow, request: Request | None, findings: Findings
+    audit_input: AuditInput, database: Database, kept: AnswerRow, request: Request | None, findings: Findings
 ) -> None:
     """Check that the cached response equals the vehicle's, and names a state that existed."""
     if request is None:
@@ -113,7 +113,7 @@ def _check_kept(
             message = f"key {kept.key}: {different}"
             findings.violated("kept-differs", decision.point, message, operations=[decision], rows=[kept])
     first = request.attempts[0]
-    log = evidence.logs.get(first.point or "")
+    log = audit_input.logs.get(first.point or "")
     if kept.witness is None or log is None or not database.owns(log.point_id):
         return
     why = log.state_exists(kept.witness)
@@ -124,35 +124,35 @@ def _check_kept(
 
 
 def _check_missing(
-    evidence: AuditInput, database: Database, made: Mapping[str, list[ReservationRow]], findings: Findings
+    audit_input: AuditInput, database: Database, made: Mapping[str, list[ReservationRow]], findings: Findings
 ) -> None:
     """Check that every effect with a key has a cached response, or else a retry would repeat the effect.
 
     Responses expire, the oldest first. An older one that is still there shows that this one hasn't.
     """
-    if not database.answers or database.node.id in evidence.history.circumstances.bent_clocks():
+    if not database.answers or database.node.id in audit_input.history.metadata.bent_clocks():
         return
     oldest_ms = min(kept.created_ms for kept in database.answers)
     keys = {kept.key for kept in database.answers}
     for key, rows in made.items():
-        request, row = evidence.callers.by_key.get(key), rows[0]
+        request, row = audit_input.callers.by_key.get(key), rows[0]
         if request is None or key in keys or not database.owns(row.point_id) or row.created_ms <= oldest_ms:
             continue
         message = f"key {key} made {row.id}, but no response is stored for it"
         findings.violated("answer-lost", row.point_id, message, operations=request.attempts[:1], rows=[row])
-    for key, request in evidence.callers.by_key.items():
+    for key, request in audit_input.callers.by_key.items():
         if key not in keys and key not in made and request.decisions:
-            _check_decision_is_kept(evidence, database, request, oldest_ms, findings)
+            _check_decision_is_kept(audit_input, database, request, oldest_ms, findings)
 
 
 def _check_decision_is_kept(
-    evidence: AuditInput, database: Database, request: Request, oldest_ms: int, findings: Findings
+    audit_input: AuditInput, database: Database, request: Request, oldest_ms: int, findings: Findings
 ) -> None:
     """Check that decisions without an effect, refusals above all, are cached too, or else a retry would decide anew."""
     decision = request.decisions[0]
     if decision.witness is None or decision.point is None or not database.owns(decision.point):
         return
-    asked_ms = evidence.history.circumstances.civil_ms(request.attempts[0].time_ns)
+    asked_ms = audit_input.history.metadata.civil_ms(request.attempts[0].time_ns)
     if asked_ms is not None and asked_ms > oldest_ms + _CLOCKS_MS:
         findings.checked += 1
         message = f"the request with key {request.key} got {decision.error or 'ok'}, but no response is stored for it"
@@ -196,25 +196,25 @@ def _says(kept: Any, told: Any) -> bool:
     )
 
 
-def check_idempotency(evidence: AuditInput, findings: Findings) -> None:
+def check_idempotency(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P4."""
-    made = _made_under_keys(evidence)
-    for request in evidence.callers.by_key.values():
+    made = _made_under_keys(audit_input)
+    for request in audit_input.callers.by_key.values():
         findings.checked += 1
         _check_answers(request, findings)
-        _check_made(evidence, request, made.get(request.key or "", []), findings)
-    _check_keys(evidence, made, findings)
-    _check_repeated_effects(evidence, findings)
-    check_kept_answers(evidence, made, findings)
-    check_reused_keys(evidence, findings)
-    check_trip_keys(evidence, findings)
+        _check_made(audit_input, request, made.get(request.key or "", []), findings)
+    _check_keys(audit_input, made, findings)
+    _check_repeated_effects(audit_input, findings)
+    check_kept_answers(audit_input, made, findings)
+    check_reused_keys(audit_input, findings)
+    check_trip_keys(audit_input, findings)
 
 
-def _made_under_keys(evidence: AuditInput) -> dict[str, list[ReservationRow]]:
+def _made_under_keys(audit_input: AuditInput) -> dict[str, list[ReservationRow]]:
     """Return the reservations of each key; a trip makes several under one."""
     made: dict[str, list[ReservationRow]] = defaultdict(list)
-    for row in evidence.reservations.values():
-        if row.idempotency_key is not None and row.trip_id is None and _is_of_the_run(evidence, row.idempotency_key):
+    for row in audit_input.reservations.values():
+        if row.idempotency_key is not None and row.trip_id is None and _is_of_the_run(audit_input, row.idempotency_key):
             made[row.idempotency_key].append(row)
     return made
 
@@ -237,7 +237,7 @@ def _text(operation: Operation) -> str:
     return f"{operation.outcome} ({detail}) with version {version_text(operation.witness)}"
 
 
-def _check_made(evidence: AuditInput, request: Request, made: list[ReservationRow], findings: Findings) -> None:
+def _check_made(audit_input: AuditInput, request: Request, made: list[ReservationRow], findings: Findings) -> None:
     """Check that an acknowledged effect exists once, and that a refused one doesn't exist."""
     first = request.attempts[0]
     acknowledged = next((decision for decision in request.decisions if decision.is_ok), None)
@@ -247,13 +247,13 @@ def _check_made(evidence: AuditInput, request: Request, made: list[ReservationRo
             message = f"key {request.key} was acknowledged with {acknowledged.told['id']}, but made {there}"
             findings.violated("not-one-effect", first.point, message, operations=[acknowledged], rows=made)
     elif acknowledged is not None and first.f == "start":
-        sessions = evidence.sessions_of[acknowledged.told["reservation_id"]]
+        sessions = audit_input.sessions_of[acknowledged.told["reservation_id"]]
         if len(sessions) != 1:
             name = acknowledged.told["id"]
             message = f"key {request.key} started session {name}, but its reservation has {len(sessions)} sessions"
             findings.violated("not-one-effect", first.point, message, operations=[acknowledged], rows=sessions)
     for row in made:
-        if different := _not_as_asked(evidence, request, row):
+        if different := _not_as_asked(audit_input, request, row):
             message = f"key {request.key} made {row.id}, which differs from the request: {different}"
             findings.violated("not-as-asked", row.point_id, message, operations=[first], rows=[row])
     refused = [attempt for attempt in request.attempts if attempt.outcome == "fail"]
@@ -263,7 +263,7 @@ def _check_made(evidence: AuditInput, request: Request, made: list[ReservationRo
         findings.violated("refused-and-done", first.point, message, operations=telling(request), rows=made)
 
 
-def _not_as_asked(evidence: AuditInput, request: Request, row: ReservationRow) -> str | None:
+def _not_as_asked(audit_input: AuditInput, request: Request, row: ReservationRow) -> str | None:
     """Return how the effect under a key differs from the request."""
     first = request.attempts[0]
     if first.f not in ("reserve", "start"):
@@ -273,33 +273,33 @@ def _not_as_asked(evidence: AuditInput, request: Request, row: ReservationRow) -
     driver_id, end_ms = first.asked.get("driver_id"), first.asked.get("end_ms")
     if driver_id not in (None, row.driver_id):
         return f"its driver is {row.driver_id}, requested was {driver_id}"
-    log = evidence.logs.get(row.point_id)
+    log = audit_input.logs.get(row.point_id)
     events = [] if log is None else log.about.get(row.id, [])
     made_end_ms = next((event.data["end_ms"] for event in events if event.type == "reservation.reserved"), end_ms)
     return None if end_ms in (None, made_end_ms) else f"its end_ms is {made_end_ms}, requested was {end_ms}"
 
 
-def _check_keys(evidence: AuditInput, made: dict[str, list[ReservationRow]], findings: Findings) -> None:
+def _check_keys(audit_input: AuditInput, made: dict[str, list[ReservationRow]], findings: Findings) -> None:
     """Check that no key made two reservations, acknowledged or not."""
     for key, rows in made.items():
         findings.checked += 1
         if len(rows) > 1:
-            request = evidence.callers.by_key.get(key)
+            request = audit_input.callers.by_key.get(key)
             message = f"key {key} made {len(rows)} reservations: {', '.join(row.id for row in rows)}"
             attempts = [] if request is None else request.attempts
             findings.violated("two-effects", rows[0].point_id, message, operations=attempts, rows=rows)
 
 
-def _check_repeated_effects(evidence: AuditInput, findings: Findings) -> None:
+def _check_repeated_effects(audit_input: AuditInput, findings: Findings) -> None:
     """Check that nothing was released, stopped, metered or started after its end."""
-    for log in evidence.logs.values():
+    for log in audit_input.logs.values():
         for anomaly in log.anomalies:
             if anomaly.kind == "over":
-                asked = evidence.askers(*anomaly.subjects)
+                asked = audit_input.askers(*anomaly.subjects)
                 findings.violated(
                     "effect-repeated", log.point_id, anomaly.text, operations=asked, events=[anomaly.event]
                 )
-    for reservation_id, sessions in evidence.sessions_of.items():
+    for reservation_id, sessions in audit_input.sessions_of.items():
         if len(sessions) > 1:
             names = ", ".join(row.id for row in sessions)
             message = f"reservation {reservation_id} was used by {len(sessions)} sessions: {names}"

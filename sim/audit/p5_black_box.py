@@ -51,7 +51,7 @@ class _Extent:
 class _CausedEvents:
     """A point's events, with the requests that may have caused each."""
 
-    def __init__(self, evidence: AuditInput, log: PointLog) -> None:
+    def __init__(self, audit_input: AuditInput, log: PointLog) -> None:
         self.log = log
         self.callers: dict[int, list[Request]] = {}
         self.since: dict[int, int] = {}
@@ -60,30 +60,30 @@ class _CausedEvents:
         self.of_reservation: dict[str, list[Event]] = defaultdict(list)
         line = -1
         for event in log.events:
-            callers = self.callers[event.seq] = evidence.callers_of(event)
+            callers = self.callers[event.seq] = audit_input.callers_of(event)
             if callers:
                 line = max(line, min(request.first_index for request in callers))
             self.since[event.seq] = line
             self.of_reservation[event.data.get("reservation_id", "")].append(event)
 
 
-def overlap_groups(evidence: AuditInput) -> Iterator[Group]:
+def overlap_groups(audit_input: AuditInput) -> Iterator[Group]:
     """Yield the groups of every point, in the order of their windows."""
     by_point: dict[str, list[Request]] = defaultdict(list)
-    trespasses = {request.first_index for request in evidence.callers.trespassers}
-    for request in evidence.requests:
+    trespasses = {request.first_index for request in audit_input.callers.trespassers}
+    for request in audit_input.requests:
         first = request.attempts[0]
         if request.is_reuse or request.first_index in trespasses:
             continue  # it must have no effect, which other checks verify
         if first.f in ("reserve", "cancel") and first.point is not None:
             by_point[first.point].append(request)
     for point_id, requests in by_point.items():
-        log = evidence.logs.get(point_id)
+        log = audit_input.logs.get(point_id)
         if log is not None:
-            yield from _groups(evidence, _CausedEvents(evidence, log), requests)
+            yield from _groups(audit_input, _CausedEvents(audit_input, log), requests)
 
 
-def _groups(evidence: AuditInput, events: _CausedEvents, requests: list[Request]) -> Iterator[Group]:
+def _groups(audit_input: AuditInput, events: _CausedEvents, requests: list[Request]) -> Iterator[Group]:
     extents = [extent for request in requests if (extent := _asked(request)) is not None]
     extents += [_Extent(row.start_ms, row.end_ms, None, row) for row in events.log.final.reservations.values()]
     extents.sort(key=lambda extent: extent.start_ms)
@@ -95,12 +95,12 @@ def _groups(evidence: AuditInput, events: _CausedEvents, requests: list[Request]
     until_ms = -inf
     for extent in extents:
         if together and extent.start_ms >= until_ms:
-            yield _group(evidence, events, together, cancels)
+            yield _group(audit_input, events, together, cancels)
             together = []
         together.append(extent)
         until_ms = max(until_ms, extent.end_ms)
     if together:
-        yield _group(evidence, events, together, cancels)
+        yield _group(audit_input, events, together, cancels)
 
 
 def _asked(request: Request) -> _Extent | None:
@@ -118,7 +118,7 @@ def _asked(request: Request) -> _Extent | None:
 
 
 def _group(
-    evidence: AuditInput, events: _CausedEvents, together: list[_Extent], cancels: dict[str, list[Request]]
+    audit_input: AuditInput, events: _CausedEvents, together: list[_Extent], cancels: dict[str, list[Request]]
 ) -> Group:
     group = Group(events.log.point_id)
     requests: dict[int, Request] = {}
@@ -129,7 +129,7 @@ def _group(
             names |= {decision.told["id"]: None for decision in extent.request.decisions if decision.is_ok}
         if extent.row is not None:
             names[extent.row.id] = None
-            for maker in _take_row(evidence, events, group, extent.row):
+            for maker in _take_row(audit_input, events, group, extent.row):
                 requests[maker.first_index] = maker
     for name in names:
         requests |= {request.first_index: request for request in cancels.get(name, ())}
@@ -140,9 +140,9 @@ def _group(
     return group
 
 
-def _take_row(evidence: AuditInput, events: _CausedEvents, group: Group, row: ReservationRow) -> list[Request]:
+def _take_row(audit_input: AuditInput, events: _CausedEvents, group: Group, row: ReservationRow) -> list[Request]:
     """Add what the journal says about a reservation; return who may have requested it."""
-    kept = evidence.reservations.get(row.id)
+    kept = audit_input.reservations.get(row.id)
     key = None if kept is None else kept.idempotency_key
     makers: list[Request] = []
     for event in events.of_reservation[row.id]:
@@ -253,17 +253,17 @@ _SHOWN = 12
 """Requests shown with a violation."""
 
 
-def check_black_box(evidence: AuditInput, findings: Findings) -> None:
+def check_black_box(audit_input: AuditInput, findings: Findings) -> None:
     """Search the groups of every point, small ones first, until the steps are used up."""
     skipped: Counter[str] = Counter()
     tried: list[tuple[int, int, Group, list[Tried]]] = []
-    for number, group in enumerate(overlap_groups(evidence)):
+    for number, group in enumerate(overlap_groups(audit_input)):
         calls = _thinned(calls_of(group, group.limit(_CALLS_MAX)))
         if len(calls) > 1:
             tried.append((len(calls), number, group, calls))
         elif len(group.requests) > 1:
             skipped["other events may have changed its windows first"] += 1
-    steps_left = max(_STEPS_LEAST, _STEPS_PER_REQUEST * len(evidence.requests))
+    steps_left = max(_STEPS_LEAST, _STEPS_PER_REQUEST * len(audit_input.requests))
     searched = 0
     for size, _, group, calls in sorted(tried, key=lambda entry: entry[:2]):
         if steps_left <= 0:

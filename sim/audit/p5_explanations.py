@@ -22,18 +22,18 @@ Span = tuple[int, int]
 """The earliest and latest time of the owner's clock at the decision."""
 
 
-def decided_between(circumstances: RunMetadata, request: Request, operation: Operation) -> Span | None:
+def decided_between(metadata: RunMetadata, request: Request, operation: Operation) -> Span | None:
     """Return when the owner made the decision, by its own clock; None if unknown.
 
     A retry may return the decision of the first attempt.
     """
     owner = (operation.point or "").partition(".")[0]
-    told_ms, ended_ms = circumstances.clocks_ms.get(owner), circumstances.civil_ms(circumstances.end_ns)
+    told_ms, ended_ms = metadata.clocks_ms.get(owner), metadata.civil_ms(metadata.end_ns)
     from_ms, until_ms = (
-        circumstances.civil_ms(request.attempts[0].time_ns),
-        circumstances.civil_ms(operation.end_ns or 0),
+        metadata.civil_ms(request.attempts[0].time_ns),
+        metadata.civil_ms(operation.end_ns or 0),
     )
-    if owner in circumstances.bent_clocks() or told_ms is None or operation.end_ns is None:
+    if owner in metadata.bent_clocks() or told_ms is None or operation.end_ns is None:
         return None
     if ended_ms is None or from_ms is None or until_ms is None:
         return None
@@ -325,7 +325,7 @@ def is_made_by(event: Event, operation: Operation) -> bool:
 
 
 def objection_to_repeat(
-    evidence: AuditInput, log: PointLog, state: PointState, operation: Operation, request: Request
+    audit_input: AuditInput, log: PointLog, state: PointState, operation: Operation, request: Request
 ) -> str | None:
     """Return why an acknowledged operation without an event of its own cannot have found its work done.
 
@@ -340,7 +340,7 @@ def objection_to_repeat(
     earlier = next((event for event in events if is_made_by(event, operation)), None)
     if earlier is None or earlier.is_of_station:
         return None
-    others = [caller for caller in evidence.callers_of(earlier) if caller is not request]
+    others = [caller for caller in audit_input.callers_of(earlier) if caller is not request]
     is_own = earlier.type in {"session.started", "session.metered", SETTLED} or earlier.data.get("reason") == "driver"
     if is_own and not others:
         return f"its event has version {version_text(earlier.witness)}, and no other request can have caused it"

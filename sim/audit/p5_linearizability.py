@@ -33,13 +33,13 @@ from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 
 
-def check_preconditions(evidence: AuditInput, findings: Findings) -> None:
+def check_preconditions(audit_input: AuditInput, findings: Findings) -> None:
     """Check every reservation and cancellation with an ``If-Match``, acknowledged or found in the journal."""
-    demanding = [(request, found) for request in evidence.requests if (found := _demanded(request)) is not None]
-    made = _made(evidence) if demanding else {}
+    demanding = [(request, found) for request in audit_input.requests if (found := _demanded(request)) is not None]
+    made = _made(audit_input) if demanding else {}
     for request, demanded in demanding:
         findings.checked += 1
-        for operation, before, event in _effects(evidence, request, made.get(request.key or "", [])):
+        for operation, before, event in _effects(audit_input, request, made.get(request.key or "", [])):
             if before != demanded:
                 required, actual = version_text(demanded), version_text(before)
                 message = f"the request required version {required} (If-Match), but was executed at version {actual}"
@@ -60,11 +60,11 @@ def _demanded(request: Request) -> Witness | None:
     return found[0], found[1]
 
 
-def _made(evidence: AuditInput) -> dict[str, list[Event]]:
+def _made(audit_input: AuditInput) -> dict[str, list[Event]]:
     """Return the events that made reservations, by key."""
     found: dict[str, list[Event]] = defaultdict(list)
-    for row in evidence.reservations.values():
-        log = evidence.logs.get(row.point_id)
+    for row in audit_input.reservations.values():
+        log = audit_input.logs.get(row.point_id)
         if row.idempotency_key is not None and log is not None:
             found[row.idempotency_key] += [
                 event for event in log.about.get(row.id, []) if event.type == "reservation.reserved"
@@ -72,13 +72,15 @@ def _made(evidence: AuditInput) -> dict[str, list[Event]]:
     return found
 
 
-def _effects(evidence: AuditInput, request: Request, made: list[Event]) -> Iterator[tuple[Operation, Witness, Event]]:
+def _effects(
+    audit_input: AuditInput, request: Request, made: list[Event]
+) -> Iterator[tuple[Operation, Witness, Event]]:
     """Yield each event that the request caused, and the state before it."""
     first = request.attempts[0]
     for event in made:
         if first.f == "reserve" and not request.is_reuse:
             yield first, (event.epoch, event.seq - 1), event
-    log = evidence.logs.get(first.point or "")
+    log = audit_input.logs.get(first.point or "")
     for decision in request.decisions[:1]:
         event_told = None if log is None or decision.witness is None else log.by_witness.get(decision.witness)
         if event_told is not None and event_told not in made and decision.is_ok and is_made_by(event_told, decision):
@@ -96,20 +98,20 @@ class Answer:
     """The line of the response."""
 
 
-def check_real_time(evidence: AuditInput, log: PointLog, answers: Sequence[Answer], findings: Findings) -> None:
+def check_real_time(audit_input: AuditInput, log: PointLog, answers: Sequence[Answer], findings: Findings) -> None:
     """Check one point's responses, sorted by witness."""
     earliest: Answer | None = None
     events = list(log.events)
     for witness, same in groupby(reversed(answers), key=lambda answer: answer.witness):
         while events and events[-1].witness > witness:
-            _check_cause(evidence, log, events.pop(), earliest, findings)
+            _check_cause(audit_input, log, events.pop(), earliest, findings)
         together = list(same)
         for answer in together:
             _check_answer(log, answer, earliest, findings)
         first = min(together, key=lambda answer: answer.end_index)
         earliest = first if earliest is None or first.end_index < earliest.end_index else earliest
     while events:
-        _check_cause(evidence, log, events.pop(), earliest, findings)
+        _check_cause(audit_input, log, events.pop(), earliest, findings)
 
 
 def _check_answer(log: PointLog, answer: Answer, earliest: Answer | None, findings: Findings) -> None:
@@ -126,10 +128,10 @@ def _check_answer(log: PointLog, answer: Answer, earliest: Answer | None, findin
 
 
 def _check_cause(
-    evidence: AuditInput, log: PointLog, event: Event, earliest: Answer | None, findings: Findings
+    audit_input: AuditInput, log: PointLog, event: Event, earliest: Answer | None, findings: Findings
 ) -> None:
     """Check that no response shows an event before its request was sent. Events without a request are exempt."""
-    callers = [] if earliest is None else evidence.callers_of(event)
+    callers = [] if earliest is None else audit_input.callers_of(event)
     if not callers:
         return
     assert earliest is not None
@@ -147,25 +149,25 @@ _ENDS = {"cancel": "reservation.released", "stop": "session.stopped"}
 """Events that end a reservation or session."""
 
 
-def check_authorization(evidence: AuditInput, findings: Findings) -> None:
+def check_authorization(audit_input: AuditInput, findings: Findings) -> None:
     """Check that no driver's request affected another driver's reservation or session."""
-    for request in evidence.callers.trespassers:
+    for request in audit_input.callers.trespassers:
         findings.checked += 1
         first, name = request.attempts[0], request.attempts[0].subject
         told = next((attempt for attempt in request.attempts if attempt.outcome == "ok"), None)
-        effect = _effect(evidence, request)
+        effect = _effect(audit_input, request)
         if told is not None:
             message = f"{first.asked['driver_id']} was allowed to {first.f} {name}, which belongs to another driver"
             _violated(findings, told, message, effect)
-        elif effect is not None and not evidence.callers_of(effect):
+        elif effect is not None and not audit_input.callers_of(effect):
             message = f"{name} was ended on request, but only {first.asked['driver_id']}, another driver, requested it"
             _violated(findings, first, message, effect)
 
 
-def _effect(evidence: AuditInput, request: Request) -> Event | None:
+def _effect(audit_input: AuditInput, request: Request) -> Event | None:
     """Return the event that did what was requested, whoever requested it."""
     first = request.attempts[0]
-    log, kind = evidence.logs.get(first.point or ""), _ENDS.get(first.f)
+    log, kind = audit_input.logs.get(first.point or ""), _ENDS.get(first.f)
     about = [] if log is None else log.about.get(first.subject or "", [])
     return next((event for event in about if event.type == kind and event.data["reason"] == "driver"), None)
 
@@ -179,33 +181,33 @@ _GRANTS = ("reserve", "start")
 """Operations that need a free point."""
 
 
-def check_linearizability(evidence: AuditInput, findings: Findings) -> None:
+def check_linearizability(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P5."""
-    answers = _answers(evidence, findings)
+    answers = _answers(audit_input, findings)
     unchecked = 0
     for point_id, found in answers.items():
-        log = evidence.logs.get(point_id)
+        log = audit_input.logs.get(point_id)
         if log is None:
             for answer in found:
                 _violated_order(findings, "no-such-state", answer.operation, f"the journal has no point {point_id}")
             continue
-        existing = [answer for answer in found if _exists(evidence, log, answer, findings)]
-        replay = _Replay(evidence, log, findings)
+        existing = [answer for answer in found if _exists(audit_input, log, answer, findings)]
+        replay = _Replay(audit_input, log, findings)
         for seq, together in groupby(existing, key=lambda answer: answer.witness[1]):
             replay.hold(seq, list(together))
         unchecked += replay.unchecked
-        check_real_time(evidence, log, existing, findings)
+        check_real_time(audit_input, log, existing, findings)
     if unchecked:
         findings.notes.append(f"{count(unchecked, 'refusal')} depended on the clock: only the order was checked")
-    check_preconditions(evidence, findings)
-    check_authorization(evidence, findings)
-    check_black_box(evidence, findings)
+    check_preconditions(audit_input, findings)
+    check_authorization(audit_input, findings)
+    check_black_box(audit_input, findings)
 
 
-def _answers(evidence: AuditInput, findings: Findings) -> dict[str, list[Answer]]:
+def _answers(audit_input: AuditInput, findings: Findings) -> dict[str, list[Answer]]:
     """Return all responses with a witness, by point and sorted by witness."""
     found: dict[str, list[Answer]] = defaultdict(list)
-    for request in evidence.requests:
+    for request in audit_input.requests:
         for operation in request.attempts:
             witness, end_index = operation.witness, operation.end_index
             if operation.outcome == "info" or operation.point is None or operation.told.get("stale"):
@@ -219,10 +221,10 @@ def _answers(evidence: AuditInput, findings: Findings) -> dict[str, list[Answer]
     return found
 
 
-def _exists(evidence: AuditInput, log: PointLog, answer: Answer, findings: Findings) -> bool:
+def _exists(audit_input: AuditInput, log: PointLog, answer: Answer, findings: Findings) -> bool:
     """Whether the state that the response names ever existed on disk."""
     findings.checked += 1
-    node = evidence.databases[log.point_id.partition(".")[0]].node
+    node = audit_input.databases[log.point_id.partition(".")[0]].node
     why = log.state_exists(answer.witness)
     if answer.witness[0] > node.epoch:
         why = f"the node is only at epoch {node.epoch}"
@@ -236,9 +238,9 @@ def _exists(evidence: AuditInput, log: PointLog, answer: Answer, findings: Findi
 class _Replay:
     """Replays a point's journal along with the responses."""
 
-    def __init__(self, evidence: AuditInput, log: PointLog, findings: Findings) -> None:
+    def __init__(self, audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
         self.unchecked = 0
-        self._evidence = evidence
+        self._audit_input = audit_input
         self._log = log
         self._findings = findings
         self._state = PointState(log.point_id)
@@ -277,12 +279,12 @@ class _Replay:
         elif operation.f == "operate" and operation.is_ok:
             self._explain(answer, "change-unexplained", objection_to_change(state, operation))
         elif operation.is_ok and operation.f in TOLD and not self._made(answer):
-            text = objection_to_repeat(self._evidence, self._log, state, operation, answer.request)
+            text = objection_to_repeat(self._audit_input, self._log, state, operation, answer.request)
             self._explain(answer, "witness-of-another", text)
 
     def _hold_against_the_clock(self, answer: Answer) -> None:
         operation = answer.operation
-        decided = decided_between(self._evidence.history.circumstances, answer.request, operation)
+        decided = decided_between(self._audit_input.history.metadata, answer.request, operation)
         if operation.error not in TIMED or decided is None:
             self.unchecked += 1
             return

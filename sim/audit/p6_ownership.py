@@ -16,17 +16,17 @@ from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
 
 
-def check_ownership(evidence: AuditInput, findings: Findings) -> None:
+def check_ownership(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P6."""
-    for database in evidence.databases.values():
-        _check_tables(evidence, database, findings)
+    for database in audit_input.databases.values():
+        _check_tables(audit_input, database, findings)
         _check_journal(database, findings)
-        _check_kept(evidence, database, findings)
-    for operation in evidence.acknowledged(*TOLD):
+        _check_kept(audit_input, database, findings)
+    for operation in audit_input.acknowledged(*TOLD):
         if operation.node is not None and operation.node != owner_of(operation):
             findings.checked += 1
-            _check_acknowledged(evidence, operation, findings)
-    _check_views(evidence, findings)
+            _check_acknowledged(audit_input, operation, findings)
+    _check_views(audit_input, findings)
 
 
 def owner_of(operation: Operation) -> str:
@@ -34,7 +34,7 @@ def owner_of(operation: Operation) -> str:
     return (operation.point or "").partition(".")[0]
 
 
-def _check_tables(evidence: AuditInput, database: Database, findings: Findings) -> None:
+def _check_tables(audit_input: AuditInput, database: Database, findings: Findings) -> None:
     """Check that every row is about a point of this node."""
     name = database.node.id
     findings.checked += len(database.points) + len(database.reservations) + len(database.sessions)
@@ -45,7 +45,7 @@ def _check_tables(evidence: AuditInput, database: Database, findings: Findings) 
     for table, rows in (("reservation", database.reservations), ("session", database.sessions)):
         for row in _foreign(database, rows.values()):
             message = f"table {table} of {name} has {row.id}, but {row.point_id} is a point of another node"
-            asked = evidence.askers(row.id)
+            asked = audit_input.askers(row.id)
             findings.violated("foreign-row", row.point_id, message, operations=asked, rows=[row])
 
 
@@ -65,9 +65,9 @@ def _check_journal(database: Database, findings: Findings) -> None:
             findings.violated("foreign-event", event.point_id, message, events=[event])
 
 
-def _check_kept(evidence: AuditInput, database: Database, findings: Findings) -> None:
+def _check_kept(audit_input: AuditInput, database: Database, findings: Findings) -> None:
     """Check that only owners cache decisions."""
-    by_key, name = evidence.callers.by_key, database.node.id
+    by_key, name = audit_input.callers.by_key, database.node.id
     for kept in database.answers:
         request = by_key.get(kept.key)
         if request is None or request.attempts[0].point is None:
@@ -79,12 +79,12 @@ def _check_kept(evidence: AuditInput, database: Database, findings: Findings) ->
             findings.violated("foreign-answer", asked.point, message, operations=[asked], rows=[kept])
 
 
-def _check_acknowledged(evidence: AuditInput, operation: Operation, findings: Findings) -> None:
+def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings: Findings) -> None:
     """Check that what another node acknowledged is at the owner. If it is nowhere, P2 reports it."""
-    subject, owner = operation.told["id"], evidence.databases[owner_of(operation)]
+    subject, owner = operation.told["id"], audit_input.databases[owner_of(operation)]
     if subject in owner.reservations or subject in owner.sessions:
         return
-    for database in evidence.databases.values():
+    for database in audit_input.databases.values():
         row = database.reservations.get(subject) or database.sessions.get(subject)
         if row is not None:
             message = (
@@ -93,26 +93,26 @@ def _check_acknowledged(evidence: AuditInput, operation: Operation, findings: Fi
             findings.violated("decided-elsewhere", operation.point, message, operations=[operation], rows=[row])
 
 
-def _check_views(evidence: AuditInput, findings: Findings) -> None:
+def _check_views(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every view has a version that existed, unless forged gossip or the old process of a moved node
     explains it.
     """
-    faults = evidence.history.circumstances.faults
+    faults = audit_input.history.metadata.faults
     forged = [fault.line for fault in faults if fault.kind == "gossip_forge"]
     moved = _first_lines(fault for fault in faults if fault.kind == "move")
     unchecked = past = 0
-    for view in evidence.history.views:
+    for view in audit_input.history.views:
         if not view.is_ok or view.witness is None:
             continue
         if forged and (view.end_index or 0) > forged[0]:
             unchecked += 1
             continue
         owner = owner_of(view)
-        if (view.end_index or 0) > moved.get(owner, view.end_index or 0) and _is_of_the_past(evidence, view):
+        if (view.end_index or 0) > moved.get(owner, view.end_index or 0) and _is_of_the_past(audit_input, view):
             past += 1
             continue
         findings.checked += 1
-        _check_view(evidence, view, findings)
+        _check_view(audit_input, view, findings)
     if past:
         findings.notes.append(f"not checked: {count(past, 'view')} with versions of a moved node's old process")
     if unchecked:
@@ -126,19 +126,19 @@ def _first_lines(faults: Iterable[Fault]) -> dict[str, int]:
     return lines
 
 
-def _is_of_the_past(evidence: AuditInput, view: Operation) -> bool:
+def _is_of_the_past(audit_input: AuditInput, view: Operation) -> bool:
     """Whether the version is of an earlier epoch, and unknown to the owner's database."""
-    log, witness = evidence.logs.get(view.point or ""), view.witness
+    log, witness = audit_input.logs.get(view.point or ""), view.witness
     assert witness is not None
-    is_over = witness[0] < evidence.databases[owner_of(view)].node.epoch
+    is_over = witness[0] < audit_input.databases[owner_of(view)].node.epoch
     return is_over and log is not None and log.state_exists(witness) is not None
 
 
-def _check_view(evidence: AuditInput, view: Operation, findings: Findings) -> None:
+def _check_view(audit_input: AuditInput, view: Operation, findings: Findings) -> None:
     """Check that a view has a version that its owner had on disk: nothing else is ever published."""
-    owner, witness = evidence.databases[owner_of(view)], view.witness
+    owner, witness = audit_input.databases[owner_of(view)], view.witness
     assert witness is not None
-    log = evidence.logs.get(view.point or "")
+    log = audit_input.logs.get(view.point or "")
     why = "its owner has no such point" if log is None else log.state_exists(witness)
     if why is None and witness[0] > owner.node.epoch:
         why = f"its owner is only at epoch {owner.node.epoch}"

@@ -21,23 +21,23 @@ _MOMENT_MS = 5_000
 """Allowed delay of gossip without faults, and difference between clocks."""
 
 
-def check_convergence(evidence: AuditInput, findings: Findings) -> None:
+def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P7."""
-    check_membership(evidence, findings)
-    views, circumstances = evidence.history.views, evidence.history.circumstances
+    check_membership(audit_input, findings)
+    views, metadata = audit_input.history.views, audit_input.history.metadata
     if not views:
         findings.notes.append("no view was read in this run")
         return
-    _check_order(evidence, findings)
+    _check_order(audit_input, findings)
     last = [view for view in views if view.asked.get("last") is True]
-    if last and circumstances.heal_ns is None:
+    if last and metadata.heal_ns is None:
         findings.notes.append("the history has no record 'heal', the end of all faults: final views were not compared")
     else:
-        _check_last(evidence, last, findings)
-        _check_in_time(evidence, last, findings)
+        _check_last(audit_input, last, findings)
+        _check_in_time(audit_input, last, findings)
 
 
-def _check_last(evidence: AuditInput, last: list[Operation], findings: Findings) -> None:
+def _check_last(audit_input: AuditInput, last: list[Operation], findings: Findings) -> None:
     """Check that every final view equals the owner's database."""
     unanswered = 0
     for view in last:
@@ -45,9 +45,9 @@ def _check_last(evidence: AuditInput, last: list[Operation], findings: Findings)
             unanswered += 1
             continue
         findings.checked += 1
-        objection = _objection(evidence, view)
+        objection = _objection(audit_input, view)
         if objection is not None:
-            log = evidence.logs.get(view.point or "")
+            log = audit_input.logs.get(view.point or "")
             events = [] if log is None else log.events[-1:]
             message = f"the final view of {view.point} on {view.node} differs from its owner's state: {objection}"
             findings.violated("view-differs", view.point, message, operations=[view], events=events)
@@ -55,13 +55,13 @@ def _check_last(evidence: AuditInput, last: list[Operation], findings: Findings)
         findings.notes.append(f"{unanswered} reads of final views failed")
 
 
-def _check_in_time(evidence: AuditInput, last: list[Operation], findings: Findings) -> None:
+def _check_in_time(audit_input: AuditInput, last: list[Operation], findings: Findings) -> None:
     """Check that every view agreed with its owner within two rounds of anti-entropy after the last fault and
     request.
     """
-    circumstances = evidence.history.circumstances
-    findings.checked += circumstances.agreed_views
-    for late in circumstances.late_views:
+    metadata = audit_input.history.metadata
+    findings.checked += metadata.agreed_views
+    for late in metadata.late_views:
         when = "never agreed" if late.after_ms is None else f"agreed after {late.after_ms} ms"
         message = (
             f"the view of {late.point} on {late.node} {when} with its owner's state; allowed are {late.within_ms} ms"
@@ -70,63 +70,61 @@ def _check_in_time(evidence: AuditInput, last: list[Operation], findings: Findin
         findings.violated("view-late", late.point, message, operations=shown)
 
 
-def _objection(evidence: AuditInput, view: Operation) -> str | None:
+def _objection(audit_input: AuditInput, view: Operation) -> str | None:
     """Return how a final view differs from the owner's state."""
     if not view.is_ok:
         return "it has no such point"
-    log, owner = evidence.logs.get(view.point or ""), evidence.databases[owner_of(view)]
+    log, owner = audit_input.logs.get(view.point or ""), audit_input.databases[owner_of(view)]
     if log is None:
         return "the owner's journal has no such point"
     expected = owner.node.epoch, log.final.seq
-    if view.witness != expected and not _is_just_behind(evidence, log, view, owner.node.epoch):
+    if view.witness != expected and not _is_just_behind(audit_input, log, view, owner.node.epoch):
         return f"it has version {version_text(view.witness)}, the owner {version_text(expected)}"
     if view.told.get("stale"):
         return f"it has the owner's version {version_text(expected)}, but is marked as stale"
     return objection_to_read(log.final, view) if view.witness == expected else None
 
 
-def _is_just_behind(evidence: AuditInput, log: PointLog, view: Operation, epoch: int) -> bool:
+def _is_just_behind(audit_input: AuditInput, log: PointLog, view: Operation, epoch: int) -> bool:
     """Whether the view lacks only changes that the owner made by itself a moment ago, such as a no-show.
 
     The owner's response to the next read of that point shows its clock.
     """
     reads = (
         found
-        for found in evidence.history.operations
+        for found in audit_input.history.operations
         if found.time_ns >= view.time_ns and found.f == "read" and found.point == log.point_id
     )
     told_ms = next((found.told["as_of_ms"] for found in reads if type(found.told.get("as_of_ms")) is int), None)
-    now_ms = evidence.history.circumstances.civil_ms(view.time_ns) if told_ms is None else told_ms
+    now_ms = audit_input.history.metadata.civil_ms(view.time_ns) if told_ms is None else told_ms
     if now_ms is None or view.witness is None or view.witness[0] != epoch:
         return False
     missing = [event for event in log.events if event.seq > view.witness[1]]
     return bool(missing) and missing[0].at_ms > now_ms - _MOMENT_MS
 
 
-def _check_order(evidence: AuditInput, findings: Findings) -> None:
+def _check_order(audit_input: AuditInput, findings: Findings) -> None:
     """Check that no view goes back within one process of its node."""
-    ends = _process_ends(evidence)
+    ends = _process_ends(audit_input)
     by_view: dict[tuple[str, str], list[Operation]] = defaultdict(list)
-    for view in evidence.history.views:
+    for view in audit_input.history.views:
         if view.is_ok and view.witness is not None and view.node is not None and view.point is not None:
             by_view[view.node, view.point].append(view)
-    forged = _ForgedGossip(evidence)
+    forged = _ForgedGossip(audit_input)
     for (node, point_id), views in by_view.items():
-        _check_one_view(evidence.logs.get(point_id), views, ends.get(node, []), forged, findings)
+        _check_one_view(audit_input.logs.get(point_id), views, ends.get(node, []), forged, findings)
     if forged.count:
         findings.notes.append(
             f"{count(forged.count, 'view')} may show forged gossip: later ones may have older versions"
         )
 
 
-def _process_ends(evidence: AuditInput) -> dict[str, list[int]]:
+def _process_ends(audit_input: AuditInput) -> dict[str, list[int]]:
     """Return the lines in which each node's process ends: a crash, a move, or the gauges that it reports at its end."""
-    circumstances = evidence.history.circumstances
-    crashes = [
-        (fault.node, fault.line) for fault in circumstances.faults if fault.kind in ("crash", "move") and fault.node
-    ]
+    metadata = audit_input.history.metadata
+    crashes = [(fault.node, fault.line) for fault in metadata.faults if fault.kind in ("crash", "move") and fault.node]
     ends: dict[str, list[int]] = defaultdict(list)
-    for node, line in sorted([*crashes, *((gauge.node, gauge.line) for gauge in circumstances.gauges)]):
+    for node, line in sorted([*crashes, *((gauge.node, gauge.line) for gauge in metadata.gauges)]):
         ends[node].append(line)
     return ends
 
@@ -134,18 +132,18 @@ def _process_ends(evidence: AuditInput) -> dict[str, list[int]]:
 class _ForgedGossip:
     """Decides which views forged gossip may explain. Anti-entropy corrects them, so that they may go back."""
 
-    def __init__(self, evidence: AuditInput) -> None:
-        circumstances = evidence.history.circumstances
+    def __init__(self, audit_input: AuditInput) -> None:
+        metadata = audit_input.history.metadata
         self.count = 0
         """Number of views that it may explain."""
-        self._evidence = evidence
-        self._bent = circumstances.bent_clocks()
-        forged = [fault.line for fault in circumstances.faults if fault.kind == "gossip_forge"]
+        self._audit_input = audit_input
+        self._bent = metadata.bent_clocks()
+        forged = [fault.line for fault in metadata.faults if fault.kind == "gossip_forge"]
         self._first_line = forged[0] if forged else None
         self._begun_ms: dict[tuple[str, int], int] = {}
         """When an owner first wrote something in an epoch."""
         if forged:
-            for name, database in evidence.databases.items():
+            for name, database in audit_input.databases.items():
                 for event in database.journal:
                     self._begun_ms.setdefault((name, event.epoch), event.at_ms)
 
@@ -160,8 +158,8 @@ class _ForgedGossip:
 
     def _certainly_existed(self, view: Operation) -> bool:
         """Whether the owner had written that version well before the view was read."""
-        owner, log = owner_of(view), self._evidence.logs.get(view.point or "")
-        told_ms = self._evidence.history.circumstances.civil_ms(view.time_ns)
+        owner, log = owner_of(view), self._audit_input.logs.get(view.point or "")
+        told_ms = self._audit_input.history.metadata.civil_ms(view.time_ns)
         epoch, seq = _version(view)
         if log is None or told_ms is None or owner in self._bent or log.state_exists((epoch, seq)) is not None:
             return False

@@ -31,22 +31,22 @@ class _Down(NamedTuple):
     until_line: int
 
 
-def check_membership(evidence: AuditInput, findings: Findings) -> None:
+def check_membership(audit_input: AuditInput, findings: Findings) -> None:
     """Check what nodes list about each other."""
-    _check_in_the_end(evidence, findings)
-    _check_of_the_dead(evidence, findings)
-    _check_epochs(evidence, findings)
+    _check_in_the_end(audit_input, findings)
+    _check_of_the_dead(audit_input, findings)
+    _check_epochs(audit_input, findings)
 
 
-def _check_epochs(evidence: AuditInput, findings: Findings) -> None:
+def _check_epochs(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every process of a node had its own epoch."""
     lives: dict[str, dict[int, None]] = {}
-    for gauge in evidence.history.circumstances.gauges:
+    for gauge in audit_input.history.metadata.gauges:
         lives.setdefault(gauge.node, {})[gauge.line] = None
-    faults = evidence.history.circumstances.faults
+    faults = audit_input.history.metadata.faults
     restored = [fault.node for fault in faults if fault.kind == "restore"]  # with the database the epoch goes back
     for node_id, lines in lives.items():
-        database = evidence.databases.get(node_id)
+        database = audit_input.databases.get(node_id)
         if database is None or node_id in restored:
             continue
         findings.checked += 1
@@ -55,13 +55,13 @@ def _check_epochs(evidence: AuditInput, findings: Findings) -> None:
             findings.violated("epoch-reused", None, message)
 
 
-def _check_in_the_end(evidence: AuditInput, findings: Findings) -> None:
+def _check_in_the_end(audit_input: AuditInput, findings: Findings) -> None:
     """Check that every live node lists every other one as alive, at its epoch."""
-    circumstances = evidence.history.circumstances
-    told = circumstances.members
+    metadata = audit_input.history.metadata
+    told = metadata.members
     if not told:
         return
-    heal_ns = circumstances.heal_ns
+    heal_ns = metadata.heal_ns
     if heal_ns is None or len(told) > _NODES_MAX or any(each.time_ns < heal_ns + _AGREED_S * _S for each in told):
         findings.notes.append(
             f"membership was not compared: that needs {_AGREED_S:.0f} s after the last fault, and at most {_NODES_MAX} nodes"
@@ -80,19 +80,19 @@ def _check_in_the_end(evidence: AuditInput, findings: Findings) -> None:
                 findings.violated("members-differ", None, message)
 
 
-def _check_of_the_dead(evidence: AuditInput, findings: Findings) -> None:
+def _check_of_the_dead(audit_input: AuditInput, findings: Findings) -> None:
     """Check that nodes report the points of a node as stale when it has been down for long."""
-    circumstances = evidence.history.circumstances
-    if "gossip_forge" in circumstances.kinds():
+    metadata = audit_input.history.metadata
+    if "gossip_forge" in metadata.kinds():
         return  # a forged message counts as a sign of life of its supposed sender
-    nodes = len(evidence.databases)
+    nodes = len(audit_input.databases)
     bound_ns = 2 * (_ROUND_S * (nodes - 1) + _ANSWER_S) * _S
-    views = [view for view in evidence.history.views if view.is_ok and view.node is not None]
-    for down in _downs(circumstances.faults):
+    views = [view for view in audit_input.history.views if view.is_ok and view.node is not None]
+    for down in _downs(metadata.faults):
         for view in views:
             if owner_of(view) != down.node or view.end_index is None or view.end_index > down.until_line:
                 continue
-            if view.time_ns < down.from_ns + bound_ns or _was_held(circumstances.faults, view, down):
+            if view.time_ns < down.from_ns + bound_ns or _was_held(metadata.faults, view, down):
                 continue
             findings.checked += 1
             if not view.told.get("stale"):

@@ -19,42 +19,42 @@ _GRACE_MS = 300_000
 """Allowed delay of a running node, in its own time. In a run at 60 times the speed this is 5 s of wall clock."""
 
 
-def check_no_shows(evidence: AuditInput, findings: Findings) -> None:
+def check_no_shows(audit_input: AuditInput, findings: Findings) -> None:
     """Check that unused reservations were released."""
-    bent = evidence.history.circumstances.bent_clocks()
-    for database in evidence.databases.values():
-        for log in evidence.logs.values():
+    bent = audit_input.history.metadata.bent_clocks()
+    for database in audit_input.databases.values():
+        for log in audit_input.logs.values():
             if database.owns(log.point_id):
-                _check_grants(evidence, log, findings)
-                _check_terms(evidence, log, findings, is_bent=database.node.id in bent)
+                _check_grants(audit_input, log, findings)
+                _check_terms(audit_input, log, findings, is_bent=database.node.id in bent)
                 if database.node.id not in bent:  # otherwise the journal's times may be wrong
-                    _check_end(evidence, database, log, findings)
+                    _check_end(audit_input, database, log, findings)
 
 
-def _check_grants(evidence: AuditInput, log: PointLog, findings: Findings) -> None:
+def _check_grants(audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
     """Check that a point grants nothing while a no-show is overdue: due changes come first."""
     findings.checked += sum(event.type in {"reservation.reserved", "session.started"} for event in log.events)
     for anomaly in log.anomalies:
         if anomaly.kind == "no-show":
             made = [event for name in anomaly.subjects for event in log.about.get(name, ())][:1]
-            asked = evidence.askers(*anomaly.subjects)
+            asked = audit_input.askers(*anomaly.subjects)
             findings.violated(
                 "no-show-held", log.point_id, anomaly.text, operations=asked, events=[*made, anomaly.event]
             )
 
 
-def _check_terms(evidence: AuditInput, log: PointLog, findings: Findings, *, is_bent: bool) -> None:
+def _check_terms(audit_input: AuditInput, log: PointLog, findings: Findings, *, is_bent: bool) -> None:
     """Check that reservations were extended, cancelled and released by the terms, and for the right reason."""
     findings.checked += sum(event.type in {"reservation.released", "reservation.extended"} for event in log.events)
     for anomaly in log.anomalies:
         # With a wrong clock, a restart may seem to be later than a reservation that was made after it.
         if anomaly.kind in AGAINST_TERMS and not (is_bent and anomaly.kind == "no-show-excused"):
-            asked = evidence.askers(*anomaly.subjects)
+            asked = audit_input.askers(*anomaly.subjects)
             made = [event for name in anomaly.subjects for event in log.about.get(name, ())][:1]
             findings.violated(anomaly.kind, log.point_id, anomaly.text, operations=asked, events=[*made, anomaly.event])
 
 
-def _check_end(evidence: AuditInput, database: Database, log: PointLog, findings: Findings) -> None:
+def _check_end(audit_input: AuditInput, database: Database, log: PointLog, findings: Findings) -> None:
     """Check that no reservation is overdue at the end, if the node was demonstrably up."""
     unused = [held for held in log.final.reservations.values() if held.status == "RESERVED"]
     lived_ms = _lived(database) if unused else []
@@ -67,7 +67,7 @@ def _check_end(evidence: AuditInput, database: Database, log: PointLog, findings
             f"{held.id} should have been released as a no-show at {civil(due_ms)}, but is still RESERVED, "
             "although its node kept running"
         )
-        asked, rows = evidence.askers(held.id), [evidence.reservations.get(held.id, held)]
+        asked, rows = audit_input.askers(held.id), [audit_input.reservations.get(held.id, held)]
         last = database.journal[-1:]
         findings.violated("no-show-leaked", log.point_id, message, operations=asked, events=last, rows=rows)
 
@@ -94,14 +94,14 @@ _RECOVERY_NS = 60_000_000_000
 _TRIES_MIN = 5
 
 
-def check_progress(evidence: AuditInput, findings: Findings) -> None:
+def check_progress(audit_input: AuditInput, findings: Findings) -> None:
     """Check that repeated requests get a final response after the last fault."""
-    circumstances = evidence.history.circumstances
-    if circumstances.heal_ns is None or not circumstances.ended:
+    metadata = audit_input.history.metadata
+    if metadata.heal_ns is None or not metadata.ended:
         return
-    since_ns = circumstances.heal_ns + _RECOVERY_NS
+    since_ns = metadata.heal_ns + _RECOVERY_NS
     places: dict[tuple[str, str], list[Operation]] = defaultdict(list)
-    for operation in evidence.history.operations:
+    for operation in audit_input.history.operations:
         if operation.time_ns >= since_ns and operation.node is not None and operation.point is not None:
             places[operation.node, operation.point].append(operation)
     for (node, point), asked in places.items():
@@ -109,7 +109,7 @@ def check_progress(evidence: AuditInput, findings: Findings) -> None:
         if _is_stuck(asked):
             message = f"{node} got {len(asked)} requests for {point} after the last fault, {_undecided(asked)}"
             findings.violated("never-answered", point, message, operations=asked[:1] + asked[-1:])
-    for request in evidence.callers.by_key.values():
+    for request in audit_input.callers.by_key.values():
         asked = [attempt for attempt in request.attempts if attempt.time_ns >= since_ns]
         findings.checked += bool(asked)
         if not request.decisions and _is_stuck(asked):
@@ -134,52 +134,54 @@ _BY_TIME = frozenset({"no-show", "window-over"})
 """Release reasons that depend on time alone."""
 
 
-def check_leaks(evidence: AuditInput, findings: Findings) -> None:
+def check_leaks(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P8."""
-    check_no_shows(evidence, findings)
-    check_progress(evidence, findings)
-    circumstances = evidence.history.circumstances
-    healed_ms = None if circumstances.heal_ns is None else circumstances.civil_ms(circumstances.heal_ns)
-    ended_ms = circumstances.civil_ms(circumstances.end_ns)
+    check_no_shows(audit_input, findings)
+    check_progress(audit_input, findings)
+    metadata = audit_input.history.metadata
+    healed_ms = None if metadata.heal_ns is None else metadata.civil_ms(metadata.heal_ns)
+    ended_ms = metadata.civil_ms(metadata.end_ns)
     if healed_ms is None or ended_ms is None:
         findings.notes.append("the run had no phase without faults: leaks at its end were not checked")
         return
-    if not circumstances.ended or ended_ms < healed_ms + _LEAK_GRACE_MS:
+    if not metadata.ended or ended_ms < healed_ms + _LEAK_GRACE_MS:
         findings.notes.append("the run ended too soon after its last fault: leaks were not checked")
         return
-    for database in evidence.databases.values():
-        until_ms = circumstances.clocks_ms.get(database.node.id, ended_ms) - _LEAK_GRACE_MS
-        _check_doubts(evidence, database, until_ms, findings)
-        _check_undecided(evidence, database, until_ms, findings)
-        _check_late(evidence, database, healed_ms, findings)
-        for log in evidence.logs.values():
+    for database in audit_input.databases.values():
+        until_ms = metadata.clocks_ms.get(database.node.id, ended_ms) - _LEAK_GRACE_MS
+        _check_doubts(audit_input, database, until_ms, findings)
+        _check_undecided(audit_input, database, until_ms, findings)
+        _check_late(audit_input, database, healed_ms, findings)
+        for log in audit_input.logs.values():
             if database.owns(log.point_id):
-                _check_point(evidence, database, log, until_ms, findings)
+                _check_point(audit_input, database, log, until_ms, findings)
 
 
-def _check_doubts(evidence: AuditInput, database: Database, until_ms: int, findings: Findings) -> None:
+def _check_doubts(audit_input: AuditInput, database: Database, until_ms: int, findings: Findings) -> None:
     """Check that no prepared stop of a trip is still in doubt."""
     for row in database.reservations.values():
         if row.status == "PENDING" and row.created_ms <= until_ms:
             message = f"stop {row.id} has been in doubt since {civil(row.created_ms)}, also after the last fault"
-            findings.violated("in-doubt-leaked", row.point_id, message, operations=evidence.askers(row.id), rows=[row])
+            findings.violated(
+                "in-doubt-leaked", row.point_id, message, operations=audit_input.askers(row.id), rows=[row]
+            )
 
 
-def _check_undecided(evidence: AuditInput, database: Database, until_ms: int, findings: Findings) -> None:
+def _check_undecided(audit_input: AuditInput, database: Database, until_ms: int, findings: Findings) -> None:
     """Check that no trip is still undecided or being cancelled."""
     for trip in database.trips.values():
         findings.checked += 1
         if (trip.status == "PENDING" or trip.cancel_asked) and trip.created_ms <= until_ms:
             what = "being cancelled" if trip.cancel_asked else "undecided"
             message = f"{trip.id}, begun at {civil(trip.created_ms)}, is still {what}, also after the last fault"
-            request = evidence.callers.by_key.get(trip.idempotency_key)
+            request = audit_input.callers.by_key.get(trip.idempotency_key)
             asked = [] if request is None else request.attempts[:1]
             findings.violated("trip-leaked", None, message, operations=asked, rows=[trip])
 
 
-def _check_late(evidence: AuditInput, database: Database, healed_ms: int, findings: Findings) -> None:
+def _check_late(audit_input: AuditInput, database: Database, healed_ms: int, findings: Findings) -> None:
     """Check that changes by time after the last fault were made when due, without a request that caused them."""
-    for event in _after_healing(evidence, database, healed_ms):
+    for event in _after_healing(audit_input, database, healed_ms):
         due_ms = event.data.get("released_ms", event.data.get("end_ms"))
         if event.data.get("reason") not in _BY_TIME or due_ms is None:
             continue
@@ -187,28 +189,28 @@ def _check_late(evidence: AuditInput, database: Database, healed_ms: int, findin
         if event.at_ms > max(due_ms, healed_ms) + _LEAK_GRACE_MS:
             name = event.data["reservation_id"]
             message = f"{name} should have ended ({event.data['reason']}) at {civil(due_ms)}, but ended at {civil(event.at_ms)}"
-            asked = evidence.askers(name)
+            asked = audit_input.askers(name)
             findings.violated("ended-late", event.point_id, message, operations=asked, events=[event])
 
 
-def _after_healing(evidence: AuditInput, database: Database, healed_ms: int) -> Iterator[Event]:
+def _after_healing(audit_input: AuditInput, database: Database, healed_ms: int) -> Iterator[Event]:
     """Yield the events that were certainly written after the last fault.
 
     Times of a node whose clock was changed prove little. A request sent after the last fault, and everything behind
     it in the journal, is later.
     """
-    circumstances = evidence.history.circumstances
-    is_true = database.node.id not in circumstances.bent_clocks()
-    heal_line, is_after = circumstances.heal_line or 0, False
+    metadata = audit_input.history.metadata
+    is_true = database.node.id not in metadata.bent_clocks()
+    heal_line, is_after = metadata.heal_line or 0, False
     for event in database.own_events():
         if not is_after:
-            callers = evidence.callers_of(event)
+            callers = audit_input.callers_of(event)
             is_after = bool(callers) and min(request.first_index for request in callers) > heal_line
         if is_after or (is_true and event.at_ms > healed_ms):
             yield event
 
 
-def _check_point(evidence: AuditInput, database: Database, log: PointLog, until_ms: int, findings: Findings) -> None:
+def _check_point(audit_input: AuditInput, database: Database, log: PointLog, until_ms: int, findings: Findings) -> None:
     """Check that nothing of the point was still due at ``until_ms`` by the node's clock."""
     for held in log.final.reservations.values():
         if held.status not in ("RESERVED", "ACTIVE"):
@@ -218,7 +220,7 @@ def _check_point(evidence: AuditInput, database: Database, log: PointLog, until_
         if due_ms > until_ms:
             continue
         message = f"{held.id} should have {text} at {civil(due_ms)}, but is still {held.status} at the end of the run"
-        asked, rows = evidence.askers(held.id), [database.reservations.get(held.id, held)]
+        asked, rows = audit_input.askers(held.id), [database.reservations.get(held.id, held)]
         findings.violated(
             check, log.point_id, message, operations=asked, events=log.about.get(held.id, ())[:1], rows=rows
         )

@@ -20,24 +20,24 @@ _ROUNDING_WH = 2
 """Nodes round limits down to whole watt-hours, before and after the tolerance."""
 
 
-def check_billing(evidence: AuditInput, findings: Findings) -> None:
+def check_billing(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P9."""
-    for row in evidence.sessions.values():
+    for row in audit_input.sessions.values():
         findings.checked += 1
         for check, message in _wrong_with(row):
-            asked = evidence.askers(row.id)
+            asked = audit_input.askers(row.id)
             findings.violated(check, row.point_id, message, operations=asked, rows=[row])
-        _check_price(evidence, row, findings)
-    for log in evidence.logs.values():
-        _check_readings(evidence, log, findings)
+        _check_price(audit_input, row, findings)
+    for log in audit_input.logs.values():
+        _check_readings(audit_input, log, findings)
         for anomaly in log.anomalies:
             if anomaly.kind in {"price", "power"}:
-                asked = evidence.askers(*anomaly.subjects)
+                asked = audit_input.askers(*anomaly.subjects)
                 events = [anomaly.event]
                 findings.violated(
                     f"{anomaly.kind}-differs", log.point_id, anomaly.text, operations=asked, events=events
                 )
-    _check_sum(evidence, findings)
+    _check_sum(audit_input, findings)
 
 
 def cost_minor(energy_wh: int, price_per_kwh_minor: int) -> int:
@@ -72,27 +72,27 @@ def _tolerated(nominal: int) -> int:
     return nominal * _TOLERATED_PERCENT // 100
 
 
-def _check_price(evidence: AuditInput, row: SessionRow, findings: Findings) -> None:
+def _check_price(audit_input: AuditInput, row: SessionRow, findings: Findings) -> None:
     """Check that a session has the price of its reservation."""
-    held = evidence.reservations.get(row.reservation_id)
+    held = audit_input.reservations.get(row.reservation_id)
     if held is None or (held.price_per_kwh_minor, held.currency) == (row.price_per_kwh_minor, row.currency):
         return
     message = (
         f"session {row.id} is billed at {row.price_per_kwh_minor} minor units of {row.currency} per kWh, "
         f"but its reservation has {held.price_per_kwh_minor} {held.currency}"
     )
-    asked = evidence.askers(held.id, row.id)
+    asked = audit_input.askers(held.id, row.id)
     findings.violated("price-differs", row.point_id, message, operations=asked, rows=[held, row])
 
 
-def _check_readings(evidence: AuditInput, log: PointLog, findings: Findings) -> None:
+def _check_readings(audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
     """Check every reading in the journal's order."""
     last: dict[str, _Session] = {}
     for event in log.events:
         name = event.data.get("session_id", "")
         if event.type == "session.started":
             last[name] = _Session(event, event, event.at_ms)
-        if (row := evidence.sessions.get(name)) is not None and row.station_id is not None:
+        if (row := audit_input.sessions.get(name)) is not None and row.station_id is not None:
             continue
         if event.type not in {"session.metered", "session.stopped", SETTLED} or name not in last:
             continue
@@ -101,8 +101,8 @@ def _check_readings(evidence: AuditInput, log: PointLog, findings: Findings) -> 
         until_ms = session.until_ms
         if event.type != SETTLED:
             until_ms = event.data["end_ms" if event.type == "session.stopped" else "metered_ms"]
-        for check, message in _wrong_reading(evidence, session, event, until_ms):
-            asked, events = evidence.askers(name), [session.last, event]
+        for check, message in _wrong_reading(audit_input, session, event, until_ms):
+            asked, events = audit_input.askers(name), [session.last, event]
             findings.violated(check, log.point_id, f"session {name} {message}", operations=asked, events=events)
         last[name] = _Session(session.started, event, until_ms)
 
@@ -116,7 +116,9 @@ class _Session(NamedTuple):
     """Until when energy can have flowed by that event."""
 
 
-def _wrong_reading(evidence: AuditInput, session: _Session, event: Event, until_ms: int) -> Iterator[tuple[str, str]]:
+def _wrong_reading(
+    audit_input: AuditInput, session: _Session, event: Event, until_ms: int
+) -> Iterator[tuple[str, str]]:
     """Yield the checks that a reading fails, and how."""
     begun, energy_wh, last_wh, read_wh = (
         session.started.data,
@@ -142,34 +144,34 @@ def _wrong_reading(evidence: AuditInput, session: _Session, event: Event, until_
             "energy-lost",
             f"has {energy_wh} Wh of a reading of {read_wh} Wh, of which {limit_wh} Wh are plausible",
         )
-    if read_wh != last_wh and not _is_reported(evidence, event):
+    if read_wh != last_wh and not _is_reported(audit_input, event):
         yield "not-reported", f"has a reading of {read_wh} Wh, which nobody reported"
 
 
-def _is_reported(evidence: AuditInput, event: Event) -> bool:
+def _is_reported(audit_input: AuditInput, event: Event) -> bool:
     """Whether a request of the run reported the event's reading. Others may report those of sessions that it didn't
     start, and anybody may at servers that it didn't start.
     """
     name = event.data["session_id"]
-    if evidence.history.circumstances.mode == "remote" or not evidence.askers(name):
+    if audit_input.history.metadata.mode == "remote" or not audit_input.askers(name):
         return True
-    requests = [*evidence.callers.about("meter", name), *evidence.callers.about("stop", name)]
+    requests = [*audit_input.callers.about("meter", name), *audit_input.callers.about("stop", name)]
     return any(request.attempts[0].asked.get("energy_wh") == reading_wh(event) for request in requests)
 
 
-def _check_sum(evidence: AuditInput, findings: Findings) -> None:
+def _check_sum(audit_input: AuditInput, findings: Findings) -> None:
     """Check that the acknowledged costs add up to those in the tables, without those that a later reading completed."""
-    settled = {name: event for log in evidence.logs.values() for name, event in log.settled.items()}
+    settled = {name: event for log in audit_input.logs.values() for name, event in log.settled.items()}
     told = {
         found.told["id"]: found
-        for found in evidence.acknowledged("stop")
+        for found in audit_input.acknowledged("stop")
         if found.told["id"] not in settled or (found.witness or (0, 0)) >= settled[found.told["id"]].witness
     }
     if not told:
         return
     findings.checked += 1
     acknowledged = sum(found.told["cost_minor"] for found in told.values())
-    rows = [evidence.sessions[name] for name in told if name in evidence.sessions]
+    rows = [audit_input.sessions[name] for name in told if name in audit_input.sessions]
     booked = sum(row.cost_minor for row in rows)
     if acknowledged == booked and len(rows) == len(told):
         return
@@ -178,5 +180,7 @@ def _check_sum(evidence: AuditInput, findings: Findings) -> None:
         f"{count(len(told), 'acknowledged stop')} cost {acknowledged} in all; "
         f"the {count(len(rows), 'session')} in the tables cost {booked}"
     )
-    operations = [told[row.id] for row in different] or [told[name] for name in told if name not in evidence.sessions]
+    operations = [told[row.id] for row in different] or [
+        told[name] for name in told if name not in audit_input.sessions
+    ]
     findings.violated("sum", None, message, operations=operations[:5], rows=different[:5])

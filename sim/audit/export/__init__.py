@@ -43,27 +43,27 @@ class _Register:
         return True
 
 
-def elle_lines(evidence: AuditInput) -> Iterator[str]:
+def elle_lines(audit_input: AuditInput) -> Iterator[str]:
     """Yield EDN operation maps for Elle's ``rw-register``: a point is a register, its versions are the values.
 
     A request that changed the point wrote the version of its event; every other response read the version that it names. All
     attempts of a request are one operation.
     """
-    registers = _registers(evidence)
-    lines = [line for request in evidence.requests for line in _request_lines(registers, request)]
+    registers = _registers(audit_input)
+    lines = [line for request in audit_input.requests for line in _request_lines(registers, request)]
     lines.sort(key=lambda line: line.place)
-    for index, line in enumerate([*_own_writes(evidence, registers), *lines]):
+    for index, line in enumerate([*_own_writes(audit_input, registers), *lines]):
         yield (
             f"{{:index {index}, :type :{line.kind}, :process {line.process}, :time {line.time_ns}, "
             f":f :txn, :value {line.value}}}"
         )
 
 
-def _registers(evidence: AuditInput) -> dict[str, _Register]:
+def _registers(audit_input: AuditInput) -> dict[str, _Register]:
     """Return who wrote which version: first the acknowledged requests, then those without a response."""
-    registers = {point_id: _Register(log, {}, {}) for point_id, log in evidence.logs.items()}
+    registers = {point_id: _Register(log, {}, {}) for point_id, log in audit_input.logs.items()}
     unknown: set[int] = set()
-    for request in evidence.requests:
+    for request in audit_input.requests:
         register = registers.get(request.attempts[0].point or "")
         decision = request.decisions[0] if request.decisions else None
         if register is not None and decision is not None and decision.is_ok and decision.witness is not None:
@@ -75,16 +75,16 @@ def _registers(evidence: AuditInput) -> dict[str, _Register]:
     for register in registers.values():
         for event in register.log.events:
             if event.witness not in register.writers:
-                callers = [caller for caller in evidence.callers_of(event) if caller.first_index in unknown]
+                callers = [caller for caller in audit_input.callers_of(event) if caller.first_index in unknown]
                 for caller in callers[:1]:
                     register.write(caller, event)
                     unknown.discard(caller.first_index)
     return registers
 
 
-def _own_writes(evidence: AuditInput, registers: dict[str, _Register]) -> Iterator[_Line]:
+def _own_writes(audit_input: AuditInput, registers: dict[str, _Register]) -> Iterator[_Line]:
     """Yield versions that no request of the run wrote, each as the write of a process of its own without a response."""
-    process = max((operation.process for operation in evidence.history.operations), default=0)
+    process = max((operation.process for operation in audit_input.history.operations), default=0)
     for point_id, register in registers.items():
         for event in register.log.events:
             if event.witness not in register.writers:
@@ -138,11 +138,11 @@ def _text(text: str) -> str:
     return orjson.dumps(text).decode()
 
 
-def porcupine_lines(evidence: AuditInput) -> Iterator[str]:
+def porcupine_lines(audit_input: AuditInput) -> Iterator[str]:
     """Yield one JSON object per request, in the order of their first attempts."""
-    operations = evidence.history.operations
+    operations = audit_input.history.operations
     last = max((operation.end_index or operation.index for operation in operations), default=0)
-    for request in evidence.requests:
+    for request in audit_input.requests:
         if request.attempts[0].point is not None:
             yield orjson.dumps(_operation(request, last)).decode()
 

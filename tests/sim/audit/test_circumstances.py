@@ -27,7 +27,7 @@ def test_metadata_of_a_virtual_run(tmp_path: Path):
         {"f": "heal", "time_ns": 1_000_000_000},
         {"f": "end", "value": {"clocks_ms": {"n1": 7}}, "time_ns": 2_000_000_000},
     )
-    found = read_operations(path).circumstances
+    found = read_operations(path).metadata
     assert (found.mode, found.heal_ns, found.end_ns, found.ended) == ("virtual", 1_000_000_000, 2_000_000_000, True)
     assert [(fault.line, fault.kind, fault.node) for fault in found.faults] == [
         (1, "crash", "n1"),
@@ -41,7 +41,7 @@ def test_metadata_of_a_virtual_run(tmp_path: Path):
 
 def test_an_old_history_without_metadata_is_read(tmp_path: Path):
     """Missing values are None."""
-    found = read_operations(history(tmp_path, {"f": "begin"}, {"f": "fate"}, {"f": "end"})).circumstances
+    found = read_operations(history(tmp_path, {"f": "begin"}, {"f": "fate"}, {"f": "end"})).metadata
     assert (found.mode, found.heal_ns, found.civil_ms(1)) == (None, None, None)
 
 

@@ -39,30 +39,30 @@ def played(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture
-def evidence(played: Path, tmp_path: Path) -> AuditInput:
+def audit_input(played: Path, tmp_path: Path) -> AuditInput:
     return read_audit_input(Path(shutil.copytree(played, tmp_path / "run")))
 
 
-def file_of(evidence: AuditInput) -> Path:
-    return RunFolder(evidence.history.path.parent).received
+def file_of(audit_input: AuditInput) -> Path:
+    return RunFolder(audit_input.history.path.parent).received
 
 
 def lines_of(path: Path) -> list[list[str]]:
     return [line.split("\t") for line in gzip.decompress(path.read_bytes()).decode().splitlines()]
 
 
-def result_of(evidence: AuditInput) -> PromiseResult:
+def result_of(audit_input: AuditInput) -> PromiseResult:
     findings = Findings("P12")
-    check_privacy(evidence, findings)
+    check_privacy(audit_input, findings)
     return findings.result()
 
 
 def checks(
-    evidence: AuditInput, text: str, to: str = "", channel: str = "response", source: str = "server1"
+    audit_input: AuditInput, text: str, to: str = "", channel: str = "response", source: str = "server1"
 ) -> list[str]:
     """Return the violations if that was all that anybody received."""
-    file_of(evidence).write_bytes(gzip.compress(f"1.000\t{channel}\t{source}\t{to}\t{text}\n".encode()))
-    return [violation.check for violation in result_of(evidence).violations]
+    file_of(audit_input).write_bytes(gzip.compress(f"1.000\t{channel}\t{source}\t{to}\t{text}\n".encode()))
+    return [violation.check for violation in result_of(audit_input).violations]
 
 
 def test_a_correct_run_passes_with_everything_tested(played: Path) -> None:
@@ -75,42 +75,42 @@ def test_a_correct_run_passes_with_everything_tested(played: Path) -> None:
     assert {f"urn:recarga:problem:unknown-{kind}" for kind in ("reservation", "session", "trip")} <= refused
 
 
-def test_a_name_is_found_as_a_whole_word_unless_it_is_the_readers_own(evidence: AuditInput) -> None:
-    name = next(iter(evidence.reservations.values())).driver_id
+def test_a_name_is_found_as_a_whole_word_unless_it_is_the_readers_own(audit_input: AuditInput) -> None:
+    name = next(iter(audit_input.reservations.values())).driver_id
     for text in (f'{{"anything":"{name}"}}', f'{{"detail":"taken by {name}."}}', f"/v1/sessions?of={name}&x"):
-        assert checks(evidence, text) == checks(evidence, text, to="somebody") == ["name-shown"]
-        assert checks(evidence, text, to=name) == []
-    assert checks(evidence, f'"{name}000"') == []
-    assert checks(evidence, "{}", channel="mqtt", source=f"pontos/{name}/reserva") == ["name-shown"]
+        assert checks(audit_input, text) == checks(audit_input, text, to="somebody") == ["name-shown"]
+        assert checks(audit_input, text, to=name) == []
+    assert checks(audit_input, f'"{name}000"') == []
+    assert checks(audit_input, "{}", channel="mqtt", source=f"pontos/{name}/reserva") == ["name-shown"]
 
 
-def test_cards_and_the_identifiers_of_apps_are_found(evidence: AuditInput) -> None:
-    assert evidence.stations is not None
-    cards = evidence.stations.cards
-    by_app = next(each for each in evidence.stations.transactions if each.card not in cards)
+def test_cards_and_the_identifiers_of_apps_are_found(audit_input: AuditInput) -> None:
+    assert audit_input.stations is not None
+    cards = audit_input.stations.cards
+    by_app = next(each for each in audit_input.stations.transactions if each.card not in cards)
     for tag, owner in (next(iter(cards.items())), (by_app.card, by_app.visitor or "")):
-        assert checks(evidence, f'{{"fault":"card:{tag} failed"}}', to="somebody") == ["card-shown"]
-        assert checks(evidence, f'{{"id_tag":"{tag}"}}', to=owner) == []
+        assert checks(audit_input, f'{{"fault":"card:{tag} failed"}}', to="somebody") == ["card-shown"]
+        assert checks(audit_input, f'{{"id_tag":"{tag}"}}', to=owner) == []
 
 
-def test_a_trip_is_found_by_its_id_and_by_its_stops(evidence: AuditInput) -> None:
+def test_a_trip_is_found_by_its_id_and_by_its_stops(audit_input: AuditInput) -> None:
     stops = {
-        trip.id: sorted({row.point_id for row in evidence.reservations.values() if row.trip_id == trip.id})
-        for trip in evidence.trips.values()
+        trip.id: sorted({row.point_id for row in audit_input.reservations.values() if row.trip_id == trip.id})
+        for trip in audit_input.trips.values()
     }
     trip_id, (one, other, *_) = next((name, points) for name, points in stops.items() if len(points) > 1)
-    assert checks(evidence, f'"{trip_id}"', channel="live") == ["trip-shown"]
-    assert checks(evidence, f'"{trip_id}"', to=evidence.trips[trip_id].driver_id) == []
+    assert checks(audit_input, f'"{trip_id}"', channel="live") == ["trip-shown"]
+    assert checks(audit_input, f'"{trip_id}"', to=audit_input.trips[trip_id].driver_id) == []
     both = f'{{"point_id":"{one}","next":["{other}"]}}'
-    assert checks(evidence, both, to="stranger", channel="replay") == ["route-shown"]
-    assert checks(evidence, both) == [], "a search lists many points"
+    assert checks(audit_input, both, to="stranger", channel="replay") == ["route-shown"]
+    assert checks(audit_input, both) == [], "a search lists many points"
 
 
-def test_what_was_not_exercised_is_named(evidence: AuditInput) -> None:
-    evidence.stations = None
-    assert result_of(evidence).note == "not tested: cards, because nobody had one"
-    file_of(evidence).unlink()  # as in runs on real nodes, and in those of earlier versions
-    result = result_of(evidence)
+def test_what_was_not_exercised_is_named(audit_input: AuditInput) -> None:
+    audit_input.stations = None
+    assert result_of(audit_input).note == "not tested: cards, because nobody had one"
+    file_of(audit_input).unlink()  # as in runs on real nodes, and in those of earlier versions
+    result = result_of(audit_input)
     assert result.verdict is Verdict.NO_DATA
     assert (result.note or "").startswith("not tested: only virtual runs")
 
@@ -123,10 +123,10 @@ def test_what_was_not_exercised_is_named(evidence: AuditInput) -> None:
         (b"text", "cannot be read"),
     ],
 )
-def test_a_damaged_file_is_an_error(evidence: AuditInput, content: bytes, words: str) -> None:
-    file_of(evidence).write_bytes(content)
+def test_a_damaged_file_is_an_error(audit_input: AuditInput, content: bytes, words: str) -> None:
+    file_of(audit_input).write_bytes(content)
     with pytest.raises(AuditError, match=f"received.tsv.gz.*{words}"):
-        result_of(evidence)
+        result_of(audit_input)
 
 
 def test_a_late_leak_is_recorded_although_alike_texts_are_not(tmp_path: Path) -> None:
