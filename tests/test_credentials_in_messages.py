@@ -142,8 +142,8 @@ async def test_logs_of_failed_requests(tmp_path: Path, caplog: pytest.LogCapture
         await until(lambda: logins)
         assert logins[0] == "Basic " + b64encode(f"me:{SECRET}".encode()).decode()
         assert (await client.get("/v1/nodes")).body["items"][1]["url"] == f"http://127.0.0.1:{port}"
-    keeper = AclSync(AccessFolder(tmp_path / "access", "c"), {"b": f"http://127.0.0.1:{port}"}, lambda: SECRET)
-    following = asyncio.ensure_future(keeper.follow(1))
+    acl_sync = AclSync(AccessFolder(tmp_path / "access", "c"), {"b": f"http://127.0.0.1:{port}"}, lambda: SECRET)
+    following = asyncio.ensure_future(acl_sync.follow(1))
     await until(lambda: "cannot read its points" in caplog.text)
     following.cancel()
     await asyncio.wait([following])

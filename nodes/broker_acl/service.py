@@ -36,14 +36,14 @@ async def keep_access(
             raise ConfigError(f"--node: expected id=http://host:port, got {redacted_url(url)[:100]!r}")
     roles = {name: _role(role) for name, role in (_named(text, "--token", "ROLE") for text in tokens)}
     token = _nothing if keys is None else _tokens(keys, clock, access, cluster, roles, list(urls))
-    keeper = AclSync(access, urls, token)
+    acl_sync = AclSync(access, urls, token)
     for node_id, file in (_points(text, urls) for text in points):
-        keeper.add(node_id, {point_id(node_id, entry.slug) for entry in read_points(file)})
+        acl_sync.add(node_id, {point_id(node_id, entry.slug) for entry in read_points(file)})
     token()
     access.write_passwords(urls)
-    keeper.write()
+    acl_sync.write()
     if every_s is not None:
-        await _until_stopped(keeper, every_s)
+        await _until_stopped(acl_sync, every_s)
 
 
 def _tokens(
@@ -84,8 +84,8 @@ def _nothing() -> None:
     """Return no token: nodes without keys don't require one."""
 
 
-async def _until_stopped(keeper: AclSync, every_s: float) -> None:
-    following = asyncio.ensure_future(keeper.follow(every_s))
+async def _until_stopped(acl_sync: AclSync, every_s: float) -> None:
+    following = asyncio.ensure_future(acl_sync.follow(every_s))
     with stop_signals() as stop_requested:
         stopping = asyncio.ensure_future(stop_requested.wait())
         await asyncio.wait((following, stopping), return_when=asyncio.FIRST_COMPLETED)

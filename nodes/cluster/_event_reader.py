@@ -32,9 +32,9 @@ async def read_events(
         driver = _Driver(reader.sub, {trip.id for trip in trips})
     async with aclosing(_public_items(node_actor, store, after_ver, next_item)) as items:
         async for item in items:
-            stamped = item.source
-            if stamped is not None and (is_operator or (driver is not None and driver.owns(stamped))):
-                yield restricted_event_item(node_id, stamped)
+            journal_event = item.source
+            if journal_event is not None and (is_operator or (driver is not None and driver.owns(journal_event))):
+                yield restricted_event_item(node_id, journal_event)
             else:
                 yield item
 
@@ -46,12 +46,12 @@ class _Driver:
         self._id = driver_id
         self._trip_ids = trip_ids
 
-    def owns(self, stamped: JournalEvent) -> bool:
+    def owns(self, journal_event: JournalEvent) -> bool:
         """Whether the next event of the stream is this driver's."""
-        is_named = getattr(stamped.event, "driver_id", None) == self._id
-        if is_named and isinstance(stamped.event, TripBegun):
-            self._trip_ids.add(stamped.point_id)
-        return is_named or stamped.point_id in self._trip_ids
+        is_named = getattr(journal_event.event, "driver_id", None) == self._id
+        if is_named and isinstance(journal_event.event, TripBegun):
+            self._trip_ids.add(journal_event.point_id)
+        return is_named or journal_event.point_id in self._trip_ids
 
 
 async def _public_items(
@@ -65,8 +65,8 @@ async def _public_items(
         past = await store.read_journal(last_ver, _REPLAY_AT_ONCE)
         if past and past[0].ver > last_ver + 1:  # somebody has deleted old events
             yield missed_item(node_id, past[0].ver - 1)
-        for stamped in past:
-            yield own_event_item(node_id, stamped)
+        for journal_event in past:
+            yield own_event_item(node_id, journal_event)
         if not past:
             break
         last_ver = past[-1].ver

@@ -87,8 +87,8 @@ class EventStream:
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Publish events of this node."""
         if self._readers or self.on_item is not None:
-            for stamped in events:
-                self.publish(partial(own_event_item, owner_of(stamped.point_id), stamped))
+            for journal_event in events:
+                self.publish(partial(own_event_item, owner_of(journal_event.point_id), journal_event))
 
     def on_member_changed(self, node: NodeView) -> None:
         """Publish another node's new state."""
@@ -157,20 +157,20 @@ def missed_item(node_id: str, ver: int) -> StreamItem:
     return StreamItem(EVENTS_MISSED, node_id, node_id, json_bytes(data), ver)
 
 
-def own_event_item(node_id: str, stamped: JournalEvent) -> StreamItem:
+def own_event_item(node_id: str, journal_event: JournalEvent) -> StreamItem:
     """Return the public stream item of an event of this node. That of a trip doesn't say which trip it is."""
-    subject = None if is_trip_id(stamped.point_id) else stamped.point_id
-    return _event_item(node_id, stamped, subject, PUBLIC.get(type(stamped.event), ()))
+    subject = None if is_trip_id(journal_event.point_id) else journal_event.point_id
+    return _event_item(node_id, journal_event, subject, PUBLIC.get(type(journal_event.event), ()))
 
 
-def restricted_event_item(node_id: str, stamped: JournalEvent) -> StreamItem:
+def restricted_event_item(node_id: str, journal_event: JournalEvent) -> StreamItem:
     """Return the stream item of an event of this node for its operators, and for the event's driver."""
-    kind = type(stamped.event)
-    return _event_item(node_id, stamped, stamped.point_id, PUBLIC.get(kind, ()) + RESTRICTED.get(kind, ()))
+    kind = type(journal_event.event)
+    return _event_item(node_id, journal_event, journal_event.point_id, PUBLIC.get(kind, ()) + RESTRICTED.get(kind, ()))
 
 
-def _event_item(node_id: str, stamped: JournalEvent, subject: str | None, names: Sequence[str]) -> StreamItem:
-    event = stamped.event
+def _event_item(node_id: str, journal_event: JournalEvent, subject: str | None, names: Sequence[str]) -> StreamItem:
+    event = journal_event.event
     shown = {name: getattr(event, name) for name in names}
     if isinstance(event, (PointCreated, PointChanged)):
         shown["spec"] = spec_json(event.spec)
@@ -180,12 +180,12 @@ def _event_item(node_id: str, stamped: JournalEvent, subject: str | None, names:
         "type": event.type,
         "node": node_id,
         "point_id": subject,
-        "witness": None if subject is None else (stamped.epoch, stamped.point_seq),
-        "ver": stamped.ver,
-        "at_ms": stamped.at_ms,
+        "witness": None if subject is None else (journal_event.epoch, journal_event.point_seq),
+        "ver": journal_event.ver,
+        "at_ms": journal_event.at_ms,
         "data": shown,
     }
-    return StreamItem(event.type, node_id, subject or node_id, json_bytes(data), stamped.ver, stamped)
+    return StreamItem(event.type, node_id, subject or node_id, json_bytes(data), journal_event.ver, journal_event)
 
 
 def member_item(node: NodeView) -> StreamItem:

@@ -74,13 +74,17 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     },
     "nodes.clients.terminal.point_form": {"empty_values new_fields values_of change_fields": {"speech": "localizer"}},
     "nodes.clients.terminal.points_pane": {"PointsPane.__init__": {"board": "state", "speech": "localizer"}},
+    "nodes.cluster.event_stream": {"own_event_item": {"stamped": "journal_event"}},
     "nodes.cluster.gossip.publisher": {"GossipPublisher.__init__": {"server": "node_actor"}},
     "nodes.cluster.gossip.replication": {
         "ReplicationEndpoint.__init__": {"server": "node_actor", "gossiper": "publisher"}
     },
     "nodes.cluster.gossip.view": {"View.note_digest": {"told": "position"}},
     "nodes.cluster.gossip.view_reconciliation": {"reconcile_node": {"word": "response"}},
-    "nodes.cluster.membership.membership": {"Membership.__init__": {"standing": "fencing"}},
+    "nodes.cluster.membership.membership": {
+        "Membership.__init__": {"standing": "fencing"},
+        "Membership.read": {"tidings": "payload"},
+    },
     "nodes.cluster.membership.points_summary": {
         "PointsSummary.__init__": {"server": "node_actor", "gossiper": "publisher"}
     },
@@ -105,12 +109,19 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "PointSearch.__init__": {"catalogue": "point_index", "server": "node_actor"},
         "PointIndex.__init__": {"server": "node_actor"},
     },
-    "nodes.trips.coordinator": {"Coordinator.__init__": {"server": "node_actor"}},
+    "nodes.trips.coordinator": {
+        "Coordinator.__init__": {"server": "node_actor"},
+        "DecisionDelivery.send Coordinator.plan Coordinator.cancel Coordinator.read": {"waits": "timing"},
+    },
     "nodes.trips.participant": {"InDoubtStops.__init__": {"server": "node_actor"}},
-    "nodes.trips.preparation": {"candidates": {"catalogue": "point_index"}},
+    "nodes.trips.preparation": {
+        "candidates": {"catalogue": "point_index"},
+        "Preparation.__init__": {"waits": "timing"},
+    },
     "nodes.trips.trip_store": {
         "Outcome.__init__": {"is_promised": "caller_got_202", "told": "ready"},
         "TripStore.__init__": {"server": "node_actor"},
+        "ActiveTrip.__init__ TripStore.room": {"waits": "timing"},
     },
     "nodes.trips.trips": {"Trips.__init__": {"catalogue": "point_index", "server": "node_actor"}},
     "sim.audit.export": {"elle_lines porcupine_lines": {"evidence": "audit_input"}},
@@ -156,6 +167,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     },
     "sim.fleet.target": {"Target.search_points": {"look": "search"}},
     "sim.fleet.vehicle": {"Vehicle.__init__": {"desk": "client"}},
+    "sim.measure.recording": {"Recording.__init__": {"fates": "vehicle_outcomes"}},
     "sim.planted_bugs.planting": {"PlantedBug.__init__": {"story": "description"}},
     "sim.runs.liveness_phase": {"LivenessPhase.__init__": {"desk": "client"}},
     "sim.runs.run_folder": {"RunRecord.__init__": {"desk": "client"}, "RunRecord.gauges": {"told": "gauges"}},

@@ -244,8 +244,8 @@ class StationGateway:
         connectors = self.registry.connectors
         if not connectors:
             return
-        for stamped in events:
-            point_id, event = stamped.point_id, stamped.event
+        for journal_event in events:
+            point_id, event = journal_event.point_id, journal_event.event
             if point_id not in connectors or isinstance(event, (SessionMetered, StationStateChanged)):
                 continue
             if isinstance(event, (SessionStarted, SessionAttached, SessionRecorded)) and event.station_id is not None:

@@ -59,12 +59,12 @@ class DecisionDelivery:
         self._clock = clock
         self._limits = limits
 
-    async def send(self, request: Request, waits: TripTiming, *, tries: int | None = None) -> Answer | None:
+    async def send(self, request: Request, timing: TripTiming, *, tries: int | None = None) -> Answer | None:
         """Return the final response; None if there was none after ``tries`` attempts.
 
         The request must be idempotent: an attempt whose response was lost may have taken effect.
         """
-        with waits.asking(request.point_id):
+        with timing.asking(request.point_id):
             return await self._send(request, tries)
 
     async def _send(self, request: Request, tries: int | None) -> Answer | None:
@@ -109,34 +109,34 @@ class Coordinator:
                 run.cancelling = Outcome()
             self._start_task(run)
 
-    async def plan(self, request: Request, waits: TripTiming) -> Answer:
-        """Reserve all stops of a trip, or none. ``waits`` measures the caller's time. Raises ``RequestError`` or
+    async def plan(self, request: Request, timing: TripTiming) -> Answer:
+        """Reserve all stops of a trip, or none. ``timing`` measures the caller's time. Raises ``RequestError`` or
         ``StoreError``.
 
         If the caller cancels the wait, the trip is decided all the same.
         """
         assert isinstance(request.action, PlanTrip) and request.key is not None
         deadline_s = self._clock.monotonic_s() + self._limits.wait_ms(request.timeout_ms) / 1000
-        with waits.waiting(Part.QUEUE):
-            await self._wait_for_journal_room(deadline_s, waits)
+        with timing.waiting(Part.QUEUE):
+            await self._wait_for_journal_room(deadline_s, timing)
             known = await self._trip_store.known(request.key, request.fingerprint)
         if isinstance(known, Answer):
             return known
         run = known or self._begin(request, request.action, request.key)
         if isinstance(run, Answer):
-            with waits.waiting(Part.WRITE):
+            with timing.waiting(Part.WRITE):
                 await self._node_actor.journal.flushed()
             return run
-        with waits.waiting_with(run.waits):
+        with timing.waiting_with(run.timing):
             return await self._outcome(run, run.planning, deadline_s)
 
-    async def cancel(self, request: Request, waits: TripTiming) -> Answer:
+    async def cancel(self, request: Request, timing: TripTiming) -> Answer:
         """Cancel a trip's stops, each by its own terms. Idempotent. Raises as ``plan``."""
         action = request.action
         assert isinstance(action, CancelTrip)
         deadline_s = self._clock.monotonic_s() + self._limits.wait_ms(request.timeout_ms) / 1000
-        with waits.waiting(Part.QUEUE):
-            await self._wait_for_journal_room(deadline_s, waits)
+        with timing.waiting(Part.QUEUE):
+            await self._wait_for_journal_room(deadline_s, timing)
             run = await self._trip_store.find_to_change(action.trip_id)
         if run is None or action.driver_id not in (None, run.trip.driver_id):
             return problem(UNKNOWN_TRIP, f"there is no trip {action.trip_id}")
@@ -149,7 +149,7 @@ class Coordinator:
         if trip.status is TripStatus.ABORTED:
             return problem(TRIP_OVER, f"{trip.id} was not confirmed: there is nothing to cancel")
         if trip.status is TripStatus.CANCELED:
-            with waits.waiting_with(run.waits):
+            with timing.waiting_with(run.timing):
                 await self._trip_store.durable(run)
             return trip_answer(trip)
         if not trip.cancel_asked:
@@ -161,16 +161,16 @@ class Coordinator:
             if run.task is None:
                 self._start_task(run)
         assert run.cancelling is not None
-        with waits.waiting_with(run.waits):
+        with timing.waiting_with(run.timing):
             return await self._outcome(run, run.cancelling, deadline_s)
 
-    async def read(self, query: ReadTrip, waits: TripTiming) -> Answer:
+    async def read(self, query: ReadTrip, timing: TripTiming) -> Answer:
         """Return a trip as it is on disk. Raises ``StoreError``."""
-        with waits.waiting(Part.QUEUE):
+        with timing.waiting(Part.QUEUE):
             run = await self._trip_store.find(query.trip_id)
         if run is None or query.driver_id not in (None, run.trip.driver_id):
             return problem(UNKNOWN_TRIP, f"there is no trip {query.trip_id}")
-        with waits.waiting_with(run.waits):
+        with timing.waiting_with(run.timing):
             await self._trip_store.ensure_journaled(run)
         return trip_answer(run.trip)
 
@@ -259,13 +259,13 @@ class Coordinator:
     async def _decide(self, run: ActiveTrip) -> None:
         if run.is_recovered:
             # Promises of the previous process are unknown here. Owners that hold some will ask and learn of the abort.
-            await self._trip_store.room(run.waits)
+            await self._trip_store.room(run.timing)
             self._trip_store.record(run, TripAborted(_RESTARTED), aborted_answer)
             return
         deadline_s = self._clock.monotonic_s() + self._limits.trip_decide_ms / 1000
-        preparation = Preparation(run.trip, self._ask, self._clock, deadline_s, run.waits)
+        preparation = Preparation(run.trip, self._ask, self._clock, deadline_s, run.timing)
         outcome = await preparation.run()
-        await self._trip_store.room(run.waits)
+        await self._trip_store.room(run.timing)
         if isinstance(outcome, Failure):
             await self._abort(run, outcome, list(preparation.may_hold))
             return
@@ -290,14 +290,14 @@ class Coordinator:
     async def _release_stops(self, run: ActiveTrip, places: Sequence[tuple[int, str]], *, is_replaced: bool) -> None:
         """Tell owners to release what they may have promised."""
         requests = [Request(point_id, AbortStop(run.trip.id, at, is_replaced)) for at, point_id in places]
-        await asyncio.gather(*(self._delivery.send(request, run.waits, tries=_ABORT_TRIES) for request in requests))
+        await asyncio.gather(*(self._delivery.send(request, run.timing, tries=_ABORT_TRIES) for request in requests))
 
     async def _commit(self, run: ActiveTrip) -> None:
         """Confirm every stop at its owner until it acknowledges. The driver's response doesn't wait for this."""
         await self._trip_store.durable(run)  # no owner and no driver may learn of a decision that a crash could undo
         run.planning.ready.set()
         requests = [Request(stop.point_id, CommitStop(stop.reservation_id, run.trip.id)) for stop in run.trip.stops]
-        answers = await asyncio.gather(*(self._delivery.send(request, run.waits) for request in requests))
+        answers = await asyncio.gather(*(self._delivery.send(request, run.timing) for request in requests))
         for stop, answer in zip(run.trip.stops, answers, strict=True):
             if answer is not None and answer.status != 200:
                 _log.critical(
@@ -307,7 +307,7 @@ class Coordinator:
                     answer.body.decode(),
                 )
         await self._release_stops(run, run.replaced, is_replaced=True)
-        await self._trip_store.room(run.waits)
+        await self._trip_store.room(run.timing)
         self._trip_store.record(run, TripSettled())
 
     async def _cancel(self, run: ActiveTrip) -> None:
@@ -316,7 +316,7 @@ class Coordinator:
         trip, cancelling = run.trip, run.cancelling
         assert cancelling is not None
         outcomes = await asyncio.gather(*(self._cancel_stop(run, at, stop) for at, stop in enumerate(trip.stops)))
-        await self._trip_store.room(run.waits)
+        await self._trip_store.room(run.timing)
         self._trip_store.record(run, TripCancelEnded(tuple(outcomes)))
         await self._trip_store.durable(run)
         cancelling.answer = trip_answer(trip)
@@ -327,7 +327,7 @@ class Coordinator:
     async def _cancel_stop(self, run: ActiveTrip, at: int, stop: HeldStop) -> CancelOutcome:
         key = f"{run.trip.id}/cancel.{run.trip.seq}.{at}"  # the same after a restart, so a repeated cancellation is recognised
         request = Request(stop.point_id, Cancel(stop.reservation_id, run.trip.driver_id), key)
-        answer = await self._delivery.send(request, run.waits)
+        answer = await self._delivery.send(request, run.timing)
         return CancelOutcome.CANCELED if answer is not None and answer.status == 200 else CancelOutcome.KEPT
 
     async def _outcome(self, run: ActiveTrip, outcome: Outcome, deadline_s: float) -> Answer:
@@ -347,10 +347,10 @@ class Coordinator:
         except TimeoutError:
             return
 
-    async def _wait_for_journal_room(self, deadline_s: float, waits: TripTiming) -> None:
+    async def _wait_for_journal_room(self, deadline_s: float, timing: TripTiming) -> None:
         """Wait until the journal has room, as a point's mailbox does. Raises ``DeadlineExceeded``."""
         try:
             async with asyncio.timeout(max(0.0, deadline_s - self._clock.monotonic_s())):
-                await self._trip_store.room(waits)
+                await self._trip_store.room(timing)
         except TimeoutError:
             raise DeadlineExceeded("it waited for the journal for too long", started=False) from None

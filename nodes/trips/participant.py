@@ -66,8 +66,8 @@ class InDoubtStops:
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Add promised stops, and remove those that have been decided."""
-        for stamped in events:
-            event = stamped.event
+        for journal_event in events:
+            event = journal_event.event
             if isinstance(event, ReservationPrepared):
                 self._due[event.reservation_id] = (self._clock.monotonic_s() + self._limits.in_doubt_after_ms / 1000, 0)
                 self._wake()

@@ -80,15 +80,15 @@ class Failure:
 class Preparation:
     """One attempt to get all promises at once. The first refusal ends it."""
 
-    def __init__(self, trip: Trip, ask: Ask, clock: Clock, deadline_s: float, waits: TripTiming) -> None:
-        """``deadline_s`` is the process time at which it gives up; ``waits`` records which node it waits for."""
+    def __init__(self, trip: Trip, ask: Ask, clock: Clock, deadline_s: float, timing: TripTiming) -> None:
+        """``deadline_s`` is the process time at which it gives up; ``timing`` records which node it waits for."""
         self.may_hold: dict[tuple[int, str], None] = {}
         """Stops and points that may have promised a window: those that the trip doesn't use must be released there."""
         self._trip = trip
         self._ask = ask
         self._clock = clock
         self._deadline_s = deadline_s
-        self._waits = waits
+        self._timing = timing
 
     async def run(self) -> tuple[HeldStop, ...] | Failure:
         """Return the promised stops, or the first failure."""
@@ -117,7 +117,7 @@ class Preparation:
             busy = []
             for index, point_id in left:
                 is_last = (index, point_id) == left[-1]
-                with self._waits.asking(point_id):
+                with self._timing.asking(point_id):
                     answer = await self._point(at, index, point_id, is_last=is_last)
                 if answer.status == 201:
                     return held_from(answer)

@@ -31,7 +31,7 @@ class ActiveTrip:
     """A trip in flight."""
 
     trip: Trip
-    waits: TripTiming
+    timing: TripTiming
     """Its timing since this node accepted it."""
     begun: TripBegun | None = None
     """The event that began it, until that is in the journal."""
@@ -65,7 +65,7 @@ class TripStore:
 
     def recover(self, trip: Trip) -> ActiveTrip:
         """Add a trip that the previous process left unfinished."""
-        run = self.runs[trip.id] = ActiveTrip(trip, self._waits(), is_recovered=True)
+        run = self.runs[trip.id] = ActiveTrip(trip, self._timing(), is_recovered=True)
         if trip.status is TripStatus.PENDING:
             self._by_key[trip.key] = run
         return run
@@ -77,7 +77,7 @@ class TripStore:
         """
         self._count += 1
         identifier = trip_id(self._node_actor.config.node_id, self._node_actor.epoch, self._count)
-        run = ActiveTrip(begin(identifier, key, self._node_actor.epoch, event), self._waits(), begun=event)
+        run = ActiveTrip(begin(identifier, key, self._node_actor.epoch, event), self._timing(), begun=event)
         self.admit(run)
         self._by_key[key] = run
         return run
@@ -87,7 +87,7 @@ class TripStore:
         ``StoreError``.
         """
         if run.begun is not None:
-            await self.room(run.waits)
+            await self.room(run.timing)
         if run.begun is not None:
             event, run.begun = run.begun, None
             run.segment = self._node_actor.journal.append(run.trip.id, 0, self._clock.now_ms(), [event], run.trip.key)
@@ -126,7 +126,7 @@ class TripStore:
         if run is not None or not is_trip_id(identifier):
             return run
         trip = await self._store.find_trip(identifier)
-        return self.runs.get(identifier) or (None if trip is None else ActiveTrip(trip, self._waits()))
+        return self.runs.get(identifier) or (None if trip is None else ActiveTrip(trip, self._timing()))
 
     async def find_to_change(self, identifier: str) -> ActiveTrip | None:
         """Return the present state of a trip, such that no other task has changed it since the store was read."""
@@ -161,13 +161,13 @@ class TripStore:
         cached = CachedResponse(key, fingerprint, answer, now_ms)
         self._node_actor.idempotency_cache.remember(cached, journal.keep(cached), now_ms)
 
-    async def room(self, waits: TripTiming) -> None:
+    async def room(self, timing: TripTiming) -> None:
         """Wait until the journal has room. There must be no ``await`` between this and ``record``."""
         journal = self._node_actor.journal
         while not journal.has_room:
             if journal.failure is not None:
                 raise journal.failure
-            with waits.waiting(Part.QUEUE):
+            with timing.waiting(Part.QUEUE):
                 await journal.flushed()
 
     def check_room(self) -> None:
@@ -184,8 +184,8 @@ class TripStore:
 
     async def durable(self, run: ActiveTrip) -> None:
         """Wait until all recorded events of a trip are on disk. Raises ``StoreError``."""
-        with run.waits.waiting(Part.WRITE):
+        with run.timing.waiting(Part.WRITE):
             await self._node_actor.journal.flushed(run.segment)
 
-    def _waits(self) -> TripTiming:
+    def _timing(self) -> TripTiming:
         return TripTiming(self._clock, self._node_actor.config.node_id)

@@ -53,14 +53,14 @@ class Trips:
 
     async def _handle(self, request: Request, action: PlanTrip | CancelTrip | ReadTrip) -> Answer:
         """Execute a driver's request, with ``Server-Timing`` if it asks for that."""
-        waits = TripTiming(self._clock, self._node_actor.config.node_id)
+        timing = TripTiming(self._clock, self._node_actor.config.node_id)
         if isinstance(action, ReadTrip):
-            answer = await self.coordinator.read(action, waits)
+            answer = await self.coordinator.read(action, timing)
         elif isinstance(action, PlanTrip):
-            answer = await self.coordinator.plan(request, waits)
+            answer = await self.coordinator.plan(request, timing)
         else:
-            answer = await self.coordinator.cancel(request, waits)
-        return replace(answer, timing=waits.timing()) if request.is_timed else answer
+            answer = await self.coordinator.cancel(request, timing)
+        return replace(answer, timing=timing.timing()) if request.is_timed else answer
 
     async def stop(self) -> None:
         """Accept no more trips and wait for those in flight."""

@@ -47,12 +47,14 @@ def margins_of(report: Report, files: RunFiles, records: Records, from_s: float)
 
 def _measured(files: RunFiles, records: Records, from_s: float) -> Measured:
     recording, span = files.recording, measured_span(records, from_s)
-    use = use_by_point(files.databases, span, recording.fates.full_ms)
+    use = use_by_point(files.databases, span, recording.vehicle_outcomes.full_ms)
     points = point_figures(files.databases, demand_by_point(recording.operations), use, span)
     if not from_s:
         return Measured(recording, points)
-    fates = VehicleOutcomes()
+    vehicle_outcomes = VehicleOutcomes()
     for line in select_history(files.folder.history, ("fate",)):
         if line["value"]["decided_ms"] >= span[0]:
-            fates.add(line["class"], line["value"], line["civil_ms"])
-    return _AfterWarmUp(replace(recording, fates=fates), points, from_ns=from_s / recording.begin.scale * 1e9)
+            vehicle_outcomes.add(line["class"], line["value"], line["civil_ms"])
+    return _AfterWarmUp(
+        replace(recording, vehicle_outcomes=vehicle_outcomes), points, from_ns=from_s / recording.begin.scale * 1e9
+    )

@@ -324,7 +324,7 @@ def _requests(records: Records, from_s: float, until_s: float) -> tuple[list[int
 
 def _point_use(records: Records, span: Interval) -> Sequence[float | None]:
     """Return the shares of the points' time in which they were busy, charging and idle."""
-    use = use_by_point(records.databases, span, records.recording.fates.full_ms)
+    use = use_by_point(records.databases, span, records.recording.vehicle_outcomes.full_ms)
     whole_ms = len(use) * (span[1] - span[0])
     if whole_ms <= 0:
         return None, None, None

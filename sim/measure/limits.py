@@ -76,7 +76,7 @@ class Measured:
 
     def _distribution(self, figure: Figure) -> Sequence[float]:
         if figure.name == "waited_s":
-            return self.recording.fates.waited_s()
+            return self.recording.vehicle_outcomes.waited_s()
         return sorted(self._times(figure)) if figure.name in OF_REQUESTS else self.staleness_ms
 
     def _times(self, figure: Figure) -> "array[float]":
@@ -120,7 +120,7 @@ class Measured:
     @property
     def fates(self) -> list[ClassOutcomes]:
         """The outcomes of vehicles by class."""
-        return self.recording.fates.by_class()
+        return self.recording.vehicle_outcomes.by_class()
 
     def gini(self) -> float | None:
         """See ``sim.scenario.limits``."""
@@ -143,7 +143,7 @@ class Measured:
 
     def energy(self) -> float | None:
         """See ``sim.scenario.limits``."""
-        return self.recording.fates.service().energy_share
+        return self.recording.vehicle_outcomes.service().energy_share
 
     def utilisation(self) -> float | None:
         """See ``sim.scenario.limits``."""
@@ -164,7 +164,7 @@ _SCALARS: Mapping[str, Callable[[Measured], float | None]] = {
     "gini": Measured.gini,
     "attempts_per_intent": Measured.attempts,
     "served_share": lambda measured: measured.share_of("served"),
-    "satisfied_share": lambda measured: measured.recording.fates.service().satisfied_share,
+    "satisfied_share": lambda measured: measured.recording.vehicle_outcomes.service().satisfied_share,
     "no_show_share": lambda measured: measured.share_of(NO_SHOW),
     "energy_share": Measured.energy,
     "utilisation": Measured.utilisation,

@@ -35,7 +35,7 @@ class Recording:
     duration_s: float = 0.0
     """From its first line to its last, in the history's time."""
     operations: Operations = field(default_factory=Operations)
-    fates: VehicleOutcomes = field(default_factory=VehicleOutcomes)
+    vehicle_outcomes: VehicleOutcomes = field(default_factory=VehicleOutcomes)
     faults: Faults = field(default_factory=Faults)
     views: Views = field(default_factory=Views)
     gauges: Gauges = field(default_factory=Gauges)
@@ -128,7 +128,7 @@ class Recorder:
         elif process != "run":
             self._take_request(line)
         elif line["f"] == "fate":
-            recording.fates.add(line.get("class", ""), line["value"], line.get("civil_ms"))
+            recording.vehicle_outcomes.add(line.get("class", ""), line["value"], line.get("civil_ms"))
         elif line["f"] == "gauges":
             recording.gauges.add(line["node"], line["value"]["gauges"])
         elif line["f"] == "agreement":

@@ -21,32 +21,36 @@ if TYPE_CHECKING:
 _PUBLIC_EVENT = "nodes.cluster.event_stream:own_event_item"
 
 
-def _with_members(item: StreamItem, stamped: JournalEvent, names: list[str]) -> StreamItem:
+def _with_members(item: StreamItem, journal_event: JournalEvent, names: list[str]) -> StreamItem:
     import orjson
 
     data = orjson.loads(item.data)
-    data["data"] |= {name: getattr(stamped.event, name) for name in names}
+    data["data"] |= {name: getattr(journal_event.event, name) for name in names}
     return replace(item, data=orjson.dumps(data))
 
 
 @planted_bug(_PUBLIC_EVENT, "P12", budget_seeds=5, needs_stations=True)
-def events_blanked_not_listed(original: Callable[..., StreamItem], node_id: str, stamped: JournalEvent) -> StreamItem:
+def events_blanked_not_listed(
+    original: Callable[..., StreamItem], node_id: str, journal_event: JournalEvent
+) -> StreamItem:
     """The event stream blanks the driver where somebody thought of it, and shows all other members: the cards of stations'
     sessions, and the driver of an attached or recorded one. Reported as ``card-shown`` and ``name-shown``.
     """
-    event: Any = stamped.event
+    event: Any = journal_event.event
     blanked = {"trip_id", "trip_stop", "trip_points", "stops", "fingerprint"}
     if event.type.startswith(("reservation.", "trip.", "session.started")):
         blanked.add("driver_id")
     shown = [each.name for each in fields(event) if each.name not in blanked]
-    return _with_members(original(node_id, stamped), stamped, shown)
+    return _with_members(original(node_id, journal_event), journal_event, shown)
 
 
 @planted_bug(_PUBLIC_EVENT, "P12", budget_seeds=5, needs_trips=True)
-def stop_names_the_other_stops(original: Callable[..., StreamItem], node_id: str, stamped: JournalEvent) -> StreamItem:
+def stop_names_the_other_stops(
+    original: Callable[..., StreamItem], node_id: str, journal_event: JournalEvent
+) -> StreamItem:
     """The event of a trip's stop shows the points of its other stops. Reported as ``route-shown``."""
-    shown = ["trip_points"] if stamped.event.type == "reservation.prepared" else []
-    return _with_members(original(node_id, stamped), stamped, shown)
+    shown = ["trip_points"] if journal_event.event.type == "reservation.prepared" else []
+    return _with_members(original(node_id, journal_event), journal_event, shown)
 
 
 @planted_bug("nodes.cluster.gossip.publisher:PendingPointChanges.add", "P12", budget_seeds=5)

@@ -43,7 +43,7 @@ def promise_expires_alone(original: Callable[..., Decision], point: Point, comma
     needs_trips=True,
 )
 async def commit_before_decision_is_durable(
-    original: Callable[..., Coroutine[Any, Any, None]], ledger: TripStore, run: ActiveTrip
+    original: Callable[..., Coroutine[Any, Any, None]], trip_store: TripStore, run: ActiveTrip
 ) -> None:
     """Participants and the driver learn that a trip is confirmed before the decision is on the coordinator's disk; a
     crash loses the decision and leaves stops confirmed. Reported as ``half-a-trip`` and ``trip-lost``.
@@ -51,7 +51,7 @@ async def commit_before_decision_is_durable(
     from nodes.domain.trip import TripStatus
 
     if run.trip.status is not TripStatus.CONFIRMED or run.trip.is_settled:
-        await original(ledger, run)
+        await original(trip_store, run)
 
 
 @planted_bug("nodes.trips.coordinator:Coordinator.decide", "P3", budget_seeds=300, needs_trips=True)
@@ -72,7 +72,7 @@ async def every_stop_belongs(
 )
 async def key_under_way_not_joined(
     original: Callable[..., Coroutine[Any, Any, ActiveTrip | Answer | None]],
-    ledger: TripStore,
+    trip_store: TripStore,
     key: str,
     fingerprint: str,
 ) -> ActiveTrip | Answer | None:
@@ -81,7 +81,7 @@ async def key_under_way_not_joined(
     """
     from nodes.trips.trip_store import ActiveTrip
 
-    known = await original(ledger, key, fingerprint)
+    known = await original(trip_store, key, fingerprint)
     return None if isinstance(known, ActiveTrip) else known
 
 

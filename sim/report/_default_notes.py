@@ -46,10 +46,10 @@ _PARKED_S = 8 * 3_600
 
 def default_notes(files: RunFiles) -> list[Note]:
     """Return the notes about the limits and defaults of a run."""
-    fates, scenario = files.recording.fates, files.scenario
-    limited = dict(fates.limited_by)
+    vehicle_outcomes, scenario = files.recording.vehicle_outcomes, files.scenario
+    limited = dict(vehicle_outcomes.limited_by)
     for key, outcome in _OUTCOMES.items():
-        limited[key] = Counter({each.name: each.fates.get(outcome, 0) for each in fates.by_class()})
+        limited[key] = Counter({each.name: each.fates.get(outcome, 0) for each in vehicle_outcomes.by_class()})
     totals = Counter({key: by_class.total() for key, by_class in limited.items()})
     if files.recording.end is None or files.recording.end.aborted_by is not None:
         del totals["drain_s"]  # something else has closed the run, and the verdict says what

@@ -65,7 +65,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
     scenario, recording, databases = files.scenario, files.recording, files.databases
     operations, start_ms = recording.operations, recording.begin.civil_start_ms
     played: Interval = (start_ms, start_ms + max(1, round(recording.civil_duration_s * 1000)))
-    use = use_by_point(databases, played, recording.fates.full_ms)
+    use = use_by_point(databases, played, recording.vehicle_outcomes.full_ms)
     points = point_figures(databases, demand_by_point(operations), use, played, recording.refused_by_terms)
     promises = promises_from(audit)
     generator = generator_health(
@@ -79,7 +79,11 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
     reserve, trips = (table[name].total if name in table else Tally() for name in ("reserve", "trip"))
     view_staleness = staleness(recording.views, databases, recording.begin.scale)
     timed = operations if recording.begin.has_nodes else Operations()  # without nodes requests take no time
-    series, fates, service = timeline(recording), recording.fates.by_class(), recording.fates.service()
+    series, fates, service = (
+        timeline(recording),
+        recording.vehicle_outcomes.by_class(),
+        recording.vehicle_outcomes.service(),
+    )
     measured = Measured(recording, points, sorted(view_staleness.behind_ms))
     is_valid, is_fixed = generator.verdict != INVALID, recording.begin.mode == VIRTUAL and has_fixed_latency(scenario)
     limits = [judge_limit(limit, measured, valid=is_valid, has_fixed_latency=is_fixed) for limit in scenario.slo]
@@ -113,13 +117,18 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         resources=recording.resources,
         fates=fates,
         service=service,
-        service_by_hour=recording.fates.by_hour(run.civil_start.utcoffset() or timedelta()),
+        service_by_hour=recording.vehicle_outcomes.by_hour(run.civil_start.utcoffset() or timedelta()),
         points=points,
         nodes=node_figures(databases, points, requests_by_node(operations)),
         faults=recording.faults.with_requests(operations, view_staleness),
         occupancy=occupancy(points, use, played),
         drivers=drivers(
-            recording.fates, recording.begin.vehicles, places_of(scenario.network, databases), use, series, zone
+            recording.vehicle_outcomes,
+            recording.begin.vehicles,
+            places_of(scenario.network, databases),
+            use,
+            series,
+            zone,
         ),
         outages=recording.outages.figures(databases, played),
         scenario=files.scenario_text,

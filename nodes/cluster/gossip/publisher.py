@@ -88,9 +88,9 @@ class PendingPointChanges:
         self._trim(limit)
 
     def _reservation(self, identifier: str, status: ReservationStatus, seq: int, **times_ms: int) -> None:
-        news = {"id": identifier, "status": status, "pointseq": seq, **times_ms}
+        changes = {"id": identifier, "status": status, "pointseq": seq, **times_ms}
         known = self.reservations.get(identifier)
-        self.reservations[identifier] = news if known is None else known | news
+        self.reservations[identifier] = changes if known is None else known | changes
 
     def _session(self, identifier: str, status: SessionStatus, seq: int, energy_wh: int) -> None:
         self.sessions[identifier] = {"id": identifier, "status": status, "pointseq": seq, "energy_wh": energy_wh}
@@ -273,10 +273,10 @@ class GossipPublisher:
         for stamped in events:
             if isinstance(stamped.event, TRIP_EVENTS):
                 continue  # trips are not published
-            news = self._dirty.get(stamped.point_id)
-            if news is None:
-                news = self._dirty[stamped.point_id] = PendingPointChanges()
-            news.add(stamped, self._limits.gossip_items_max)
+            changes = self._dirty.get(stamped.point_id)
+            if changes is None:
+                changes = self._dirty[stamped.point_id] = PendingPointChanges()
+            changes.add(stamped, self._limits.gossip_items_max)
         self._wake.set()
 
     def on_time(self, point_id: str) -> None:
@@ -378,10 +378,10 @@ class GossipPublisher:
                 await self._send_changes(taken, is_last=start + _POINTS_PER_PUBLISH >= len(due))
                 taken = {}
             finally:
-                for point_id, news in taken.items():
+                for point_id, changes in taken.items():
                     if (later := self._dirty.get(point_id)) is not None:
-                        news.follow(later, self._limits.gossip_items_max)
-                    self._dirty[point_id] = news
+                        changes.follow(later, self._limits.gossip_items_max)
+                    self._dirty[point_id] = changes
 
     async def _send_changes(self, changes: Mapping[str, PendingPointChanges], *, is_last: bool) -> None:
         """Send the public messages of some points. After the last ones follows what is for nodes only: the busy points, and
@@ -417,15 +417,15 @@ class GossipPublisher:
             if point is not None and self._hash.version(point_id) != (point.epoch, point.seq):
                 yield point
 
-    def _messages_of(self, point: Point, news: PendingPointChanges) -> list[Message]:
+    def _messages_of(self, point: Point, changes: PendingPointChanges) -> list[Message]:
         now_ms = self._clock.now_ms()
         available = availability_json(point, now_ms, self._limits.busy_windows_max)
         messages = [self._point_message(point, Kind.AVAILABILITY, "point.availability", now_ms, available)]
-        if news.reservations:
-            data = {"reservations": list(news.reservations.values()), "truncated": news.reservations_truncated}
+        if changes.reservations:
+            data = {"reservations": list(changes.reservations.values()), "truncated": changes.reservations_truncated}
             messages.append(self._point_message(point, Kind.RESERVATION, "point.reservations", now_ms, data))
-        if news.sessions:
-            data = {"sessions": list(news.sessions.values()), "truncated": news.sessions_truncated}
+        if changes.sessions:
+            data = {"sessions": list(changes.sessions.values()), "truncated": changes.sessions_truncated}
             messages.append(self._point_message(point, Kind.CHARGING, "point.charging", now_ms, data))
         return messages
 

@@ -70,8 +70,8 @@ class ReplicationEndpoint:
         page = self._position()
         last = events[-1].ver if events else query.after_ver
         page["first_ver"] = first_ver
-        page["items"] = [_event_json(stamped) for stamped in events]
-        page["points"] = self._points(list(dict.fromkeys(stamped.point_id for stamped in events)))
+        page["items"] = [_event_json(journal_event) for journal_event in events]
+        page["points"] = self._points(list(dict.fromkeys(journal_event.point_id for journal_event in events)))
         page["next_after"] = last if last < page["head_ver"] else None
         await self._node_actor.flushed()
         return Answer(200, orjson.dumps(page))
@@ -128,12 +128,12 @@ class ReplicationEndpoint:
         return self._first_ver
 
 
-def _event_json(stamped: JournalEvent) -> Json:
+def _event_json(journal_event: JournalEvent) -> Json:
     return {
-        "ver": stamped.ver,
-        "epoch": stamped.epoch,
-        "type": stamped.event.type,
-        "point_id": stamped.point_id,
-        "point_seq": stamped.point_seq,
-        "at_ms": stamped.at_ms,
+        "ver": journal_event.ver,
+        "epoch": journal_event.epoch,
+        "type": journal_event.event.type,
+        "point_id": journal_event.point_id,
+        "point_seq": journal_event.point_seq,
+        "at_ms": journal_event.at_ms,
     }

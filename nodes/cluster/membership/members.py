@@ -145,8 +145,8 @@ class Members:
         """``know`` returns the view's entry of a node, new or known; None if there is no room for a new one."""
         self.claim = self_claim
         """This node's claim about itself."""
-        self.roster = MembershipDigest()
-        self.roster.put(self_claim)
+        self.digest = MembershipDigest()
+        self.digest.put(self_claim)
         self._nodes = nodes
         self._know = know
         self._limits = limits
@@ -300,7 +300,7 @@ class Members:
 
     def _become(self, node: NodeView, state: NodeState, reason: Reason, now: Now) -> None:
         before, node.state = node.state, state
-        self.roster.put(_claim(node))
+        self.digest.put(_claim(node))
         if state is NodeState.SUSPECT:
             watch = self.watch(node.node_id)
             watch.suspected_s, watch.accusers = now.s, {}
@@ -321,7 +321,7 @@ class Members:
 
     def _state_oneself(self, claim: Claim) -> None:
         self.claim = claim
-        self.roster.put(claim)
+        self.digest.put(claim)
 
 
 def _claim(node: NodeView) -> Claim:

@@ -71,45 +71,45 @@ class Membership:
         members = self.members
         watch = members.watch(to) if to in self._view.nodes else None
         news: tuple[Claim, ...] = ()
-        if watch is None or watch.members_hash != members.roster.text:
+        if watch is None or watch.members_hash != members.digest.text:
             first = (to,) if about is None else (to, about)
-            news = members.roster.news(first, members.claim.node, self._limits.news_max)
+            news = members.digest.news(first, members.claim.node, self._limits.news_max)
         points, ver, points_hash = self._state_of_points()
         known = self._view.nodes.get(to)
         vouched = known is not None and known.met_as_given
-        met, claim, roster = members.met(to), members.claim, members.roster.text
-        return PingPayload(claim, points, ver, points_hash, roster, met, news, vouched=vouched)
+        met, claim, digest = members.met(to), members.claim, members.digest.text
+        return PingPayload(claim, points, ver, points_hash, digest, met, news, vouched=vouched)
 
-    def read(self, tidings: PingPayload, answered_at: str | None) -> None:
+    def read(self, payload: PingPayload, answered_at: str | None) -> None:
         """Process the payload of a peer that sent a ping, or that responded at an address.
 
         Raises ``StaleEpoch`` if the peer is an old process, ``NotServing`` if the peer knows that this one is. A
         sender may not be the node that it claims to be, so new claims about itself count only once it has responded.
         """
-        members, sender, now = self.members, tidings.sender, self._now()
-        if answered_at is not None and tidings.met > members.claim.epoch:
-            raise self.supersede(sender.node, answered_at, tidings.met, tidings.vouched)
+        members, sender, now = self.members, payload.sender, self._now()
+        if answered_at is not None and payload.met > members.claim.epoch:
+            raise self.supersede(sender.node, answered_at, payload.met, payload.vouched)
         known = self._view.nodes.get(sender.node)
         as_given = known is not None and known.is_configured and known.url == answered_at
         if not members.meet(sender, now, answered=answered_at is not None, as_given=as_given):
             self.prober.verify(sender)
             return
-        if tidings.met > members.claim.epoch:
+        if payload.met > members.claim.epoch:
             self.prober.doubt(sender.node)
-        self._process_claims(tidings, now)
+        self._process_claims(payload, now)
 
-    def _process_claims(self, tidings: PingPayload, now: Now) -> None:
+    def _process_claims(self, payload: PingPayload, now: Now) -> None:
         """Process a peer's claims about other nodes, and its points hash."""
-        members, sender = self.members, tidings.sender
-        members.watch(sender.node).members_hash = tidings.members_hash
-        for claim in tidings.news:
+        members, sender = self.members, payload.sender
+        members.watch(sender.node).members_hash = payload.members_hash
+        for claim in payload.news:
             members.hear(claim, sender.node, now)
             if claim.node == members.claim.node and claim.state is NodeState.REMOVED:
                 self._on_removed()
         node = self._view.nodes[sender.node]
-        node.points, node.heard_ms = tidings.points, now.ms
-        if tidings.points_hash is not None:
-            self._view.note_digest(sender.node, (sender.epoch, tidings.ver), tidings.points_hash, now.ms)
+        node.points, node.heard_ms = payload.points, now.ms
+        if payload.points_hash is not None:
+            self._view.note_digest(sender.node, (sender.epoch, payload.ver), payload.points_hash, now.ms)
 
     def hear(self, topic: Topic, event: Event[Any]) -> None:
         """Process a birth or death message: a hint that causes a probe."""

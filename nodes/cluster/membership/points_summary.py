@@ -23,9 +23,9 @@ class PointsSummary:
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Note the new versions of points; trip events change none."""
-        for stamped in events:
-            if self._node_actor.point(stamped.point_id) is not None:
-                self._changed[stamped.point_id] = stamped.epoch, stamped.point_seq
+        for journal_event in events:
+            if self._node_actor.point(journal_event.point_id) is not None:
+                self._changed[journal_event.point_id] = journal_event.epoch, journal_event.point_seq
 
     def read(self) -> tuple[int, int, str | None]:
         """Return the number of points, the journal's durable ``ver``, and the fingerprint.

@@ -118,14 +118,14 @@ class ReceivedLog:
         self._lines.clear()
 
 
-def _read_of(stamped: JournalEvent) -> Request | None:
+def _read_of(journal_event: JournalEvent) -> Request | None:
     """Return the stranger's request for the booking that an event creates. Trips' ids are counters, and easy to guess."""
-    event = stamped.event
+    event = journal_event.event
     if not hasattr(event, "driver_id"):
         return None
-    if is_trip_id(stamped.point_id):
-        return Request(stamped.point_id, ReadTrip(stamped.point_id, _STRANGER))
+    if is_trip_id(journal_event.point_id):
+        return Request(journal_event.point_id, ReadTrip(journal_event.point_id, _STRANGER))
     if session_id := getattr(event, "session_id", None):
         return Request(point_of(session_id), ReadSession(session_id, _STRANGER))
     reservation_id = getattr(event, "reservation_id", None)
-    return reservation_id and Request(stamped.point_id, ReadReservation(reservation_id, _STRANGER))
+    return reservation_id and Request(journal_event.point_id, ReadReservation(reservation_id, _STRANGER))

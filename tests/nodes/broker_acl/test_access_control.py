@@ -95,8 +95,8 @@ async def test_a_new_point_is_published_once_the_list_contains_it(broker: Mosqui
         broker=broker.url("server1"),
         broker_password_file=broker.access / "server1" / "password",
     ) as node:
-        keeper = AclSync(AccessFolder(broker.access, "recarga"), {"server1": node.url})
-        following = asyncio.create_task(keeper.follow(0.2))
+        acl_sync = AclSync(AccessFolder(broker.access, "recarga"), {"server1": node.url})
+        following = asyncio.create_task(acl_sync.follow(0.2))
         try:
             async with asyncio.timeout(60), broker.client() as bus_listener:
                 await bus_listener.subscribe("pontos/+/disponibilidade")
@@ -114,8 +114,8 @@ async def test_a_node_cannot_add_topics_of_another(
 ) -> None:
     """Neither by responding as another node, nor by listing another's points."""
     folder = AccessFolder(broker.access, "recarga")
-    keeper = AclSync(folder, {"server1": refusing.URL, "server2": refusing.URL})
-    assert not keeper.add("server1", {"server2.new", "server1.x/+\nuser server2", "server1.#", "server1.a"})
+    acl_sync = AclSync(folder, {"server1": refusing.URL, "server2": refusing.URL})
+    assert not acl_sync.add("server1", {"server2.new", "server1.x/+\nuser server2", "server1.#", "server1.a"})
     async with running_node(tmp_path / "data", "server2") as node:
         await node.create("centro-01")
         mistaken = AclSync(folder, {"server1": node.url})

@@ -16,18 +16,18 @@ from tests.nodes.trips.trip_world import TripWorld, body, kind, played
 async def test_of_several_things_that_are_waited_for_each_moment_counts_once() -> None:
     """Else a trip of ten stops would seem to wait ten times as long as it took."""
     clock = ManualClock()
-    waits = TripTiming(clock, "server1")
+    timing = TripTiming(clock, "server1")
     await clock.advance(1)
-    with waits.waiting(Part.QUEUE):
+    with timing.waiting(Part.QUEUE):
         await clock.advance(2)
-    with waits.asking("server2.a"):
+    with timing.asking("server2.a"):
         await clock.advance(4)
-        with waits.asking("server3.a"), waits.asking("server1.a"):
+        with timing.asking("server3.a"), timing.asking("server1.a"):
             await clock.advance(8)
         await clock.advance(16)
-    with waits.asking("server1.b"), waits.waiting(Part.QUEUE):
+    with timing.asking("server1.b"), timing.waiting(Part.QUEUE):
         await clock.advance(32)
-    assert waits.timing() == Timing(queue_s=2, decide_s=1, write_s=32, forward_s=28)
+    assert timing.timing() == Timing(queue_s=2, decide_s=1, write_s=32, forward_s=28)
 
 
 async def test_who_joins_a_trip_waits_from_then_on() -> None:

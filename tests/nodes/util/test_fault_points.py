@@ -46,7 +46,7 @@ class Odd:
 
 
 class Bench:
-    """A server that misbehaves at one place."""
+    """A node actor that misbehaves at one place."""
 
     def __init__(self, odd: Buggify | None, limits: Limits | None = None) -> None:
         self.clock, self.store = ManualClock(), GatedStore()
@@ -140,7 +140,7 @@ async def test_answers_that_are_forgotten_at_once_are_in_the_store() -> None:
     await bench.create()
     await bench.reserve(60, "a")
     await bench.reserve(120, "b")
-    assert len(bench.actor.answers) == 1
+    assert len(bench.actor.idempotency_cache) == 1
     assert (await bench.reserve(60, "a")).status == 201
     assert (await bench.reserve(180, "a")).status == 422
 
@@ -257,7 +257,14 @@ async def test_a_points_file_is_entered_however_busy_the_node_seems(place: str) 
 async def test_live_nobody_is_asked() -> None:
     """No cost and no effect: what is marked is not even called."""
     node, _ = node_with(never, Deaf(), Echo())
-    server = node.actor
-    parts = (node.dispatcher, server, server.journal, server.answers, server.timers, node.publisher)
+    node_actor = node.actor
+    parts = (
+        node.dispatcher,
+        node_actor,
+        node_actor.journal,
+        node_actor.idempotency_cache,
+        node_actor.timers,
+        node.publisher,
+    )
     assert all(part._buggify is None for part in parts if part is not None)
-    assert server._context.backpressure is server.journal
+    assert node_actor._context.backpressure is node_actor.journal

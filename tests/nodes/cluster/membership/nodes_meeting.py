@@ -46,7 +46,7 @@ class Believer:
     def tell(self, other: "Believer") -> None:
         """Send all claims to another node, as a ping or its response does."""
         other.members.meet(self.members.claim, other.now, answered=True)
-        for claim in self.members.roster.news((other.id,), self.id, self.limits.news_max):
+        for claim in self.members.digest.news((other.id,), self.id, self.limits.news_max):
             other.members.hear(claim, self.id, other.now)
 
     def talk(self, other: "Believer") -> None:

@@ -20,7 +20,7 @@ def test_nodes_that_exchange_pings_know_each_other() -> None:
     one, other = two()
     assert (one.state("b"), other.state("a")) == (NodeState.ALIVE, NodeState.ALIVE)
     assert one.nodes["b"].url == "http://b:9000"
-    assert one.members.roster.text == other.members.roster.text
+    assert one.members.digest.text == other.members.digest.text
 
 
 def test_a_new_node_learns_of_all_others_from_one_peer() -> None:

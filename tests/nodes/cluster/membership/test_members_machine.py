@@ -85,7 +85,7 @@ class Talk(RuleBasedStateMachine):
                 for other in NODES:
                     if one != other:
                         self.live[one].talk(self.live[other])
-        fingerprints = {believer.members.roster.text for believer in self.live.values()}
+        fingerprints = {believer.members.digest.text for believer in self.live.values()}
         assert len(fingerprints) == 1
         for believer in self.live.values():
             for other in self.live.values():

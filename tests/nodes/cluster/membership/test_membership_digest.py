@@ -25,12 +25,12 @@ def test_the_hash_depends_on_the_claims_only(claims: list[Claim]) -> None:
 
 def test_the_selection_is_bounded_and_covers_all_claims_in_the_end() -> None:
     """P10."""
-    roster = MembershipDigest()
+    digest = MembershipDigest()
     for number in range(50):
-        roster.put(Claim(f"n{number}", NodeState.ALIVE, 1, 0))
+        digest.put(Claim(f"n{number}", NodeState.ALIVE, 1, 0))
     selected: dict[str, None] = {}
     for _ in range(12):
-        news = roster.news(("n3",), "n0", 10)
+        news = digest.news(("n3",), "n0", 10)
         assert len(news) == 10
         assert news[0].node == "n3"
         assert "n49" in [each.node for each in news]
