@@ -115,6 +115,8 @@ MEMBERS: dict[str, dict[str, tuple[type, ...]]] = {
 }
 """The members of every event type. Events may have more."""
 
+_READ_TABLES = {"node", "charging_point", "reservation", "session", "trip", "journal", "idempotency_key"}
+
 _SPEC: dict[str, tuple[type, ...]] = {
     "name": _TEXT,
     "location": (dict,),
@@ -236,10 +238,22 @@ def _read(path: Path, connection: sqlite3.Connection) -> Database:
         {row.id: row for row in _table(path, connection, "charging_point", PointRow)},
         {row.id: row for row in _table(path, connection, "reservation", ReservationRow)},
         {row.id: row for row in _table(path, connection, "session", SessionRow)},
-        [read_event(path, row) for row in _table(path, connection, "journal", JournalRow)],
+        _journal(path, connection),
         _table(path, connection, "idempotency_key", AnswerRow),
         {row.id: row for row in _table(path, connection, "trip", TripRow)} if node.schema_version > 1 else {},
     )
+
+
+def _journal(path: Path, connection: sqlite3.Connection) -> list[Event]:
+    """Return all events. One that is named after a table which the audit doesn't read, ``<table>.<verb>``, has no data."""
+    tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master WHERE type = 'table'")}
+    unread = tables - _READ_TABLES
+    return [
+        Event(row.ver, row.node, row.epoch, row.point_id, row.point_seq, row.type, row.at_ms, data={})
+        if row.type not in MEMBERS and row.type.partition(".")[0] in unread
+        else read_event(path, row)
+        for row in _table(path, connection, "journal", JournalRow)
+    ]
 
 
 def _table(path: Path, connection: sqlite3.Connection, name: str, row_type: type[T]) -> list[T]:

@@ -7,7 +7,7 @@ from itertools import pairwise
 import orjson
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.databases import Database
+from sim.audit.databases import MEMBERS, Database
 from sim.audit.point_model import PointState
 from sim.audit.rows import Event, PointRow, ReservationRow, SessionRow, canonical_terms
 from sim.audit.verdicts import Findings
@@ -74,6 +74,9 @@ def check_tables_agree(audit_input: AuditInput, findings: Findings) -> None:
         _compare(audit_input, findings, "reservation", _reservations(states), database.reservations)
         _compare(audit_input, findings, "session", _sessions(states), database.sessions)
         _check_anomalies(audit_input, database, findings)
+    types = {event.type for database in audit_input.databases.values() for event in database.journal}
+    if unread := sorted(types - MEMBERS.keys()):
+        findings.notes.append(f"only the order of these events was checked, not their tables: {', '.join(unread)}")
 
 
 def _check_anomalies(audit_input: AuditInput, database: Database, findings: Findings) -> None:

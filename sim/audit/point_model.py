@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from itertools import islice
 
 from sim._wording import count
+from sim.audit.databases import MEMBERS
 from sim.audit.point_prices import wrong_prices
 from sim.audit.rows import (
     BLOCKING,
@@ -142,8 +143,8 @@ class PointState:
         return None
 
     def apply(self, event: Event) -> list[Anomaly]:
-        """Apply an event and return its anomalies."""
-        anomalies = _APPLY[event.type](self, event)
+        """Apply an event and return its anomalies. An event of a table that isn't read only raises the version."""
+        anomalies = _APPLY[event.type](self, event) if event.type in MEMBERS else []
         self.seq, self.changed = event.seq, event
         return anomalies
 

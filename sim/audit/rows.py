@@ -1,11 +1,16 @@
-"""Rows of the nodes' tables, as the audit reads them, and the rows that events should lead to."""
+"""Rows of the nodes' tables, as the audit reads them, and the rows that events should lead to.
 
+Columns and tables that aren't named here are neither read nor checked.
+"""
+
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import orjson
 
-SCHEMA_VERSIONS = (1, 2, 3, 4, 5, 6, 7)
-"""The schemas of the nodes' databases that these rows describe."""
+_MIGRATIONS = Path(__file__).parents[2] / "nodes" / "store" / "migrations"
+SCHEMA_VERSIONS = (1, *sorted(int(path.name[:4]) for path in _MIGRATIONS.glob("[0-9][0-9][0-9][0-9]_*.py")))
+"""The schemas that this version's nodes can open. Taken from file names, because the audit runs no code of the nodes."""
 Witness = tuple[int, int]
 """A point's version, ``(epoch, seq)``."""
 

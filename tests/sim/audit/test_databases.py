@@ -142,6 +142,35 @@ def test_a_database_that_cannot_be_read(tmp_path: Path, wrong: Callable[[Path], 
     assert message(tmp_path).startswith(f"{path}: {text}")
 
 
+def run_with_another_table(folder: Path, event_type: str) -> Path:
+    """Return a database with a table and a column that the audit doesn't read, and an event of that type."""
+    run = scripted_run().copy().run
+    point = run.nodes["server2"]["charging_point"][0]
+    run.add_event(point["id"], event_type, point["updated_ms"], session_id="any", energy_wh=1)
+    path = run.write(folder) / "nodes" / "server2.db"
+    execute(path, "CREATE TABLE remark (id TEXT PRIMARY KEY)")
+    execute(path, "ALTER TABLE reservation ADD COLUMN remark TEXT")
+    return path
+
+
+def test_further_tables_and_their_events_are_passed_over_with_a_note(tmp_path: Path):
+    run_with_another_table(tmp_path, "remark.made")
+    result = audit(tmp_path)
+    assert result.promises["P2"].verdict is Verdict.PASS
+    assert result.promises["P2"].note == "only the order of these events was checked, not their tables: remark.made"
+
+
+def test_an_event_of_a_further_table_explains_no_change_of_a_reservation(tmp_path: Path):
+    execute(run_with_another_table(tmp_path, "remark.made"), "UPDATE reservation SET currency = 'XXX'")
+    assert "row-differs" in {each.check for each in audit(tmp_path).promises["P2"].violations}
+
+
+@pytest.mark.parametrize("event_type", ["session.remarked", "note.made"])
+def test_an_unknown_event_of_an_audited_table_or_of_none_is_refused(tmp_path: Path, event_type: str):
+    run_with_another_table(tmp_path, event_type)
+    assert message(tmp_path).endswith(f"this audit knows no event '{event_type}'")
+
+
 def test_reading_leaves_no_trace(tmp_path: Path):
     """No byte changes, and no file is created."""
     folder = run_in(tmp_path) / "nodes"
