@@ -164,7 +164,7 @@ class Matcher:
             point, closed = self._connectors.point(None), await self._closed_at(self._connectors.points())
             session, _ = ended_by(self._connectors, report, closed, self._used_ids())
             if session is not None and (refused := self._refused_before(session, report, closed)) is not None:
-                return [Match(refused.transaction_id or "", replace(report, readings=(), stop_wh=None), refused)]
+                return [Match(name, report, cause=UnassignedCause.NO_CHARGE, former=refused)]
             if (pending := self._pending_ended_by(report, session)) is not None:
                 return [Match(pending, report)]
             if (session := session or named) is not None:
@@ -175,7 +175,7 @@ class Matcher:
         return [found]
 
     def _refused_before(self, session: Session, stop: TransactionReport, closed: list[Session]) -> Session | None:
-        """Return the refused charge before a running one, if a stop without an id is its second: the station knows the ids
+        """Return the refused charge before a running one, if a stop without an id may be its second: the station knows the ids
         of accepted charges, and the connector still charges. Where each charge counts from 0, registers don't show that.
         """
         is_charging = session.reason is None and self._connectors.status_of(session.point_id) in IN_USE

@@ -267,9 +267,12 @@ async def test_the_second_stop_of_a_refused_charge_leaves_the_next_one_where_eac
     await garage.start("STRANGER", 0)
     await garage.stop(-1, 500)
     running = await garage.start("ANA1", 0)
-    await garage.stop(-1, 2_300)
+    stop = await garage.stop(-1, 2_300)
+    await garage.box.call("StopTransaction", **stop)
     await garage.stop(running, 7_000)
     assert await garage.bills() == [("bia", 900), ("card:STRANGER", 500), ("ana", 7_000)]
+    assert garage.unassigned() == [("no-charge", 1_800)]
+    assert "at connector 1 (1,800 Wh) is not billed" in garage.place.warning()
 
 
 @story
