@@ -1,19 +1,35 @@
-"""Energy: a vehicle's battery and a connector's meter.
+"""Energy: a vehicle at a station, and a connector's meter.
 
-Amounts are integers in millijoules, the energy of one watt in one millisecond. So nothing is rounded, and it makes no
-difference how often a meter is read.
+Amounts are integers in millijoules, the energy of one watt in one millisecond. They are computed from the last change of the
+offered power, so it makes no difference how often a meter is read.
 """
 
-from dataclasses import dataclass
+import math
+from dataclasses import dataclass, field
+
+from sim.battery import Battery, Curve, typical_curve
 
 MJ_PER_WH = 3_600_000
-_TAPER_FROM_PERCENT = 80
-"""State of charge from which a battery takes less and less power."""
+
+
+@dataclass(slots=True)
+class _Period:
+    """A time in which a vehicle is offered the same power."""
+
+    offered_w: int
+    battery: Battery
+    """As it was at the beginning."""
+    full_ms: int
+    """Time from the beginning until it is full."""
+    first_mj: int
+    last_mj: int
+    """The vehicle's ``charged_mj`` at the beginning, and after ``elapsed_ms``."""
+    elapsed_ms: int = 0
 
 
 @dataclass(slots=True)
 class Vehicle:
-    """A vehicle that is charged: constant power up to 80 %, then less with every percent, and nothing at 100 %."""
+    """A vehicle that is charged at a station."""
 
     capacity_wh: int = 50_000
     soc_percent: int = 30
@@ -22,6 +38,9 @@ class Vehicle:
     """The most that it takes."""
     charged_mj: int = 0
     """Energy that it has taken since its arrival."""
+    curve: Curve = typical_curve(None, 0)  # noqa: RUF009 - a tuple
+    """For AC, until a station that it is plugged into says otherwise."""
+    _period: _Period | None = field(default=None, init=False, repr=False, compare=False)
 
     @property
     def soc(self) -> int:
@@ -30,38 +49,42 @@ class Vehicle:
 
     def wanted_w(self) -> int:
         """Return the power that it takes now, if it gets it."""
-        soc = self.soc
-        if soc >= 100:
-            return 0
-        if soc < _TAPER_FROM_PERCENT:
-            return self.power_w
-        return max(1, self.power_w * (100 - soc) // (100 - _TAPER_FROM_PERCENT))
+        return math.ceil(self._battery.power_w(self.power_w))
 
     def charge(self, duration_ms: int, offered_w: int) -> int:
         """Charge for that long, and return the energy in mJ."""
-        before_mj = self.charged_mj
-        while duration_ms > 0 and (power_w := min(self.wanted_w(), offered_w)) > 0:
-            step_ms = min(duration_ms, self._constant_ms(power_w))
-            self.charged_mj += step_ms * power_w
-            duration_ms -= step_ms
-        return self.charged_mj - before_mj
+        if duration_ms <= 0 or (period := self._period_at(offered_w)) is None:
+            return 0
+        period.elapsed_ms += duration_ms
+        gained_mj = self._capacity_mj - self._level_mj
+        if period.elapsed_ms < period.full_ms:
+            total_mj = round(period.battery.energy_wh(offered_w, period.elapsed_ms / 1000) * MJ_PER_WH)
+            gained_mj = min(gained_mj, period.first_mj + total_mj - self.charged_mj)
+        self.charged_mj += gained_mj
+        period.last_mj = self.charged_mj
+        self._period = period
+        return gained_mj
 
     def full_after_ms(self, offered_w: int) -> int | None:
         """Return how long it takes until it is full; None if it gets no power or is full."""
-        if offered_w <= 0 or self.wanted_w() == 0:
-            return None
-        copy, duration_ms = Vehicle(self.capacity_wh, self.soc_percent, self.power_w, self.charged_mj), 0
-        while (power_w := min(copy.wanted_w(), offered_w)) > 0:
-            step_ms = copy._constant_ms(power_w)
-            copy.charged_mj += step_ms * power_w
-            duration_ms += step_ms
-        return duration_ms
+        period = self._period_at(offered_w)
+        return None if period is None else period.full_ms - period.elapsed_ms
 
-    def _constant_ms(self, power_w: int) -> int:
-        """Return how long it takes that power: until the next percent from which it takes less."""
-        next_percent = max(_TAPER_FROM_PERCENT, self.soc + 1)
-        missing_mj = -(-self._capacity_mj * next_percent // 100) - self._level_mj
-        return -(-missing_mj // power_w)
+    def _period_at(self, offered_w: int) -> _Period | None:
+        """Return the period that goes on with this offer, or else a new one. None if it takes nothing."""
+        if min(offered_w, self.power_w) <= 0 or self._level_mj >= self._capacity_mj:
+            return None
+        last = self._period
+        now = offered_w, self.charged_mj, self.power_w, self.curve
+        if last is not None and now == (last.offered_w, last.last_mj, last.battery.max_power_w, last.battery.curve):
+            return last
+        battery = self._battery
+        full_ms = math.ceil(battery.duration_s(offered_w) * 1000)
+        return _Period(offered_w, battery, full_ms, self.charged_mj, self.charged_mj)
+
+    @property
+    def _battery(self) -> Battery:
+        return Battery(self.capacity_wh, self._level_mj / self._capacity_mj, self.power_w, self.curve)
 
     @property
     def _capacity_mj(self) -> int:

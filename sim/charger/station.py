@@ -7,6 +7,7 @@ from typing import Any
 
 from nodes.ocpp.connection import Connection, Link
 from nodes.ports import Clock
+from sim.battery import typical_curve
 from sim.charger._firmware import Firmware
 from sim.charger.cards import Cards
 from sim.charger.charging import Charging
@@ -45,6 +46,8 @@ class Model:
     firmware: str = "1.0.0"
     quirks: tuple[Quirk, ...] = ()
     """How its firmware deviates from OCPP."""
+    standard: str | None = None
+    """Of its connectors, such as ``IEC_62196_T2``: it says whether vehicles charge with AC or DC. None: ``power_w`` does."""
 
     @property
     def phases(self) -> int:
@@ -154,7 +157,9 @@ class Station:
     def plug_in(self, connector: int, vehicle: Vehicle | None = None) -> None:
         """Plug in a vehicle."""
         assert self.connectors[connector].vehicle is None
-        self.charging.plug_in(self.connectors[connector], vehicle or Vehicle(power_w=self.model.power_w))
+        vehicle = vehicle or Vehicle(power_w=self.model.power_w)
+        vehicle.curve = typical_curve(self.model.standard, self.model.power_w)
+        self.charging.plug_in(self.connectors[connector], vehicle)
         if self.model.free_card is not None and self.connectors[connector].transaction is None:
             self.present_card(connector, self.model.free_card)
 

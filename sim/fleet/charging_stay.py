@@ -1,6 +1,4 @@
-"""A charging session as the driver experiences it: plug in with a reservation, charge, unplug. Includes the battery
-model.
-"""
+"""A charging session as the driver experiences it: plug in with a reservation, charge, unplug."""
 
 import math
 from collections.abc import Generator, Iterator
@@ -10,34 +8,33 @@ from simpy.events import Event
 
 from nodes.domain.commands import Meter, StartReservation, Stop
 from nodes.domain.frozen import statically_frozen
-from nodes.domain.point import Connector
 from nodes.requests.request import Request
+from sim.battery import AC_CONNECTORS, Battery, Curve, linear_taper, typical_curve
 from sim.fleet.driver import Driver
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
 from sim.scenario.vehicle_class import is_satisfied
 
-_LAST_POWER = 0.1
-"""Power of a full battery, as a share of full power."""
+_ROUNDING_WH = 1e-7
+"""Added before rounding down, so that floating-point errors cost no watt-hour."""
 
 
 @statically_frozen
 class Charge:
-    """Charging curve: constant power up to the state of charge ``taper_from``, then linearly falling to a tenth when
-    full.
-
-    Within the taper, power depends on the progress x (0 at its start, 1 when full) as ``P (1 - 0.9 x)``, so that
-    ``x(t) = (1 - exp(-0.9 k t)) / 0.9`` with ``k = P / (energy of the taper)``.
-    """
+    """What a driver charges at one point, whose whole power is offered all the time."""
 
     power_w: float
     """Maximum power: the smaller of the vehicle's and the point's."""
     capacity_wh: float
     soc: float
     """State of charge at the start, 0 to 1."""
-    taper_from: float = 0.8
+    taper_from: float | None = 0.8
+    """State of charge from which ``power_w`` falls linearly. None: ``vehicle_w`` and ``curve`` apply."""
     wanted_wh: float = math.inf
     """Energy after which the driver leaves, if the battery has room for it."""
+    vehicle_w: float = math.inf
+    """The most that the vehicle takes at this kind of connector."""
+    curve: Curve = ()
 
     @property
     def room_wh(self) -> int:
@@ -52,32 +49,17 @@ class Charge:
     @property
     def duration_s(self) -> float:
         """Time until ``target_wh`` is charged."""
-        target_wh, constant_wh = self.target_wh, self._constant_wh
-        if target_wh <= constant_wh:
-            return target_wh / self.power_w * 3600
-        share = min(1.0, (target_wh - constant_wh) / self._taper_wh)
-        rate = self.power_w / self._taper_wh / 3600
-        return constant_wh / self.power_w * 3600 - math.log(1 - (1 - _LAST_POWER) * share) / ((1 - _LAST_POWER) * rate)
+        return self._battery.duration_s(self.power_w, self.target_wh)
 
     def energy_wh(self, elapsed_s: float) -> int:
         """Return the energy charged after some time, in whole Wh rounded down."""
-        target_wh, constant_wh = self.target_wh, self._constant_wh
-        constant_s = constant_wh / self.power_w * 3600
-        if elapsed_s <= constant_s:
-            return int(min(self.power_w * elapsed_s / 3600, target_wh))
-        rate = self.power_w / self._taper_wh / 3600
-        share = (1 - math.exp(-(1 - _LAST_POWER) * rate * (elapsed_s - constant_s))) / (1 - _LAST_POWER)
-        if share >= 1:
-            return target_wh  # rounding errors in the sum below could cost a watt-hour
-        return int(min(constant_wh + self._taper_wh * share, target_wh))
+        return min(int(self._battery.energy_wh(self.power_w, elapsed_s) + _ROUNDING_WH), self.target_wh)
 
     @property
-    def _constant_wh(self) -> float:
-        return self.capacity_wh * max(0.0, self.taper_from - self.soc)
-
-    @property
-    def _taper_wh(self) -> float:
-        return max(1.0, self.capacity_wh * (1 - max(self.taper_from, self.soc)))
+    def _battery(self) -> Battery:
+        if self.taper_from is None:
+            return Battery(self.capacity_wh, self.soc, self.vehicle_w, self.curve)
+        return Battery(self.capacity_wh, self.soc, self.power_w, linear_taper(self.taper_from))
 
 
 CLOSING = RequestOutcome("fail", error="closing")
@@ -85,8 +67,6 @@ CLOSING = RequestOutcome("fail", error="closing")
 _MS = 1000
 _IDLE_MIN_S = 1.0
 """A full vehicle that unplugs within this time has not stood idle."""
-_AC_CONNECTORS = frozenset({Connector.IEC_62196_T1, Connector.IEC_62196_T2, Connector.GBT_AC})
-"""Connectors for alternating current, which the vehicle's own charger converts."""
 
 
 class Stay:
@@ -94,8 +74,8 @@ class Stay:
 
     def __init__(self, driver: Driver) -> None:
         self.driver = driver
-        self._charges: dict[float, Charge] = {}
-        """The vehicle's charging curves, by power."""
+        self._charges: dict[str, Charge] = {}
+        """By point."""
 
     def arrive(self, reservation: Json, until_s: float) -> Generator[Event, Any, RequestOutcome]:
         """Drive to the reserved point and plug in. Waits for a point that is still in use, until ``until_s``.
@@ -141,10 +121,11 @@ class Stay:
         driver, client = self.driver, self.driver.client
         charge = self.charge_of(session["point_id"])
         plugged_s, overstay_s = driver.now_s, driver.plan.overstay_s
+        charging_s = charge.duration_s
         window_end_s = end_civil_s - driver.civil_ms(0) / _MS
         leaves_s = max(plugged_s, window_end_s + overstay_s)
         leaves_when_full = driver.plan.leaves_when_full and not overstay_s
-        done_s = min(leaves_s, plugged_s + charge.duration_s) if leaves_when_full else leaves_s
+        done_s = min(leaves_s, plugged_s + charging_s) if leaves_when_full else leaves_s
         while driver.now_s < done_s and not client.closing.triggered:
             yield from driver.wait(min(client.reading_due_s(window_end_s - driver.now_s), done_s - driver.now_s))
             if driver.now_s < done_s and not client.closing.triggered:
@@ -164,10 +145,10 @@ class Stay:
             driver.limited_by.add("leaves_when_full")
         if overstay_s and driver.now_s > window_end_s:
             driver.limited_by.add("overstay_share")
-        if (idle_s := driver.now_s - plugged_s - charge.duration_s) > _IDLE_MIN_S:
+        if (idle_s := driver.now_s - plugged_s - charging_s) > _IDLE_MIN_S:
             driver.idle_s += idle_s
             started_ms = session["started_ms"]
-            driver.full.append((session["point_id"], started_ms, started_ms + round(charge.duration_s * _MS)))
+            driver.full.append((session["point_id"], started_ms, started_ms + round(charging_s * _MS)))
         request = Request(session["point_id"], Stop(session["id"], energy_wh, driver.id), driver.new_key())
         outcome = yield from driver.request("stop", request, {"id": session["id"], "energy_wh": energy_wh})
         client.queue.freed(session["point_id"])
@@ -191,14 +172,12 @@ class Stay:
             yield "battery.capacity_wh"
 
     def charge_of(self, point_id: str) -> Charge:
-        """Return the vehicle's charging curve at a point."""
-        plan, point = self.driver.plan, self.driver.client.city.by_id.get(point_id)
-        power_w = plan.power_w
-        if point is not None:
-            is_ac = point.connector in _AC_CONNECTORS
-            power_w = min(power_w, point.max_power_w, plan.ac_power_w if is_ac else math.inf)
-        charge = self._charges.get(power_w)
-        if charge is None:
-            charge = Charge(power_w, plan.capacity_wh, plan.soc, plan.taper_from, plan.wanted_wh)
-            self._charges[power_w] = charge
+        """Return what the vehicle charges at a point; at an unknown one with its own highest power."""
+        if (charge := self._charges.get(point_id)) is None:
+            plan, point = self.driver.plan, self.driver.client.city.by_id.get(point_id)
+            connector, point_w = (None, plan.power_w) if point is None else (point.connector, point.max_power_w)
+            vehicle_w = min(plan.power_w, plan.ac_power_w) if connector in AC_CONNECTORS else plan.power_w
+            power_w, curve = min(vehicle_w, point_w), typical_curve(connector, point_w)
+            charge = Charge(power_w, plan.capacity_wh, plan.soc, plan.taper_from, plan.wanted_wh, vehicle_w, curve)
+            self._charges[point_id] = charge
         return charge

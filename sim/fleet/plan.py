@@ -51,7 +51,7 @@ class Plan:
     capacity_wh: float
     power_w: float
     soc: float
-    taper_from: float
+    taper_from: float | None
     wanted_wh: float = math.inf
     station: str | None = None
     """The point to use, for a recorded session."""

@@ -47,7 +47,7 @@ class WalkIn:
         return (yield from self._wait_in_queue(until_s)) if driver.plan.queues and not driver.barred_by else None
 
     def _choose(self, free: list[str]) -> list[str]:
-        """Return the points to try, in order: at a site the quickest for this vehicle first, else by popularity."""
+        """Return the points to try, in order: at a site first those that give this vehicle most power, else by popularity."""
         driver, city = self._driver, self._driver.client.city
         alike = city.first_alike
         if driver.plan.site is None or len(kinds := set(map(alike.__getitem__, free))) < 2:

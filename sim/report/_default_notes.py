@@ -160,7 +160,7 @@ def _default(name: str) -> str:
 
 
 def _about_batteries(scenario: Scenario) -> Iterator[Note]:
-    """Yield the default battery, if it decides how much energy a class wants."""
+    """Yield the default battery, if it decides how much energy a class wants, and the default charging curves."""
     if scenario.fleet.replay is not None:
         return
     usual, defaults = VehicleClass().battery, {}
@@ -174,6 +174,12 @@ def _about_batteries(scenario: Scenario) -> Iterator[Note]:
         named = " and ".join(f"{key} ({default})" for key, default in defaults.items())
         text = f"The wanted energy follows from the default of {named} in fleet.classes."
         yield Note(key=f"fleet.classes[].{next(iter(defaults))}", text=text, is_warning=False)
+    if any(kind.battery.taper_from is None for kind in scenario.fleet.classes):
+        text = (
+            "Without battery.taper_from in fleet.classes, charging slows down as in typical cars: "
+            "from 38 % with DC, from 95 % with AC."
+        )
+        yield Note(key="fleet.classes[].battery.taper_from", text=text, is_warning=False)
 
 
 def _about_start(scenario: Scenario) -> Iterator[Note]:

@@ -11,7 +11,7 @@ from sim.scenario.week import checked_clock_time
 
 
 class Battery(ScenarioModel):
-    """A vehicle's battery: full power up to ``taper_from``, then falling linearly to a tenth when full."""
+    """A vehicle's battery: it takes what the charger offers, or what its charging curve allows if that is less."""
 
     capacity_wh: WattHours = Distribution(triangular=(30_000, 55_000, 100_000))
     """Usable capacity in watt-hours: 60 kWh are 60000."""
@@ -22,8 +22,9 @@ class Battery(ScenarioModel):
     22000. Default: ``max_power_w``."""
     soc_at_arrival: ShareDrawn = Distribution(triangular=(0.05, 0.3, 0.7))
     """State of charge when the vehicle plugs in, 0 to 1."""
-    taper_from: Share = 0.8
-    """State of charge, 0 to 1, from which the charging power falls."""
+    taper_from: Share | None = None
+    """State of charge, 0 to 1, from which the charging power falls, linearly to a tenth when full; 1 for constant power.
+    Default: typical curves, which fall from 0.38 with direct current and from 0.95 with alternating current."""
 
 
 class VehicleClass(ScenarioModel):

@@ -114,7 +114,8 @@ class VirtualStations:
             quirks = self._draw_quirks(place, is_201=is_201)
             if any(each.counts_from_zero for each in quirks):
                 register_wh += rng.randint(*_USED_WH)
-            model = Model(place.id, len(place.points), place.points[0].max_power_w, register_wh, quirks=quirks)
+            power_w, standard = place.points[0].max_power_w, place.points[0].connector
+            model = Model(place.id, len(place.points), power_w, register_wh, quirks=quirks, standard=standard)
             skew_ms = 1000 * self._settings.clock_skew_s.draw(rng)
             clock = VirtualClock(self._loop, client.start_ms, rng, skew_ms=skew_ms)
             station = Station(model, clock, Dialect201 if is_201 else Dialect16, partial(self._tell, place.id))

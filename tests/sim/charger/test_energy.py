@@ -13,8 +13,8 @@ def test_a_vehicle_takes_constant_power_and_then_less_and_less():
     while vehicle.wanted_w():
         powers.append(vehicle.wanted_w())
         vehicle.charge(60_000, 22_000)
-    assert powers[0] == 11_000
-    assert powers[-1] == 550
+    assert powers[:54] == [11_000] * 54  # up to 95 %
+    assert 1_100 <= powers[-1] < 1_200
     assert all(later <= earlier for earlier, later in pairwise(powers))
     assert vehicle.soc == 100
     assert vehicle.charged_mj // MJ_PER_WH == 12_500
@@ -53,6 +53,14 @@ def test_reading_a_meter_often_or_rarely_gives_the_same_energy(
     assert often.register_wh == rarely.register_wh
     assert vehicle == same_vehicle
     assert often.register_wh == 123 + vehicle.charged_mj // MJ_PER_WH
+
+
+def test_a_vehicle_follows_an_offer_that_changes_or_is_0():
+    vehicle = Vehicle(50_000, 30, 11_000)
+    offers_w = [22_000, 0, 4_000, 22_000]
+    assert [vehicle.charge(1_800_000, each) / MJ_PER_WH for each in offers_w] == [5_500, 0, 2_000, 5_500]
+    vehicle.power_w = 7_000
+    assert vehicle.charge(1_800_000, 22_000) == 3_500 * MJ_PER_WH
 
 
 def test_a_clock_that_is_set_back_takes_no_energy_away():

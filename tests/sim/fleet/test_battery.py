@@ -62,6 +62,12 @@ def test_the_duration_of_a_charge_that_ends_within_the_taper() -> None:
     assert charge.duration_s == pytest.approx(36 * 60 - math.log(1 - 0.45) / 0.9 * 12 * 60, rel=1e-6)
 
 
+def test_a_vehicle_that_arrives_within_the_taper_begins_with_less_power() -> None:
+    """At 90 %, half way down from 50 kW to 5 kW."""
+    charge = Charge(power_w=50_000, capacity_wh=50_000, soc=0.9, taper_from=0.8)
+    assert charge.duration_s == pytest.approx(math.log(27.5 / 5) / 0.9 * 12 * 60, rel=1e-3)
+
+
 def test_a_driver_who_wants_little_leaves_early() -> None:
     """Replayed sessions take the energy that was recorded."""
     charge = Charge(power_w=10_000, capacity_wh=50_000, soc=0, wanted_wh=5_000)
