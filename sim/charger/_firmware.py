@@ -2,15 +2,14 @@
 
 from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from nodes.ocpp.connection import Link
 from nodes.ocpp.schemas import CallFailed, ErrorCode
-from sim.charger.memory import Charge, Json, Reading, StoredMessage, Transaction
+from nodes.ports import Clock
+from sim.charger.dialect import Call, Dialect
+from sim.charger.memory import Charge, Json, Memory, Reading, StoredMessage, Transaction
+from sim.charger.timers import Timers
 from sim.scenario.quirks import Quirk
-
-if TYPE_CHECKING:
-    from sim.charger.station import Station
 
 BROKEN_JSON = '"sampledValue":[,'
 """What a message with the quirk ``broken-json`` contains."""
@@ -31,9 +30,21 @@ _OF_START_AND_STOP = ("Transaction.Begin", "Transaction.End")
 class Firmware:
     """Plays the quirks of a station's model. Without any, it changes nothing."""
 
-    def __init__(self, station: "Station") -> None:
-        self._station = station
-        self._quirks = station.model.quirks
+    def __init__(
+        self,
+        clock: Clock,
+        memory: Memory,
+        timers: Timers,
+        dialect: Dialect,
+        quirks: tuple[Quirk, ...] = (),
+        restart: Callable[[str], None] = lambda _: None,
+    ) -> None:
+        self._clock = clock
+        self._memory = memory
+        self._timers = timers
+        self._dialect = dialect
+        self._quirks = quirks
+        self._restart = restart
         self._ended: dict[int, Transaction] = {}
         """By connector, the last transaction that has ended since the station's start."""
         self._readings = 0
@@ -42,20 +53,19 @@ class Firmware:
 
     def on_start(self, transaction: Transaction) -> None:
         """A transaction has begun. Quirks that lose its stop affect every other one, beginning with the first."""
-        charge, station = transaction.charge, self._station
-        transaction.number = len(station.charges)
+        charge = transaction.charge
         if transaction.number % 2 == 0:
             return
         charge.has_no_stop = Quirk.NO_STOP in self._quirks
         if Quirk.FORGETS_CHARGE in self._quirks:
-            station.timers.after_s(("forget", charge.connector_id), _FORGETS_AFTER_S, lambda: self._forget(charge))
+            self._timers.after_s(("forget", charge.connector_id), _FORGETS_AFTER_S, lambda: self._forget(charge))
 
     def _forget(self, charge: Charge) -> None:
         """Restart as by a watchdog. Stored messages stay, running transactions are lost."""
         if charge.end_ms is None:
-            for transaction in self._station.memory.transactions.values():
+            for transaction in self._memory.transactions.values():
                 transaction.charge.has_no_stop = True
-            self._station.restart("Watchdog")
+            self._restart("Watchdog")
 
     def on_stop(self, transaction: Transaction) -> None:
         """A transaction has ended while the station has power, and its stop is to be made."""
@@ -72,23 +82,29 @@ class Firmware:
         quirk = Quirk.START_FROM_ZERO if reading.context in _OF_START_AND_STOP else Quirk.SAMPLES_FROM_ZERO
         return replace(reading, register_wh=reading.register_wh - charge.start_wh) if quirk in self._quirks else reading
 
-    def report(self, transaction: Transaction, reading: Reading, trigger: str) -> None:
-        """Store the message with a reading of a running transaction."""
-        station, charge = self._station, transaction.charge
+    def report(
+        self,
+        transaction: Transaction,
+        reading: Reading,
+        trigger: str,
+        store: Callable[[Call, Transaction], StoredMessage],
+    ) -> None:
+        """Pass the message with a reading of a running transaction to ``store``."""
+        charge = transaction.charge
         if charge.first_sample_wh is None:
             charge.first_sample_wh = reading.register_wh
         charge.last_sample_wh = reading.register_wh
         before = self._ended.get(charge.connector_id)
         named = before if before is not None and Quirk.STALE_ID in self._quirks else transaction
-        if (call := station.dialect.updated(named, self.shown(reading, charge), trigger)) is not None:
-            message = station.uplink.store(call, named)
+        if (call := self._dialect.updated(named, self.shown(reading, charge), trigger)) is not None:
+            message = store(call, named)
             self._readings += 1
             message.is_stray = named is not transaction
             message.is_broken = Quirk.BROKEN_JSON in self._quirks and self._readings % _BROKEN_EVERY == 1
         if before is not None and Quirk.SECOND_STOP in self._quirks and not before.is_stopped_twice:
             before.is_stopped_twice = True
             before.readings[-1] = self.shown(replace(reading, context="Transaction.End"), before.charge)
-            station.uplink.store(station.dialect.ended(before), before).is_stray = True
+            store(self._dialect.ended(before), before).is_stray = True
 
     def id_of(self, transaction: Transaction) -> int:
         """Return the id by which a station of 1.6 knows a transaction."""
@@ -114,11 +130,11 @@ class Firmware:
             return {"status": "Rejected"}
         if action in _REMOTE_STOPS and (response := await self._resist_stop(payload["transactionId"])) is not None:
             return response
-        return await self._station.dialect.answer(action, payload)
+        return await self._dialect.answer(action, payload)
 
     async def _resist_stop(self, meant: int | str) -> Json | None:
         """Count a request to stop. Return the response with which the station goes on charging; None: it obeys."""
-        running = [each.transaction for each in self._station.connectors.values() if each.transaction is not None]
+        running = [transaction for _, transaction in sorted(self._memory.transactions.items())]
         charges = [each.charge for each in running if meant in (each.key, each.charge.remote_id, self.id_of(each))]
         for charge in charges:
             charge.stop_requests += 1
@@ -127,7 +143,7 @@ class Firmware:
         if not charges or charges[0].stop_requests > _STOPS_RESISTED:
             return None
         if Quirk.STOP_TIMES_OUT in self._quirks:
-            await self._station.clock.sleep_s(_LATE_S)
+            await self._clock.sleep_s(_LATE_S)
             return {"status": "Rejected"}
         if Quirk.FAILS_STOP in self._quirks:
             raise CallFailed(ErrorCode.INTERNAL_ERROR, "busy")

@@ -45,7 +45,7 @@ class Charging:
         self._cards = cards
         self._statuses = statuses
         self._dialect = dialect
-        self._firmware = dialect.station.quirks
+        self._firmware = uplink.firmware
         self._new_id = new_id
         self._tell = tell
 
@@ -177,6 +177,7 @@ class Charging:
             self.end_reservation(reserved.id)
         connector.permit, connector.is_finishing, connector.transaction = None, False, transaction
         self._memory.transactions[connector.id] = transaction
+        transaction.number = len(self.charges)
         self._firmware.on_start(transaction)
         self._share_power()
         transaction.state = self._statuses.of(connector)
@@ -305,7 +306,7 @@ class Charging:
         transaction.readings.append(self._firmware.shown(reading, transaction.charge))
         if len(transaction.readings) > _READINGS_MAX:
             del transaction.readings[1::2]
-        self._firmware.report(transaction, reading, "MeterValuePeriodic")
+        self._firmware.report(transaction, reading, "MeterValuePeriodic", self._uplink.store)
         self._tell(f"connector {connector.id}: {reading.register_wh} Wh, {reading.power_w} W, {reading.soc} % charged")
         self._sample_next(connector)
 
@@ -318,7 +319,7 @@ class Charging:
         """Read a meter now, and send what it shows."""
         reading: Reading = connector.read(self._clock.now_ms(), context)
         if connector.transaction is not None:
-            self._firmware.report(connector.transaction, reading, trigger)
+            self._firmware.report(connector.transaction, reading, trigger, self._uplink.store)
         else:
             self._uplink.notify(*self._dialect.idle(connector, reading))
 

@@ -1,7 +1,6 @@
 """What the commands of a central system do, whatever the OCPP version. Results are the words of 1.6."""
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 from sim.charger.cards import ACCEPTED
@@ -10,9 +9,7 @@ from sim.charger.connector import Connector, Permit
 from sim.charger.dialect import Call
 from sim.charger.limits import VOLTAGE_V, Profile, Purpose, add_profile, schedule
 from sim.charger.memory import Authorization, Json, Reservation, Transaction
-
-if TYPE_CHECKING:
-    from sim.charger.station import Station
+from sim.charger.station import Station
 
 _AFTER_ANSWER_S = 1.0
 """Time for the response to leave, before a restart or a new connection."""
@@ -25,7 +22,7 @@ _STEP_S = 2.0
 class Commands:
     """Executes commands at a station."""
 
-    def __init__(self, station: "Station") -> None:
+    def __init__(self, station: Station) -> None:
         self._station = station
 
     def reset(self, *, is_hard: bool) -> None:

@@ -3,15 +3,13 @@
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, ClassVar
+from typing import ClassVar, Protocol
 
 from nodes.ocpp.schemas import Version
+from sim.charger.configuration import Configuration
 from sim.charger.connector import Connector, Status
 from sim.charger.limits import VOLTAGE_V
 from sim.charger.memory import Authorization, Json, Reading, StoredMessage, Transaction
-
-if TYPE_CHECKING:
-    from sim.charger.station import Station
 
 Call = tuple[str, Json]
 """Action and payload."""
@@ -41,12 +39,18 @@ def samples(reading: Reading, measurands: Iterable[str], phases: int) -> list[Sa
     return [known[name] for name in measurands if name in known] or [register]
 
 
+class _Configured(Protocol):
+    configuration: Configuration
+
+
 class Dialect(ABC):
-    """The messages and commands of an OCPP version. The station itself knows nothing of them."""
+    """The messages and commands of an OCPP version. The station and its parts know only this interface; its
+    implementations (``Dialect16``, ``Dialect201``) use the whole station.
+    """
 
     version: ClassVar[Version]
 
-    def __init__(self, station: "Station") -> None:
+    def __init__(self, station: _Configured) -> None:
         self.station = station
 
     def measurands(self, setting: str) -> list[str]:

@@ -86,9 +86,17 @@ class Station:
             for number in range(1, model.connectors + 1)
         }
         self.dialect = dialect(self)
-        self.quirks = Firmware(self)
+        self.quirks = Firmware(clock, self.memory, self.timers, self.dialect, model.quirks, self.restart)
         self.uplink = Uplink(
-            clock, self.memory, self.timers, self.dialect, self.new_id, self._on_accepted, self._wake, self.tell
+            clock,
+            self.memory,
+            self.timers,
+            self.dialect,
+            self.new_id,
+            self._on_accepted,
+            self._wake,
+            self.tell,
+            self.quirks,
         )
         self.statuses = Statuses(self.memory, self.connectors, self.uplink, self.dialect, self.tell)
         self.cards = Cards(clock, self.memory, self.uplink, self.dialect)

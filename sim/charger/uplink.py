@@ -10,7 +10,7 @@ from functools import partial
 from nodes.ocpp.connection import Connection, Disconnected, Link
 from nodes.ocpp.schemas import CallFailed, ErrorCode
 from nodes.ports import Clock
-from sim.charger._firmware import FirmwareLink
+from sim.charger._firmware import Firmware, FirmwareLink
 from sim.charger.dialect import Call, Dialect
 from sim.charger.memory import Json, Memory, StoredMessage, Transaction
 from sim.charger.timers import Timers
@@ -59,13 +59,14 @@ class Uplink:
         on_accepted: Callable[[], None],
         on_change: Callable[[], None],
         tell: Callable[[str], None],
+        firmware: Firmware | None = None,
     ) -> None:
         self.registration = Registration.NONE
+        self.firmware = firmware or Firmware(clock, memory, timers, dialect)
         self._clock = clock
         self._memory = memory
         self._timers = timers
         self._dialect = dialect
-        self._firmware = dialect.station.quirks
         self._new_id = new_id
         self._on_accepted = on_accepted
         """Called when messages can be sent: after a registration or, if that is still valid, a new connection."""
@@ -177,7 +178,7 @@ class Uplink:
     async def _answer(self, action: str, payload: Json) -> Json:
         if self.registration is Registration.REJECTED:
             raise CallFailed(ErrorCode.SECURITY_ERROR, "the central system has rejected this station")
-        response = await self._firmware.answer(action, payload)
+        response = await self.firmware.answer(action, payload)
         self._tell(f"command {action}: {response.get('status', 'answered')}")
         return response
 
@@ -262,7 +263,7 @@ class Uplink:
 
     def _with_quirks(self, message: StoredMessage) -> str | None:
         """Let the link treat a message as the firmware does. Return the id to send it with; None: it is an ordinary one."""
-        hangs_up = self._firmware.hangs_up_after(message)
+        hangs_up = self.firmware.hangs_up_after(message)
         if self._link is None or not (hangs_up or message.is_broken):
             return None
         message_id = self._new_id()

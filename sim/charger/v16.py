@@ -1,7 +1,6 @@
 """OCPP 1.6J: the messages of a station, and its answers to the central system."""
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING
 
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 from sim.charger.cards import ACCEPTED
@@ -11,10 +10,8 @@ from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect, samples
 from sim.charger.limits import PURPOSES, Profile, Purpose, read_profile
 from sim.charger.memory import Authorization, Json, Reading, Reservation, StoredMessage, Transaction
+from sim.charger.station import Station
 from sim.charger.times import to_ms, to_text
-
-if TYPE_CHECKING:
-    from sim.charger.station import Station
 
 _NO_ERROR = "NoError"
 
@@ -23,8 +20,9 @@ class Dialect16(Dialect):
     """OCPP 1.6J, with the messages for logs and firmware of its security extension."""
 
     version = Version.V1_6
+    station: Station
 
-    def __init__(self, station: "Station") -> None:
+    def __init__(self, station: Station) -> None:
         super().__init__(station)
         self.commands = Commands(station)
         self._firmware = self._diagnostics = self._log = "Idle"

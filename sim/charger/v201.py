@@ -1,18 +1,15 @@
 """OCPP 2.0.1: the messages of a station. Each connector is an EVSE with one connector."""
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
 from nodes.ocpp.schemas import Version
 from sim.charger.cards import ACCEPTED
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect, samples
 from sim.charger.memory import Authorization, Json, Reading, StoredMessage, Transaction
+from sim.charger.station import Station
 from sim.charger.times import to_ms, to_text
 from sim.charger.v201_commands import Answers
-
-if TYPE_CHECKING:
-    from sim.charger.station import Station
 
 _STATUSES = {
     Status.AVAILABLE: "Available",
@@ -41,8 +38,9 @@ class Dialect201(Dialect):
     """OCPP 2.0.1. A transaction begins when energy may flow, and ends when it may not (``PowerPathClosed``)."""
 
     version = Version.V2_0_1
+    station: Station
 
-    def __init__(self, station: "Station") -> None:
+    def __init__(self, station: Station) -> None:
         super().__init__(station)
         self.answers = Answers(station, self.card, self.read_authorization)
         self._types: dict[str, str] = {}

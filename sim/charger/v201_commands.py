@@ -1,7 +1,6 @@
 """OCPP 2.0.1: a station's answers to the central system."""
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING
 
 from nodes.ocpp.schemas import CallFailed, ErrorCode
 from sim.charger.commands import Commands, is_chosen
@@ -9,10 +8,8 @@ from sim.charger.configuration import Access, Setting
 from sim.charger.dialect import Call
 from sim.charger.limits import PURPOSES, Profile, Purpose, read_profile
 from sim.charger.memory import Authorization, Json, Reservation
+from sim.charger.station import Station
 from sim.charger.times import to_ms, to_text
-
-if TYPE_CHECKING:
-    from sim.charger.station import Station
 
 _REPORT_SIZE = 10
 """Variables in one ``NotifyReport``."""
@@ -26,7 +23,7 @@ class Answers:
 
     def __init__(
         self,
-        station: "Station",
+        station: Station,
         to_card: Callable[[Json], str],
         to_authorization: Callable[[Json], Authorization],
     ) -> None:
