@@ -22,7 +22,6 @@ from nodes.cluster.membership.points_summary import PointsSummary
 from nodes.cluster.peers.circuit_breaker import CircuitBreakerPeers
 from nodes.cluster.peers.fencing import FencingState
 from nodes.config import NodeConfig
-from nodes.deprecated.import_hook import accept_released_methods
 from nodes.dispatcher import Dispatcher
 from nodes.domain.ids import owner_of
 from nodes.domain.point import PointSpec
@@ -93,7 +92,6 @@ class Node:
         ``transactions`` carry out reservations instead of those of the configured strategy. ``random_bytes`` is the source of
         secrets; only simulations replace it.
         """
-        accept_released_methods(type(store), Store)
         node_id, limits = config.node_id, config.limits
         faults = None if buggify is never else buggify  # a live node does not even call it
         events = NodeEvents()

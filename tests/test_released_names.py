@@ -8,6 +8,7 @@ from functools import cache, reduce
 from importlib import import_module
 from inspect import getattr_static, isclass, isfunction, signature, unwrap
 from pathlib import Path
+from pkgutil import resolve_name
 from typing import Any
 
 import pytest
@@ -17,13 +18,14 @@ from nodes.deprecated.import_hook import (
     ARGUMENTS,
     MODULES,
     NAMES,
+    PORTS,
     REMOVED,
     REQUEST_ARGUMENTS,
     find_released,
 )
 from tests.list_released_names import commands_and_routes, listed
 
-pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated. use .*:DeprecationWarning")
+pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated. .*:DeprecationWarning")
 
 
 LISTED = list(listed())
@@ -58,6 +60,16 @@ def test_every_released_name_can_be_imported():
     assert not missing, "\n".join(missing)
 
 
+def test_a_star_import_gives_the_released_names():
+    missing = []
+    for module in sorted((MODULES.keys() | NAMES.keys()) & RELEASED_MODULES):
+        imported: dict[str, object] = {}
+        exec(f"from {module} import *", imported)
+        names = {name for each, name, _ in RELEASED if each == module and "." not in name} - imported.keys()
+        missing += [f"{module}:{name}" for name in names if f"{module}:{name}" not in REMOVED]
+    assert not missing, "\n".join(missing)
+
+
 def test_every_released_member_exists():
     missing = []
     for module, name, _ in RELEASED:
@@ -65,22 +77,17 @@ def test_every_released_member_exists():
         if member and not {f"{module}:{class_name}", f"{module}:{name}"} & REMOVED.keys():
             owner = getattr(import_module(module), class_name)
             successor = getattr(getattr_static(owner, member, None), "successor", member).partition(".")[0]
-            if not hasattr(owner, successor) and successor not in _attributes(owner):
+            if not hasattr(owner, successor) and not any(successor in _attributes(cls) for cls in owner.__mro__):
                 missing.append(f"{module}:{name}")
     assert not missing, "\n".join(missing)
 
 
 @cache
-def _attributes(owner: type) -> set[str]:
-    """Return the fields of a class, and the attributes that its methods set."""
-    found = set(getattr(owner, "model_fields", ())) | set(getattr(owner, "__dataclass_fields__", ()))
-    for cls in owner.__mro__:
-        found |= set(getattr(cls, "__annotations__", ()))
-        functions = [unwrap(each) for each in vars(cls).values() if isfunction(each)]
-        found |= {
-            step.argval for each in functions for step in dis.get_instructions(each) if step.opname == "STORE_ATTR"
-        }
-    return found
+def _attributes(cls: type) -> set[str]:
+    """Return the fields of a class, and the attributes that its own methods set."""
+    functions = [unwrap(each) for each in vars(cls).values() if isfunction(each)]
+    stored = {step.argval for each in functions for step in dis.get_instructions(each) if step.opname == "STORE_ATTR"}
+    return stored | set(getattr(cls, "model_fields", ())) | set(getattr(cls, "__annotations__", ()))
 
 
 def test_every_released_function_takes_its_released_arguments():
@@ -205,6 +212,14 @@ def test_an_object_may_implement_a_port_with_methods_under_their_old_names():
     engine = ReleasedEngine()
     Running(schedule=None, engine=engine, results=None, on_news=print)
     assert engine.restart() == "renewed"
+
+
+def test_the_ports_name_arguments_that_exist():
+    for module, functions in PORTS.items():
+        for name, ports in functions.items():
+            parameters = signature(reduce(getattr, name.split("."), import_module(module))).parameters
+            assert {argument.rstrip("[]()") for argument in ports} <= parameters.keys()
+            assert all(isclass(resolve_name(port)) for port in ports.values())
 
 
 def test_every_renamed_argument_exists():

@@ -1,8 +1,8 @@
-"""Import paths, names, members and arguments of the release that have changed since, and what keeps them working.
+"""Keeps released import paths, names, members and arguments working after they have changed.
 
 ``import nodes.catalogue``, ``from nodes.actors.server import Server``, ``node.greet()`` and ``Mailbox(..., gate=journal)``
-go on working: an import hook finds the present names in the tables beside this module, and a ``DeprecationWarning`` says what to write
-instead. ``docs/compatibility.md`` states the promise; ``tests/test_released_names.py`` walks everything released.
+go on working: an import hook finds the present names in the tables beside this module, and a ``DeprecationWarning`` says
+what to write instead. ``docs/compatibility.md`` states the promise; ``tests/test_released_names.py`` walks everything released.
 
 Modules are changed when they are loaded, so that a program pays only for those that it uses. Present names cost nothing,
 except that a function with renamed arguments is wrapped; ``REQUEST_ARGUMENTS`` avoids that for those that every request calls.
@@ -14,6 +14,7 @@ from collections.abc import Callable, Sequence
 from functools import cache, partial, wraps
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from importlib.util import find_spec, spec_from_file_location
 from operator import attrgetter
 from types import ModuleType
 from typing import Any
@@ -22,13 +23,21 @@ from nodes.deprecated._arguments import ARGUMENTS, POSITIONS, REQUEST_ARGUMENTS
 from nodes.deprecated._members import MEMBERS
 from nodes.deprecated._modules import MODULES
 from nodes.deprecated._names import NAMES
+from nodes.deprecated._ports import PORTS
 from nodes.deprecated._removed import REMOVED
+
+_PROGRAMS = {"nodes.problems": "nodes.api_documents.problems_page"}
+"""What ``python -m`` runs for a released module, if that isn't its present module."""
+
+_FORMER_PARENTS = {module.rpartition(".")[0] for module in MODULES}
 
 
 def install() -> None:
     """Let this process import released paths. Called by the packages ``nodes`` and ``sim``; a second call does nothing."""
     if not any(isinstance(finder, _ReleasedPaths) for finder in sys.meta_path):
         sys.meta_path.insert(0, _ReleasedPaths())
+    for package in {"nodes", "sim"} & sys.modules.keys():
+        _add_names(sys.modules[package])
 
 
 def find_released(module: str, name: str) -> tuple[str, str] | None:
@@ -44,7 +53,7 @@ def find_released(module: str, name: str) -> tuple[str, str] | None:
 
 @cache
 def accept_released_methods(cls: type, port: type) -> None:
-    """Let a class implement a port with methods that have their released names. Call it where a program passes an object in."""
+    """Let a class implement a port with methods that have their released names. ``PORTS`` says where it is called."""
     for old, member in vars(port).items():
         if isinstance(member, _ReleasedMember) and not hasattr(cls, member.successor) and hasattr(cls, old):
             setattr(cls, member.successor, _Override(old))
@@ -65,7 +74,11 @@ class _ReleasedPaths:
         """See ``MetaPathFinder.find_spec``."""
         if fullname in MODULES:
             return ModuleSpec(fullname, _MovedModule(), is_package=True)  # type: ignore[arg-type] # no base class, as above
-        if not any(fullname in table for table in (NAMES, MEMBERS, ARGUMENTS, POSITIONS)):
+        if (module := fullname.removesuffix(".__main__")) in MODULES:  # python -m: moved modules pass for packages
+            program = find_spec(_PROGRAMS.get(module, MODULES[module]))
+            return program and spec_from_file_location(fullname, program.origin, submodule_search_locations=None)
+        tables = (NAMES, MEMBERS, ARGUMENTS, POSITIONS, PORTS, _FORMER_PARENTS)
+        if "." not in fullname or not any(fullname in table for table in tables):
             return None
         found = PathFinder.find_spec(fullname, path, target)
         if found is not None and found.origin is not None:
@@ -80,15 +93,15 @@ class _MovedModule:
         """Let the import system create an empty module."""
 
     def exec_module(self, module: ModuleType) -> None:
-        """Give the module its ``__getattr__``."""
-        module.__dict__["__getattr__"] = partial(_released_attribute, module.__name__)
+        """Give the module its released names."""
+        _add_names(module)
 
 
 class _PresentModule(SourceFileLoader):
     """Loads a present module, and adds what was renamed in it."""
 
     def exec_module(self, module: ModuleType) -> None:
-        """Run the module; then add members, arguments, and a ``__getattr__`` for the names."""
+        """Run the module; then add members, arguments and names."""
         super().exec_module(module)
         name = module.__name__
         for class_names, renamed in MEMBERS.get(name, {}).items():
@@ -96,12 +109,51 @@ class _PresentModule(SourceFileLoader):
                 _add_members(getattr(module, class_name), renamed)
         for class_name, order in POSITIONS.get(name, {}).items():
             _add_positions(getattr(module, class_name), order.split())
-        _add_arguments(module, ARGUMENTS.get(name, {}))
+        _wrap(module, PORTS.get(name, {}), _with_released_ports)
+        _wrap(module, ARGUMENTS.get(name, {}), _with_released_arguments)
+        _add_names(module)
+
+
+class _Patchable(ModuleType):
+    """A module whose released names are set where they are today, so that ``mock.patch`` has its effect.
+
+    Such tools undo a patch by deleting the name, because it isn't in the module's ``__dict__``. That restores the value.
+    """
+
+    def __setattr__(self, name: str, value: object) -> None:
+        is_own = name.startswith("__") or name in vars(self) or f"{self.__name__}.{name}" in sys.modules
+        found = None if is_own else find_released(self.__name__, name)
+        if found is None or not hasattr(present := import_module(found[0]), found[1]):
+            super().__setattr__(name, value)
+            return
+        undo = partial(setattr, present, found[1], getattr(present, found[1]))
+        _UNDO.setdefault((self.__name__, name), []).append(undo)
+        setattr(present, found[1], value)
+
+    def __delattr__(self, name: str) -> None:
+        if undos := _UNDO.get((self.__name__, name)):
+            undos.pop()()
+        else:
+            super().__delattr__(name)
+
+
+_UNDO: dict[tuple[str, str], list[Callable[[], None]]] = {}
+
+
+def _add_names(module: ModuleType) -> None:
+    name = module.__name__
+    if name in MODULES or name in NAMES or name in _FORMER_PARENTS:
         module.__dict__.setdefault("__getattr__", partial(_released_attribute, name))
+    if name in MODULES or name in NAMES:
+        module.__class__ = _Patchable
 
 
 def _released_attribute(module: str, name: str) -> object:
     """Module ``__getattr__``: return what a released name of a module stands for today."""
+    if f"{module}.{name}" in MODULES:
+        return import_module(f"{module}.{name}")
+    if name == "__all__" and (module in MODULES or module in NAMES):
+        return _star_names(module)
     found = None if name.startswith("__") else find_released(module, name)
     if found is None:
         raise AttributeError(f"module {module!r} has no attribute {name!r}")
@@ -115,9 +167,17 @@ def _released_attribute(module: str, name: str) -> object:
     return value
 
 
+def _star_names(module: str) -> list[str]:
+    """Return what ``import *`` takes from a module: the names of its present module, and the renamed ones."""
+    present = vars(import_module(MODULES.get(module, module)))
+    names = [name for name in [*present, *present.get("__all__", ())] if not name.startswith("_")]
+    return [name for name in dict.fromkeys([*names, *NAMES.get(module, ())]) if f"{module}:{name}" not in REMOVED]
+
+
 def _warn(old: str, new: str) -> None:
     """Warn the program that called the function that calls this one."""
-    warnings.warn(f"{old} is deprecated: use {new}", DeprecationWarning, stacklevel=3)
+    advice = "Recarga itself doesn't use it any more" if new.startswith("nodes.deprecated.") else f"use {new}"
+    warnings.warn(f"{old} is deprecated: {advice}", DeprecationWarning, stacklevel=3)
 
 
 # Members of classes
@@ -143,6 +203,25 @@ class _ReleasedMember:
         setattr(instance, self.successor, value)
 
 
+class _ComputedMember:
+    """A released attribute without a successor: a function in this package computes it from the object."""
+
+    def __init__(self, name: str, function: str) -> None:
+        self._name = name
+        self._function = function
+
+    def __get__(self, instance: object, owner: type) -> Any:
+        if instance is None:
+            return self
+        _warn(self._name, self._function)
+        return _resolve(self._function)(instance)
+
+
+def _resolve(address: str) -> Any:
+    module, _, name = address.partition(":")
+    return getattr(import_module(module), name)
+
+
 class _Override(property):
     """The present name of a method in a class that implements it under its released name."""
 
@@ -160,27 +239,27 @@ def _add_members(owner: Any, renamed: dict[str, str]) -> None:
                 setattr(cls, new, _Override(old))
 
     for old, new in renamed.items():
-        setattr(owner, old, _ReleasedMember(f"{owner.__name__}.{old}", new))
+        setattr(owner, old, (_ComputedMember if ":" in new else _ReleasedMember)(f"{owner.__name__}.{old}", new))
     owner.__init_subclass__ = classmethod(init_subclass)
 
 
 # Arguments
 
 
-def _add_arguments(module: ModuleType, functions: dict[str, dict[str, str]]) -> None:
-    """Let functions of a module take arguments under their released names, too."""
-    for names, renamed in functions.items():
+def _wrap(module: ModuleType, functions: dict[str, dict[str, str]], wrapper: Callable[..., Any]) -> None:
+    """Wrap the functions of a module that a table names."""
+    for names, entry in functions.items():
         for name in names.split():
             class_name, _, function_name = name.rpartition(".")
             owner = getattr(module, class_name) if class_name else module
-            setattr(owner, function_name, _with_released_arguments(name, getattr(owner, function_name), renamed))
+            setattr(owner, function_name, wrapper(name, getattr(owner, function_name), entry))
 
 
 @cache
 def _add_request_arguments(module: str) -> None:
-    """Do so for ``REQUEST_ARGUMENTS``, when a program uses a released name that leads to the module."""
+    """Wrap the functions of ``REQUEST_ARGUMENTS``, when a program uses a released name that leads to the module."""
     if module in REQUEST_ARGUMENTS:
-        _add_arguments(import_module(module), REQUEST_ARGUMENTS[module])
+        _wrap(import_module(module), REQUEST_ARGUMENTS[module], _with_released_arguments)
 
 
 def _with_released_arguments(name: str, function: Callable[..., Any], renamed: dict[str, str]) -> Callable[..., Any]:
@@ -197,6 +276,31 @@ def _with_released_arguments(name: str, function: Callable[..., Any], renamed: d
         return function(*positional, **named)
 
     return call
+
+
+def _with_released_ports(_name: str, function: Callable[..., Any], ports: dict[str, str]) -> Callable[..., Any]:
+    """Return the function, which also takes implementations of ports whose methods have their released names."""
+    from inspect import signature
+
+    parameters = signature(function)
+
+    @wraps(function)
+    def call(*positional: Any, **named: Any) -> Any:
+        bound = parameters.bind(*positional, **named)
+        for argument, port in ports.items():
+            name = argument.rstrip("[]()")
+            bound.arguments[name] = _accepted(bound.arguments[name], _resolve(port), argument.removeprefix(name))
+        return function(*bound.args, **bound.kwargs)
+
+    return call
+
+
+def _accepted(value: Any, port: type, kind: str = "") -> Any:
+    if kind == "()":
+        return lambda *arguments: _accepted(value(*arguments), port)
+    for each in value.values() if kind == "[]" else [value]:
+        accept_released_methods(each.__class__, port)
+    return value
 
 
 def _add_positions(record: Any, order: list[str]) -> None:

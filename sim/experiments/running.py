@@ -4,7 +4,6 @@ from collections import deque
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Future, wait
 
-from nodes.deprecated.import_hook import accept_released_methods
 from sim._wording import count
 from sim.errors import ExperimentError
 from sim.experiments.engines import Engine
@@ -31,7 +30,6 @@ class SweepRunner:
     """
 
     def __init__(self, schedule: Schedule, engine: Engine, results: Results, on_progress: OnProgress) -> None:
-        accept_released_methods(type(engine), Engine)
         self._schedule = schedule
         self._engine = engine
         self._results = results

@@ -8,7 +8,6 @@ from typing import Any, ClassVar, Protocol
 from simpy import Environment
 from simpy.events import Event, Timeout
 
-from nodes.deprecated.import_hook import accept_released_methods
 from nodes.domain.frozen import replaced
 from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
 from nodes.responses.answer import Answer
@@ -161,7 +160,6 @@ class FleetClient:
     """Civil time at the scenario's start."""
 
     def __post_init__(self) -> None:
-        accept_released_methods(type(self.target), Target)
         assert self.closing.callbacks is not None
         self.closing.callbacks.append(self._end_pauses)
         self.start_ms = int(self.scenario.time.start.timestamp() * 1000)

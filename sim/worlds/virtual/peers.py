@@ -6,7 +6,6 @@ from typing import Any, Protocol
 
 from nodes.cluster.peers.http_encoding import deadline_ms
 from nodes.cluster.peers.in_flight_limit import InFlightLimit
-from nodes.deprecated.import_hook import accept_released_methods
 from nodes.errors import PeerTimeout, PeerUnreachable
 from nodes.requests.request import Ping, Request
 from nodes.responses.answer import Answer
@@ -50,7 +49,6 @@ class VirtualPeers:
         peer = self._find(url.rstrip("/"))
         if peer is None:
             raise PeerUnreachable(node_id, f"no host has the address {url}")
-        accept_released_methods(type(peer), Peer)
         self._serial += 1
         label = request.key or f"{type(request.action).__name__} {request.point_id} {self._serial}"
         # Pings are not limited, as in nodes.cluster.peers.http_peers.
@@ -78,8 +76,6 @@ class VirtualTarget:
     def __init__(
         self, hosts: Mapping[str, Peer], connections: Connections, chance: Chance, *, repeat_share: float
     ) -> None:
-        for host in hosts.values():
-            accept_released_methods(type(host), Peer)
         self.repeat_share = repeat_share
         self.on_answer: Callable[[str, Request | None, Answer], None] = lambda _node_id, _request, _answer: None
         """Called with every response that arrives, its node and its request. Searches and reads of views have none."""
