@@ -7,18 +7,15 @@ report ``Available`` for a moment while they charge.
 
 from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING
 
 from nodes.domain.commands import ReportTransaction
 from nodes.domain.point import Point
 from nodes.domain.session import Session
+from nodes.ocpp._calls import StationCalls
 from nodes.ocpp.connection import TryLater
 from nodes.ocpp.connectors import CHARGING, IDLE
 from nodes.ocpp.station import StationActor
 from nodes.ports import Clock
-
-if TYPE_CHECKING:
-    from nodes.ocpp.gateway import StationGateway
 
 _CHECK_INTERVAL_S = 10
 """How often a doubted session is looked at. The end of a transaction mostly follows its connector's state at once."""
@@ -46,8 +43,8 @@ class _Doubt:
 class ForgottenCharges:
     """The active sessions of a node that their stations seem not to know."""
 
-    def __init__(self, gateway: "StationGateway", clock: Clock) -> None:
-        self._gateway = gateway
+    def __init__(self, calls: StationCalls, clock: Clock) -> None:
+        self._calls = calls
         self._clock = clock
         self._doubts: dict[str, _Doubt] = {}
         """By point."""
@@ -85,7 +82,7 @@ class ForgottenCharges:
         if self.is_doubted(point) and self._doubts[point.id].status == status:
             return  # some stations repeat their states regularly
         doubt = self._doubts[point.id] = _Doubt(session, self._clock.now_ms(), status)
-        self._gateway.later(0, partial(self._watch, actor, connector, point, doubt))
+        self._calls.later(0, partial(self._watch, actor, connector, point, doubt))
 
     async def _watch(self, actor: StationActor, connector: int, point: Point, doubt: _Doubt) -> None:
         """Wait until the doubt is gone, or the session has ended."""
@@ -108,7 +105,7 @@ class ForgottenCharges:
     async def _ask(self, actor: StationActor, connector: int, point: Point, doubt: _Doubt) -> None:
         """Ask the station. If one of OCPP 2.0.1 doesn't tell, a plugged-in car is taken to charge."""
         doubt.is_asked = True
-        is_running = await self._gateway.is_running(actor, connector, doubt.session)
+        is_running = await self._calls.is_running(actor, connector, doubt.session)
         if is_running is None:
             is_running = actor.status.get(connector) == "Occupied"
         if is_running and self._doubts.get(point.id) is doubt:

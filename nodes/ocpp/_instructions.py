@@ -1,24 +1,28 @@
 """What stations have to do when something happens to their points: start, stop, keep a connector, switch it off."""
 
 import math
+from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
+from functools import partial
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain.commands import DropSession
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.ocpp._app_tags import AppTags
+from nodes.ocpp._calls import StationCalls
 from nodes.ocpp._remote_stops import RemoteStops
 from nodes.ocpp.messages import ACCEPTING, number_for
+from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.station import StationActor
 from nodes.ports import Clock, Timer
-
-if TYPE_CHECKING:
-    from nodes.ocpp.gateway import StationGateway
+from nodes.requests.request import Ask, Request
 
 RESERVE_AHEAD_MS = 900_000
 """A station learns of a reservation this long before its start. Until then everybody may charge there."""
+PLUG_IN_S = 180.0
+"""How long a driver who starts by app has to plug in. Stations wait one or two minutes (``ConnectionTimeOut``)."""
 _DRIVER_WAITS_S = 180.0
 """After that, a start isn't sent again: its driver may have left, and would pay for the next car."""
 _REPEAT_S = 2.0
@@ -48,12 +52,23 @@ class _Told:
 class Instructions:
     """Compares what each station was told about a point with the point, and tells it the rest, one call after the other."""
 
-    def __init__(self, gateway: "StationGateway", node_actor: NodeActor, clock: Clock, app_tags: AppTags) -> None:
-        self.stops = RemoteStops(gateway, clock)
-        self._gateway = gateway
-        self._registry = gateway.registry
+    def __init__(
+        self,
+        calls: StationCalls,
+        registry: StationRegistry,
+        actor_of: Callable[[str], StationActor],
+        node_actor: NodeActor,
+        clock: Clock,
+        ask: Ask,
+        app_tags: AppTags,
+    ) -> None:
+        self.stops = RemoteStops(calls, clock, self.update)
+        self._calls = calls
+        self._registry = registry
+        self._actor_of = actor_of
         self._node_actor = node_actor
         self._clock = clock
+        self._ask = ask
         self._app_tags = app_tags
         self._told: dict[str, _Told] = {}
         self._is_outdated: dict[str, bool] = {}
@@ -81,12 +96,12 @@ class Instructions:
         session, told = point.session, self._told.get(point.id)
         if session is None or session.station_id is not None or told is None:
             return
-        if self.since_repeated_s(session) >= _REPEAT_S:
+        if self._since_repeated_s(session) >= _REPEAT_S:
             self._repeated[point.id] = session.id, self._clock.monotonic_s()
             told.session_id = None
             self.update(point.id)
 
-    def since_repeated_s(self, session: Session) -> float:
+    def _since_repeated_s(self, session: Session) -> float:
         """Return how long ago a session's driver has started it again; infinity if never."""
         session_id, at_s = self._repeated.get(session.point_id, (None, 0.0))
         return self._clock.monotonic_s() - at_s if session_id == session.id else math.inf
@@ -118,7 +133,7 @@ class Instructions:
         is_running = point_id in self._is_outdated
         self._is_outdated[point_id] = True
         if not is_running:
-            self._gateway.later(0, lambda: self._update_all(point_id))
+            self._calls.later(0, lambda: self._update_all(point_id))
 
     async def _update_all(self, point_id: str) -> None:
         try:
@@ -133,7 +148,7 @@ class Instructions:
         if place is None or point is None:
             return
         station_id, connector = place
-        actor = self._gateway.actor(station_id)
+        actor = self._actor_of(station_id)
         await self.stops.tell(actor, connector, point)  # first: a station starts nothing at a connector that charges
         told = self._told.setdefault(point_id, _Told())
         if actor.connection is not None and actor.is_ready:
@@ -144,7 +159,7 @@ class Instructions:
         if (is_inoperative := point.maintenance) is not told.is_inoperative:  # it may change during the call
             call = actor.dialect.set_available(connector, is_available=not is_inoperative)
             self._note_inoperative(station_id, connector, may_be=True)
-            told.is_inoperative = is_inoperative if await self._gateway.call(actor.id, call) else None
+            told.is_inoperative = is_inoperative if await self._calls.call(actor.id, call) else None
             self._note_inoperative(station_id, connector, may_be=told.is_inoperative is not False)
         await self._tell_reservation(actor, connector, point, told)
 
@@ -162,9 +177,9 @@ class Instructions:
         if session is None or session.station_id is not None or told.session_id == session.id:
             return
         told.session_id = session.id
-        waited_s = min((self._clock.now_ms() - session.started_ms) / 1000, self.since_repeated_s(session))
+        waited_s = min((self._clock.now_ms() - session.started_ms) / 1000, self._since_repeated_s(session))
         if waited_s > _DRIVER_WAITS_S and self._maybe_started.get(point.id) == session.id:
-            self._gateway.await_plug_in(point, session)  # the station may have begun it, and still report that
+            self.await_plug_in(point, session)  # the station may have begun it, and still report that
             return
         card = await self._app_tags.card_for(actor, point, session.reservation_id, session.driver_id, starts=True)
         if point.session is not session:  # it was stopped meanwhile
@@ -173,18 +188,30 @@ class Instructions:
         status = None
         if connection is not None:
             self._maybe_started[point.id] = session.id
-            status = await self._gateway.status_of(
-                actor.id, actor.dialect.start(connector, card, number_for(session.id))
-            )
+            status = await self._calls.status_of(actor.id, actor.dialect.start(connector, card, number_for(session.id)))
         is_lost = connection is None or connection.ended.done()
         if status in ACCEPTING or is_lost or is_repeated:
-            self._gateway.await_plug_in(point, session)
+            self.await_plug_in(point, session)
         else:
             why = "hasn't answered" if status is None else f"has refused it ({status[:60]})"
             actor.warnings.warn(f"session {session.id}, started by app, has not begun: the station {why}")
             if status is not None:
                 self._app_tags.on_refused(actor.id, card.id_tag)
-            await self._gateway.drop(point, session)
+            await self._drop(point, session)
+
+    def await_plug_in(self, point: Point, session: Session) -> None:
+        """End a session that was started by app unless its station begins it in time."""
+        self._calls.later(PLUG_IN_S, partial(self._end_wait, point, session))
+
+    async def _end_wait(self, point: Point, session: Session) -> None:
+        while (left_s := PLUG_IN_S - self._since_repeated_s(session)) > 0:
+            await self._clock.sleep_s(max(left_s, 1))
+        await self._drop(point, session)
+
+    async def _drop(self, point: Point, session: Session) -> None:
+        """End a session that the station hasn't begun."""
+        if point.session is session and session.station_id is None:
+            await self._ask(Request(point.id, DropSession(session.id)))
 
     async def _take_back_reservation(self, actor: StationActor, point: Point, told: _Told) -> None:
         """Free a connector that is kept for a reservation which is cancelled, or before which another driver charges."""
@@ -194,7 +221,7 @@ class Instructions:
             told.reservation = None
             is_used = point.session is not None and point.session.reservation_id == kept[0]
             if not is_used and self._clock.now_ms() < kept[2]:  # a station forgets what is used or over by itself
-                await self._gateway.call(actor.id, actor.dialect.cancel_reservation(kept[1]))
+                await self._calls.call(actor.id, actor.dialect.cancel_reservation(kept[1]))
 
     async def _tell_reservation(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
         """Let the station keep the connector for a reservation that begins soon."""
@@ -206,7 +233,7 @@ class Instructions:
             return
         card = await self._app_tags.card_for(actor, point, wanted.id, wanted.driver_id, starts=False)
         number, until_ms = number_for(wanted.id), point.no_show_ms(wanted)
-        status = await self._gateway.status_of(actor.id, actor.dialect.reserve(connector, card, number, until_ms))
+        status = await self._calls.status_of(actor.id, actor.dialect.reserve(connector, card, number, until_ms))
         not_kept = f"connector {connector} isn't kept for reservation {wanted.id}"
         if status in ACCEPTING:
             told.reservation = wanted.id, number, until_ms

@@ -3,19 +3,17 @@
 What has to be stopped follows from the points' sessions, so it outlasts a restart of the node.
 """
 
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TYPE_CHECKING
 
 from nodes.domain.point import Point
 from nodes.domain.session import Session
+from nodes.ocpp._calls import StationCalls
 from nodes.ocpp.connectors import IDLE
 from nodes.ocpp.messages import ACCEPTING
 from nodes.ocpp.station import StationActor
 from nodes.ports import Clock
-
-if TYPE_CHECKING:
-    from nodes.ocpp.gateway import StationGateway
 
 _SWITCH_OFF_S = 5
 """How long a station takes to switch off. Energy that it reports later shows that it hasn't."""
@@ -41,8 +39,10 @@ class _Stop:
 class RemoteStops:
     """The stops that the stations of a node haven't confirmed."""
 
-    def __init__(self, gateway: "StationGateway", clock: Clock) -> None:
-        self._gateway = gateway
+    def __init__(self, calls: StationCalls, clock: Clock, on_due: Callable[[str], None]) -> None:
+        """``on_due`` is called with the id of a point whose stop has to be repeated."""
+        self._calls = calls
+        self._on_due = on_due
         self._clock = clock
         self._stops: dict[str, _Stop] = {}
         """By point."""
@@ -72,24 +72,24 @@ class RemoteStops:
             stop.is_waiting = True
             stop.attempts += 1
             name = _id_to_stop(actor, session, stop.attempts)
-            status = await self._gateway.status_of(actor.id, actor.dialect.stop(name))
+            status = await self._calls.status_of(actor.id, actor.dialect.stop(name))
             if status not in ACCEPTING or stop.was_accepted:
                 actor.warnings.warn(f"{_may_flow(session)}: {_failure(status)}. The stop is repeated")
             stop.was_accepted |= status in ACCEPTING
-            self._gateway.later(_SWITCH_OFF_S, partial(self._pause, actor, connector, stop, status))
+            self._calls.later(_SWITCH_OFF_S, partial(self._pause, actor, connector, stop, status))
 
     async def _pause(self, actor: StationActor, connector: int, stop: _Stop, status: str | None) -> None:
         """Wait until the next attempt is due. A station that has rejected the stop may not know the transaction."""
         session = stop.session
         stop.reading_wh = session.reading_wh
         if status == "Rejected" and session.is_open:
-            stop.is_unknown = await self._gateway.is_running(actor, connector, session) is False
+            stop.is_unknown = await self._calls.is_running(actor, connector, session) is False
         await self._clock.sleep_s(_PAUSES_S[min(stop.attempts, len(_PAUSES_S)) - 1] - _SWITCH_OFF_S)
         if self._stops.get(session.point_id) is not stop:
             return
         stop.is_waiting = False
         if _needs_stop(stop, actor.status.get(connector)):
-            self._gateway.instructions.update(session.point_id)
+            self._on_due(session.point_id)
         else:
             actor.warnings.withdraw(_may_flow(session))
 

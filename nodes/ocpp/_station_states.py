@@ -4,17 +4,15 @@ The state is an event of the point: it gets a version, and reaches other nodes a
 """
 
 from functools import partial
-from typing import TYPE_CHECKING
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import ReportStationState
 from nodes.domain.point import Point, StationState
+from nodes.ocpp._calls import StationCalls
 from nodes.ocpp.connectors import IN_USE
+from nodes.ocpp.registry import StationRegistry
 from nodes.ports import Clock, Timer
 from nodes.requests.request import Ask, Request
-
-if TYPE_CHECKING:
-    from nodes.ocpp.gateway import StationGateway
 
 _GRACE_S = 20.0
 """How long a station may take to connect again, after a lost connection or the node's start."""
@@ -32,9 +30,11 @@ _WITH_CAR = (*IN_USE, "Preparing", "Finishing")
 class StationStates:
     """Derives the state of points from their stations' connections and connectors."""
 
-    def __init__(self, gateway: "StationGateway", node_actor: NodeActor, clock: Clock, ask: Ask) -> None:
-        self._gateway = gateway
-        self._registry = gateway.registry
+    def __init__(
+        self, calls: StationCalls, registry: StationRegistry, node_actor: NodeActor, clock: Clock, ask: Ask
+    ) -> None:
+        self._calls = calls
+        self._registry = registry
         self._node_actor = node_actor
         self._clock = clock
         self._ask = ask
@@ -66,7 +66,7 @@ class StationStates:
     def on_disconnected(self, station_id: str) -> None:
         """Leave a station's points as they are for a short time."""
         loss = self._awaited[station_id] = object()
-        self._gateway.later(_GRACE_S, partial(self._end_grace, station_id, loss))
+        self._calls.later(_GRACE_S, partial(self._end_grace, station_id, loss))
 
     async def _end_grace(self, station_id: str, loss: object) -> None:
         if self._awaited.get(station_id) is loss:
@@ -115,10 +115,10 @@ class StationStates:
         if wait_s < _RETRY_S or point.station_state is None:
             self._rested_s[point_id] = rested_s + _CHANGE_EVERY_S
             self._writing.add(point_id)
-            self._gateway.later(0, partial(self._write, point))
+            self._calls.later(0, partial(self._write, point))
         elif point_id not in self._waiting:
             self._waiting.add(point_id)
-            self._gateway.later(wait_s, partial(self._end_wait, point_id))
+            self._calls.later(wait_s, partial(self._end_wait, point_id))
 
     async def _end_wait(self, point_id: str) -> None:
         self._waiting.discard(point_id)
@@ -137,7 +137,7 @@ class StationStates:
         if place is None:
             return StationState.OFFLINE if point.id in self._registry.closed else None
         station_id, connector = place
-        actor = self._gateway.actors.get(station_id)
+        actor = self._calls.actors.get(station_id)
         if actor is None or actor.connection is None:
             return point.station_state if station_id in self._awaited else StationState.OFFLINE
         if point.id in self._flowing:

@@ -1,14 +1,11 @@
-"""All stations of a node: their connections, calls to them, and who has to know what happens."""
+"""All stations of a node: their connections, and the components that their events go to."""
 
-import asyncio
 import secrets
-from collections.abc import Callable, Coroutine, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any
 
 from nodes.actors.node_actor import NodeActor
-from nodes.domain.commands import DropSession
 from nodes.domain.events import (
     SessionAttached,
     SessionMetered,
@@ -18,34 +15,32 @@ from nodes.domain.events import (
     StationStateChanged,
 )
 from nodes.domain.point import Point, StationState
-from nodes.domain.session import Session
 from nodes.domain.station import Registration, Station, canonical_tag
-from nodes.errors import NodeBusy, RequestError, StoreError
+from nodes.errors import NodeBusy, RequestError
 from nodes.ocpp._app_tags import AppTags
+from nodes.ocpp._calls import CALL_TIMEOUT_S, StationCalls
 from nodes.ocpp._forgotten_charges import ForgottenCharges
-from nodes.ocpp._instructions import RESERVE_AHEAD_MS, Instructions
+from nodes.ocpp._instructions import PLUG_IN_S, RESERVE_AHEAD_MS, Instructions
 from nodes.ocpp._station_states import StationStates
-from nodes.ocpp.connection import Connection, Disconnected, Link, TryLater
-from nodes.ocpp.messages import ACCEPTING, Call, Dialect, status_in
+from nodes.ocpp.connection import Connection, Link, TryLater
+from nodes.ocpp.messages import Dialect
 from nodes.ocpp.registry import StationRegistry
-from nodes.ocpp.schemas import CallFailed, Json, Version
+from nodes.ocpp.schemas import Version
 from nodes.ocpp.station import StationActor
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
 from nodes.ports import Clock, JournalEvent, Store
-from nodes.requests.request import Ask, Request
+from nodes.requests.request import Ask
 
-CALL_TIMEOUT_S = 30.0
-"""Stations answer within seconds, even over a bad mobile network."""
-PLUG_IN_S = 180.0
-"""How long a driver who starts by app has to plug in. Stations wait one or two minutes (``ConnectionTimeOut``)."""
+__all__ = ["CALL_TIMEOUT_S", "PLUG_IN_S", "QUIET_MS", "RESERVE_AHEAD_MS", "StationGateway"]
+
 QUIET_MS = 10_000
 """A station that connects again needn't boot. One that says nothing for that time is ready to take calls."""
 _REPORT_S = 5.0
 """How long a station may take to send a state that it was asked for."""
 
 
-class StationGateway:
+class StationGateway(StationCalls):
     """Connects stations with the points of a node.
 
     What stations report becomes commands to points (``StationActor``), and so does what they leave unsaid
@@ -64,25 +59,21 @@ class StationGateway:
         """``ask`` sends commands to points. ``check_history`` raises a ``RequestError`` if the node's data is outdated.
         ``random_bytes`` returns that many bytes that nobody can guess.
         """
+        super().__init__(clock, node_actor.epoch)
         self.registry = StationRegistry(
             node_actor.journal, clock, node_actor.recovered_stations, node_actor.recovered_cards, random_bytes
         )
-        self.actors: dict[str, StationActor] = {}
         self._node_actor = node_actor
         self._store = store
-        self._clock = clock
         self._ask = ask
         self._check_history = check_history
         self._app_tags = AppTags(self.registry, node_actor, clock)
-        self.instructions = Instructions(self, node_actor, clock, self._app_tags)
+        self.instructions = Instructions(self, self.registry, self.actor, node_actor, clock, ask, self._app_tags)
         self._forgotten = ForgottenCharges(self, clock)
-        self._states = StationStates(self, node_actor, clock, ask)
+        self._states = StationStates(self, self.registry, node_actor, clock, ask)
         self.registry.on_point = self._states.update
-        self._tasks: dict[str, asyncio.Task[None]] = {}
         self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
         """Stations that have reported the states of their connectors to an earlier process of this node."""
-        self._calls = 0
-        self._is_closed = False
         node_actor.why_not_ready = self._why_not_ready
         node_actor.on_start_repeated = self.instructions.on_start_repeated
 
@@ -94,21 +85,7 @@ class StationGateway:
             point = self._node_actor.point(point_id)
             if point is not None and point.session is not None and point.session.station_id is None:
                 self.instructions.on_recovered(point_id, point.session.id)
-                self.await_plug_in(point, point.session)
-
-    def await_plug_in(self, point: Point, session: Session) -> None:
-        """End a session that was started by app unless its station begins it in time."""
-        self.later(PLUG_IN_S, partial(self._end_wait, point, session))
-
-    async def _end_wait(self, point: Point, session: Session) -> None:
-        while (left_s := PLUG_IN_S - self.instructions.since_repeated_s(session)) > 0:
-            await self._clock.sleep_s(max(left_s, 1))
-        await self.drop(point, session)
-
-    async def drop(self, point: Point, session: Session) -> None:
-        """End a session that the station hasn't begun."""
-        if point.session is session and session.station_id is None:
-            await self._ask(Request(point.id, DropSession(session.id)))
+                self.instructions.await_plug_in(point, point.session)
 
     def connect(self, station_id: str, version: Version, link: Link, certificate_name: str | None = None) -> Connection:
         """Begin a connection. An older one of the same station is closed. Raises ``NodeBusy``.
@@ -257,20 +234,6 @@ class StationGateway:
             if not isinstance(event, SessionSettled) or self.instructions.stops.is_pending(point_id):
                 self.instructions.update(point_id)
 
-    def close(self) -> None:
-        """Close all connections. Stations keep what they measure until they can connect again."""
-        self._is_closed = True
-        for actor in self.actors.values():
-            if actor.connection is not None:
-                actor.connection.close(1001, "the node is stopping")
-        for task in self._tasks.values():
-            task.cancel()
-
-    def new_id(self) -> str:
-        """Return a message id that no process of this node has used."""
-        self._calls += 1
-        return f"{self._node_actor.epoch}-{self._calls}"
-
     def is_charging(self, point_id: str, id_tag: str) -> bool:
         """Whether a card is charging at a point. Where the station is away, or shows the connector as available, the transaction
         may have ended long ago, and its end is reported later.
@@ -291,83 +254,12 @@ class StationGateway:
         self._states.on_status(point_id)
         self.instructions.on_status(point_id)
 
-    async def is_running(self, actor: StationActor, connector: int, session: Session) -> bool | None:
-        """Ask a station whether a session's transaction goes on. None: it doesn't say.
-
-        OCPP 1.6 has no such question. There the station is asked to report the connector's state.
-        """
-        if actor.dialect.version is Version.V1_6:
-            await self.status_of(actor.id, actor.dialect.ask_status(connector))
-            return None
-        response = await self._response_to(
-            actor.id, ("GetTransactionStatus", {"transactionId": session.transaction_id})
-        )
-        is_ongoing = response.get("ongoingIndicator") if isinstance(response, dict) else None
-        return is_ongoing if isinstance(is_ongoing, bool) else None
-
-    async def call(self, station_id: str, call: Call) -> bool:
-        """Send a call to a station. Returns whether it has accepted; if it hasn't, there is a warning."""
-        response = await self._response_to(station_id, call)
-        if not isinstance(response, dict):
-            return False
-        if (status := status_in(response)) not in ACCEPTING and (actor := self.actors.get(station_id)) is not None:
-            actor.warnings.warn(f"{call[0]} has failed: the station answered {status[:60] or 'without a status'}")
-        return status in ACCEPTING
-
-    async def outcome(self, station_id: str, call: Call) -> bool | None:
-        """Send a call to a station. Returns whether it has accepted; None: it may have, but didn't answer."""
-        status = await self.status_of(station_id, call)
-        return None if status is None else status in ACCEPTING
-
-    async def status_of(self, station_id: str, call: Call) -> str | None:
-        """Send a call to a station. Returns the status in its response, or the code of its error; None: it didn't answer."""
-        response = await self._response_to(station_id, call)
-        return status_in(response) if isinstance(response, dict) else response
-
-    async def _response_to(self, station_id: str, call: Call) -> Json | str | None:
-        """Return a station's response to a call, or why there is none; None: it didn't answer."""
-        actor, (action, payload) = self.actors.get(station_id), call
-        if actor is None or (connection := actor.connection) is None:
-            return "Disconnected"
-        try:
-            return await connection.call(action, payload, CALL_TIMEOUT_S, is_lenient=actor.record.lenient)
-        except (CallFailed, TimeoutError, Disconnected) as error:
-            actor.warnings.warn(f"{action} has failed: {str(error)[:300] or type(error).__name__}")
-            return f"error {error.code}" if isinstance(error, CallFailed) else None
-
     def check_history(self) -> None:
         """See ``StationHost.check_history``."""
         try:
             self._check_history()
         except RequestError as error:
             raise TryLater(str(error)) from error
-
-    def send_later(self, station_id: str, call: Call) -> None:
-        """See ``StationHost.send_later``."""
-
-        async def send() -> None:
-            await self.call(station_id, call)
-
-        self.later(0, send)
-
-    def later(self, delay_s: float, do: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        """Do something after that time, unless the node stops."""
-        if self._is_closed:
-            return
-        self._calls += 1
-        name = f"later {self._calls}"
-
-        async def run() -> None:
-            try:
-                if delay_s:
-                    await self._clock.sleep_s(delay_s)
-                await do()
-            except StoreError:
-                pass  # the node says why, and stops
-            finally:
-                del self._tasks[name]
-
-        self._tasks[name] = asyncio.get_running_loop().create_task(run())
 
 
 def _hang_up(actor: StationActor) -> None:

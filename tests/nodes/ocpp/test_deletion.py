@@ -117,7 +117,7 @@ async def test_a_station_that_may_have_more_to_report_stays(
         assert "connector in use" in await refusal(place, STATION)
         await station.shows("Available")
         station.task.cancel()
-        monkeypatch.setattr("nodes.ocpp.gateway.CALL_TIMEOUT_S", 0.1)
+        monkeypatch.setattr("nodes.ocpp._calls.CALL_TIMEOUT_S", 0.1)
         assert "doesn't respond" in await refusal(place, STATION)
         monkeypatch.undo()
         assert "seconds ago" in await refusal(place, STATION)

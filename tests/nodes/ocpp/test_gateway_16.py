@@ -10,7 +10,7 @@ from unittest.mock import AsyncMock
 import pytest
 from ocpp.v16 import call
 
-from nodes.ocpp import gateway, operator
+from nodes.ocpp import _instructions, gateway, operator
 from tests.nodes.contracts.playing import until
 from tests.nodes.ocpp.stations import POINTS, Site, Station16, ago, connected, site
 
@@ -308,7 +308,7 @@ async def test_a_start_by_app_that_nobody_uses_ends_also_after_a_restart(
             await station.boot()
             await place.ask("POST", f"/v1/points/{POINTS[0]}/start", 201, driver_id="ana")
             await station.heard("RemoteStartTransaction")
-    monkeypatch.setattr(gateway, "PLUG_IN_S", 0.1)
+    monkeypatch.setattr(_instructions, "PLUG_IN_S", 0.1)
     async with site(tmp_path) as place:
         await until(lambda: place.node.actor.point(POINTS[0]).session is None)
 
