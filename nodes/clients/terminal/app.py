@@ -1,28 +1,21 @@
-"""The terminal application: its panes, its keys, and the workers that keep them up to date."""
+"""The terminal application: its keys, and the workers that keep its panes up to date."""
 
 from functools import partial
 
-from textual import work
-from textual.app import App, ComposeResult
-from textual.widgets import DataTable, Footer, Input, TabbedContent, TabPane
+from textual.widgets import DataTable, Input, TabbedContent
 
 from nodes.clients.api import Network
 from nodes.clients.errors import ClientError
-from nodes.clients.http_client import RetryPolicy
 from nodes.clients.objects import Reservation, Session
 from nodes.clients.output import Localizer
+from nodes.clients.terminal._base_app import TABS, BaseApp
 from nodes.clients.terminal.driver_actions import DriverActions, resolve_user
-from nodes.clients.terminal.live import LiveUpdates, StatePart
 from nodes.clients.terminal.operator_actions import OperatorActions
-from nodes.clients.terminal.panes import KeyedTable, MinePane, NodesPane, OperatorPane, StatusBar, TripPane
-from nodes.clients.terminal.points_pane import MEDIUM_COLUMNS, WIDE_COLUMNS, PointsPane, day_span
-from nodes.clients.terminal.state import AppState
+from nodes.clients.terminal.panes import KeyedTable, MinePane, NodesPane, OperatorPane, TripPane
+from nodes.clients.terminal.points_pane import MEDIUM_COLUMNS, WIDE_COLUMNS, PointsPane
 from nodes.clients.terminal.station_actions import StationActions
-from nodes.clients.terminal.stations_pane import StationsPane
 from nodes.clients.times import now_ms
 
-TABS = ("points", "mine", "trip", "nodes", "operator", "stations")
-"""The panes in order; the number keys select them."""
 _OF_OPERATORS = ("operator", "stations")
 KEYS: tuple[tuple[str, str, str, tuple[str, ...]], ...] = (
     ("slash", "filter", "key.filter", ("points", "operator")),
@@ -51,23 +44,14 @@ KEYS: tuple[tuple[str, str, str, tuple[str, ...]], ...] = (
 )
 """Key, action, key of the footer's text (empty: not in the footer), and the panes in which the key is active."""
 
-_Pane = PointsPane | MinePane | TripPane | NodesPane | OperatorPane | StationsPane
-_PANE_TYPES: tuple[type[_Pane], ...] = (PointsPane, MinePane, TripPane, NodesPane, OperatorPane, StationsPane)
-_PANES = dict(zip(TABS, _PANE_TYPES, strict=True))
 _FILTERS = {"filter": "points", "operator-filter": "operator"}
 """Ids of the filter lines, and their panes."""
 _STATIONS_INTERVAL_S = 5.0
 """Polling of the stations, while they are shown: they have no events."""
-_BACKGROUND = RetryPolicy(deadline_s=4.0, attempt_s=4.0)
-"""For reading in the background, which is repeated soon anyway."""
 
 
-class ClientApp(App[None]):
-    """Textual application for drivers and operators. ``driver``: the value of ``--driver``.
-
-    Workers write into ``state`` and then call ``show`` for the panes concerned. There are two API clients for the same
-    nodes: ``network`` retries the user's requests until the normal deadline, ``quick`` gives up early.
-    """
+class ClientApp(BaseApp):
+    """Textual application for drivers and operators. ``driver``: the value of ``--driver``."""
 
     CSS_PATH = "app.tcss"
     ENABLE_COMMAND_PALETTE = False
@@ -75,12 +59,7 @@ class ClientApp(App[None]):
     TITLE = "Recarga"
 
     def __init__(self, network: Network, driver: str | None, localizer: Localizer) -> None:
-        super().__init__()
-        self.network = network
-        self.quick = Network(network.client.with_retry_policy(_BACKGROUND))
-        self.localizer = localizer
-        self.state = AppState()
-        self.live = LiveUpdates(self.quick, self.state, self._state_changed)
+        super().__init__(network, localizer)
         self.driver_actions = DriverActions(self)
         self.operator_actions = OperatorActions(self)
         self.station_actions = StationActions(self)
@@ -93,14 +72,6 @@ class ClientApp(App[None]):
             self.bind(str(number), f"tab('{tab}')", show=False)
         self.bind("q", "quit", description=localizer("key.quit"))
 
-    def compose(self) -> ComposeResult:
-        """Create the widgets."""
-        yield StatusBar(self.localizer)
-        with TabbedContent(initial="points"):
-            for number, (tab, pane) in enumerate(_PANES.items(), 1):
-                yield TabPane(f"{number} {self.localizer(tab)}", pane(self.state, self.localizer), id=tab)
-        yield Footer(compact=True)
-
     def on_mount(self) -> None:
         """Start the workers."""
         self.query_one("#points KeyedTable").focus()
@@ -112,55 +83,7 @@ class ClientApp(App[None]):
         self.run_worker(self._read_identity(), group="identity")
         self.run_worker(self.live.run(), group="live")
 
-    async def on_unmount(self) -> None:
-        """Close the connections."""
-        await self.network.client.close()
-        await self.quick.client.close()
-
-    # display
-
-    @property
-    def pane(self) -> str:
-        """Id of the active pane."""
-        return self.query_one(TabbedContent).active
-
-    def show(self, *tabs: str) -> None:
-        """Redraw these panes; the operator's only while it is active, since it may have many rows."""
-        if not self.is_running:  # on exit, workers may still report changes while widgets are being removed
-            return
-        for tab in tabs:
-            if tab != "operator" or self.pane == "operator":
-                self.query_one(_PANES[tab]).show(now_ms())
-
-    def show_message(self, text: str, *, is_error: bool = False) -> None:
-        """Show a notification that disappears by itself."""
-        self.notify(text, severity="error" if is_error else "information", markup=False)
-
-    def show_error(self, error: ClientError) -> None:
-        """Show an API error as a notification."""
-        self.show_message(self.localizer.explain(error, now_ms()), is_error=True)
-
-    def _state_changed(self, part: StatePart) -> None:
-        if not self.is_running:
-            return
-        match part:
-            case StatePart.POINTS:
-                self.show("points", "mine", "operator")
-                self._read_calendar()
-            case StatePart.MINE:
-                self.show("mine", "points")
-            case StatePart.NODES:
-                self.show("nodes")
-            case StatePart.LINK:
-                self._show_status()
-
-    def _show_all(self) -> None:
-        self.show(*TABS)
-        self._show_status()
-
-    def _show_status(self) -> None:
-        if self.is_running:
-            self.query_one(StatusBar).show(self.live, self.state)
+    # workers
 
     def _tick(self) -> None:
         self._show_status()
@@ -177,21 +100,6 @@ class ClientApp(App[None]):
                 self.query_one(TabbedContent).show_tab(tab)
         self.live.refresh_soon()
         self._show_all()
-
-    @work(exclusive=True, group="calendar")
-    async def _read_calendar(self) -> None:
-        if not self.is_running:
-            return
-        pane = self.query_one(PointsPane)
-        point = pane.selected
-        if point is None:
-            return
-        try:
-            self.state.calendar = await self.quick.calendar(point.id, *day_span(now_ms(), pane.day), fresh=True)
-        except ClientError:  # the status bar shows a lost connection; otherwise the point does not exist any more
-            return
-        if self.is_running:
-            pane.show_detail(now_ms())
 
     def _read_stations(self) -> None:
         if self.is_running and self.pane == "stations":

@@ -2,22 +2,20 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, TypeVar
 
 from nodes.clients.api import Network, StopRequest
 from nodes.clients.errors import OUTCOME_NONE, ClientError, Problem, TemporaryFailure, Unreachable
 from nodes.clients.input import driver_of
 from nodes.clients.objects import Point, Reservation, Session
 from nodes.clients.output import Localizer, plain, price_of
+from nodes.clients.terminal._base_app import BaseApp
 from nodes.clients.terminal.booking_screen import BookingScreen, WindowRequest
 from nodes.clients.terminal.charge_screen import ChargeScreen
 from nodes.clients.terminal.forms import ConfirmScreen
 from nodes.clients.terminal.panes import TripPane
 from nodes.clients.terminal.state import STOPS_MAX, AppState
 from nodes.clients.times import local_time, next_minute_ms, now_ms
-
-if TYPE_CHECKING:
-    from nodes.clients.terminal.app import ClientApp
 
 T = TypeVar("T")
 
@@ -35,7 +33,7 @@ _IDENTITY_RETRY_S = 1.0
 class Actions:
     """Base class: dialogs and API calls. Its coroutines run in the application's workers, since they wait for the user."""
 
-    def __init__(self, app: "ClientApp") -> None:
+    def __init__(self, app: BaseApp) -> None:
         self._app = app
         self._localizer = app.localizer
         self._state = app.state
@@ -63,7 +61,7 @@ class Actions:
 class DriverActions(Actions):
     """Reserve, charge, cancel, and plan trips. Public methods return at once and start a dialog or a worker."""
 
-    def __init__(self, app: "ClientApp") -> None:
+    def __init__(self, app: BaseApp) -> None:
         super().__init__(app)
         self._network = app.network
 

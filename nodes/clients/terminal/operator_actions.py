@@ -2,11 +2,11 @@
 
 from collections.abc import Callable, Coroutine
 from itertools import islice
-from typing import TYPE_CHECKING
 
 from nodes.clients.objects import Point, affected_reservations
 from nodes.clients.operator_api import Operator, PointChange
 from nodes.clients.output import plain
+from nodes.clients.terminal._base_app import BaseApp
 from nodes.clients.terminal.driver_actions import Actions
 from nodes.clients.terminal.forms import ConfirmScreen, FormScreen
 from nodes.clients.terminal.panes import OperatorPane
@@ -21,17 +21,13 @@ from nodes.clients.terminal.point_form import (
 )
 from nodes.clients.times import now_ms
 
-if TYPE_CHECKING:
-    from nodes.clients.terminal.app import ClientApp
-
-
 _AFFECTED_SHOWN = 12
 
 
 class OperatorActions(Actions):
     """Actions on points. All but ``create`` apply to the point selected in the operator's pane."""
 
-    def __init__(self, app: "ClientApp") -> None:
+    def __init__(self, app: BaseApp) -> None:
         super().__init__(app)
         self._operator = Operator(app.network.client)
         self._draft = empty_values(app.localizer)

@@ -1,18 +1,15 @@
 """Actions of the terminal application on charging stations: accept, reject, delete, restart, unlock a connector."""
 
 from collections.abc import Awaitable, Callable, Coroutine
-from typing import TYPE_CHECKING
 
 from nodes.clients.errors import ClientError, Refused
 from nodes.clients.objects import Station
 from nodes.clients.output import plain
 from nodes.clients.station_api import Call, Stations, restart_call, unlock_call
+from nodes.clients.terminal._base_app import BaseApp
 from nodes.clients.terminal.driver_actions import Actions
 from nodes.clients.terminal.forms import ConfirmScreen, Field, FormScreen, InvalidField
 from nodes.clients.terminal.stations_pane import StationsPane
-
-if TYPE_CHECKING:
-    from nodes.clients.terminal.app import ClientApp
 
 _CONNECTORS_MIN, _CONNECTORS_MAX = 2, 8
 """Connectors that the form offers: a new station hasn't told yet how many it has."""
@@ -21,7 +18,7 @@ _CONNECTORS_MIN, _CONNECTORS_MAX = 2, 8
 class StationActions(Actions):
     """Actions on the station selected in its pane. Each returns at once and starts a worker."""
 
-    def __init__(self, app: "ClientApp") -> None:
+    def __init__(self, app: BaseApp) -> None:
         super().__init__(app)
         self._stations = Stations(app.network)
         self._reader = Stations(app.quick)
