@@ -3,7 +3,7 @@
 name: one_hot_charger
 description: >-
   Everybody wants one charger. Two companies have ten points, but nine of ten drivers insist on the same one, and most of
-  them ask within ten minutes. One of them can have it at a time; nobody may be promised it twice.
+  them ask within ten minutes. One of them can have it at a time; it must never be booked twice.
 seed: 1
 time:
   start: 2026-05-04T11:30:00-03:00

@@ -79,7 +79,7 @@ class Cancel:
 
 @statically_frozen
 class PrepareStop:
-    """Promise ``[start_ms, end_ms)`` to a trip. The window stays reserved until the trip's decision is known."""
+    """Prepare ``[start_ms, end_ms)`` as a stop of a trip. The window stays reserved until the trip's decision is known."""
 
     trip_id: str
     stop: int

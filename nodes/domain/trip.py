@@ -1,4 +1,4 @@
-"""A trip as its coordinator stores it: the request, the promised stops and the decision."""
+"""A trip as its coordinator stores it: the request, the prepared stops and the decision."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -37,7 +37,7 @@ class WantedStop:
 
 @statically_frozen
 class HeldStop:
-    """A stop that its owner has promised: the prepared reservation."""
+    """A stop that its owner has prepared: the pending reservation."""
 
     reservation_id: str
     point_id: str

@@ -32,9 +32,9 @@ def decide_stop(point: Point, command: PrepareStop | CommitStop | AbortStop, now
 
 
 def prepare(point: Point, command: PrepareStop, now_ms: int) -> ReservationPrepared | Refusal:
-    """Promise a window, under the same rules as a reservation. Each stop has at most one promise at a time."""
-    if (promised := point.in_doubt.get((command.trip_id, command.stop))) is not None:
-        return ReservationPending(promised, command.trip_id)
+    """Prepare a window, under the same rules as a reservation. Each stop is prepared at most once at a time."""
+    if (prepared := point.in_doubt.get((command.trip_id, command.stop))) is not None:
+        return ReservationPending(prepared, command.trip_id)
     reserved = reserve(point, Reserve(command.driver_id, command.start_ms, command.end_ms), now_ms)
     if isinstance(reserved, Refusal):
         return reserved
@@ -53,7 +53,7 @@ def prepare(point: Point, command: PrepareStop, now_ms: int) -> ReservationPrepa
 
 
 def commit(point: Point, command: CommitStop) -> Sequence[Event] | Refusal:
-    """Confirm a promised window. Idempotent."""
+    """Confirm a prepared window. Idempotent."""
     reservation = point.reservations.get(command.reservation_id)
     if reservation is None or reservation.trip_id != command.trip_id:
         return UnknownReservation(command.reservation_id)
@@ -63,7 +63,7 @@ def commit(point: Point, command: CommitStop) -> Sequence[Event] | Refusal:
 
 
 def abort(point: Point, command: AbortStop, now_ms: int) -> Sequence[Event] | Refusal:
-    """Release a promised window. Does nothing if none is in doubt: a confirmed stop is not changed."""
+    """Release a prepared window. Does nothing if none is in doubt: a confirmed stop is not changed."""
     reservation_id = point.in_doubt.get((command.trip_id, command.stop))
     if reservation_id is None:
         return UnknownReservation(f"stop {command.stop} of {command.trip_id}")

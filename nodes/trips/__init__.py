@@ -1,5 +1,5 @@
 """Trips: stops on several nodes, all reserved or none, by two-phase commit with presumed abort.
 
-``coordinator`` makes the decision and sends it to the owners of the stops; ``preparation`` collects the owners'
-promises; ``participant`` is the owners' side and asks for decisions that have not arrived.
+``coordinator`` makes the decision and sends it to the owners of the stops; ``preparation`` asks the owners to
+prepare them; ``participant`` is the owners' side and asks for decisions that have not arrived.
 """

@@ -1,4 +1,4 @@
-"""The first phase of two-phase commit: collect promises from the owners of a trip's stops."""
+"""The first phase of two-phase commit: ask the owners of a trip's stops to prepare them."""
 
 import asyncio
 from collections.abc import Callable, Sequence
@@ -78,12 +78,12 @@ class Failure:
 
 
 class Preparation:
-    """One attempt to get all promises at once. The first refusal ends it."""
+    """One attempt to prepare all stops at once. The first refusal ends it."""
 
     def __init__(self, trip: Trip, ask: Ask, clock: Clock, deadline_s: float, timing: TripTiming) -> None:
         """``deadline_s`` is the process time at which it gives up; ``timing`` records which node it waits for."""
         self.may_hold: dict[tuple[int, str], None] = {}
-        """Stops and points that may have promised a window: those that the trip doesn't use must be released there."""
+        """Stops and points that may have prepared a window: those that the trip doesn't use must be released there."""
         self._trip = trip
         self._ask = ask
         self._clock = clock
@@ -91,7 +91,7 @@ class Preparation:
         self._timing = timing
 
     async def run(self) -> tuple[HeldStop, ...] | Failure:
-        """Return the promised stops, or the first failure."""
+        """Return the prepared stops, or the first failure."""
         create = asyncio.get_running_loop().create_task
         tasks = [create(self._stop(at, wanted)) for at, wanted in enumerate(self._trip.wanted)]
         try:
@@ -146,7 +146,7 @@ class Preparation:
                 return answer
             is_open = is_open or is_unknown(answer)
             if is_open and not is_last and tried >= _LOST_TRIES:
-                return answer  # a window that it may have promised is released after the decision
+                return answer  # a window that it may have prepared is released after the decision
             if not is_open and (self._clock.monotonic_s() >= busy_until_s or not is_last or not is_busy(answer)):
                 del self.may_hold[at, point_id]
                 return answer

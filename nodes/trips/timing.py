@@ -17,7 +17,7 @@ class Part(IntEnum):
     QUEUE = 1
     """Its turn: room in the journal, and reads of the key or the trip from the store."""
     WRITE = 2
-    """The coordinator itself: promises of its own points, and the decision on disk."""
+    """The coordinator itself: preparing stops at its own points, and the decision on disk."""
     FORWARD = 3
     """Another node that owns a stop, including the pauses between attempts."""
 

@@ -211,7 +211,7 @@ def _told_stops(operation: Operation) -> list[dict[str, Any]]:
 
 
 def _check_unilateral(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that promised stops end only by the trip's decision."""
+    """Check that prepared stops end only by the trip's decision."""
     for log in audit_input.logs.values():
         for anomaly in log.anomalies:
             if anomaly.kind == "unilateral":

@@ -47,7 +47,7 @@ def _owner(operation: Operation) -> str:
 
 
 def check_trip_keys(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that no key confirmed two trips, and no stop of a trip was promised twice on one point."""
+    """Check that no key confirmed two trips, and no stop of a trip was prepared twice on one point."""
     by_key: dict[str, list[TripRow]] = defaultdict(list)
     for trip in audit_input.trips.values():
         if trip.status in CONFIRMED and _is_of_the_run(audit_input, trip.idempotency_key):
@@ -59,11 +59,11 @@ def check_trip_keys(audit_input: AuditInput, findings: Findings) -> None:
             message = f"key {key} made {len(trips)} trips: {', '.join(trip.id for trip in trips)}"
             asked = [] if request is None else request.attempts
             findings.violated("two-effects", None, message, operations=asked, rows=trips)
-    by_promise: dict[str, list[ReservationRow]] = defaultdict(list)
+    by_stop_key: dict[str, list[ReservationRow]] = defaultdict(list)
     for row in audit_input.reservations.values():
         if row.trip_id is not None and row.idempotency_key is not None:
-            by_promise[row.idempotency_key].append(row)
-    for key, rows in by_promise.items():
+            by_stop_key[row.idempotency_key].append(row)
+    for key, rows in by_stop_key.items():
         findings.checked += 1
         if len(rows) > 1:
             message = f"the trip's stop {key} was reserved {len(rows)} times: {', '.join(row.id for row in rows)}"

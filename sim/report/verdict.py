@@ -85,7 +85,7 @@ PROMISES: dict[str, PromiseText] = {
     "P1": PromiseText(
         "No double booking",
         "Two reservations in force on one point never overlap, and a point never has two active sessions.",
-        "no charger was promised twice",
+        "no charger was booked twice",
     ),
     "P2": PromiseText(
         "Acknowledged means durable",
@@ -351,10 +351,10 @@ def _not_twice(promise: Promise, reserve: Tally, trips: Tally, points: int) -> s
         asked = {0: "none asked to", 1: "the only request was not accepted"}.get(
             offered, f"none of {offered:,} requests was accepted"
         )
-        return f"No vehicle reserved a charger ({asked}), so none could be promised twice."
+        return f"No vehicle reserved a charger ({asked}), so none could be booked twice."
     acknowledged = count(reserve.accepted, "acknowledged reservation")
     if trips.accepted:
         acknowledged = listed([acknowledged if reserve.accepted else "", count(trips.accepted, "acknowledged trip")])
     if promise.verdict != PASS:
         return f"{acknowledged} on {count(points, 'point')}; whether they overlap was not checked."
-    return f"No charger was promised twice: {acknowledged} on {count(points, 'point')}, 0 overlaps."
+    return f"No charger was booked twice: {acknowledged} on {count(points, 'point')}, 0 overlaps."

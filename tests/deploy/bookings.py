@@ -23,16 +23,16 @@ _UNDECIDED = (408, 429, 500, 502, 503, 504)
 class Ledger:
     """What drivers were told, all together."""
 
-    promised: dict[str, tuple[str, int, int]] = field(default_factory=dict)
+    booked: dict[str, tuple[str, int, int]] = field(default_factory=dict)
     """By reservation: its point and window. All of these must be there in the end."""
     refused: int = 0
     asked_again: int = 0
     """Requests to which an answer failed to come."""
 
     def overlaps(self) -> list[tuple[str, str]]:
-        """Return pairs of promises that cannot both be kept."""
+        """Return pairs of bookings that cannot both be kept."""
         by_point: dict[str, list[tuple[int, int, str]]] = {}
-        for reservation, (point, start_ms, end_ms) in self.promised.items():
+        for reservation, (point, start_ms, end_ms) in self.booked.items():
             by_point.setdefault(point, []).append((start_ms, end_ms, reservation))
         found = []
         for windows in by_point.values():
@@ -71,7 +71,7 @@ class Driver:
             else:
                 if reply.status == 201:
                     told = reply.body
-                    self.ledger.promised[told["id"]] = (told["point_id"], told["start_ms"], told["end_ms"])
+                    self.ledger.booked[told["id"]] = (told["point_id"], told["start_ms"], told["end_ms"])
                     return
                 if reply.status == 409:
                     self.ledger.refused += 1
@@ -83,14 +83,14 @@ class Driver:
 
 
 async def kept(ledger: Ledger, server: Server) -> list[str]:
-    """Return the promises that are not kept, by the word of the server that is asked for each (owner or not)."""
+    """Return the bookings that are not kept, by the word of the server that is asked for each (owner or not)."""
     turns = asyncio.Semaphore(16)
 
     async def broken(reservation: str) -> str | None:
         async with turns:
             reply = await server.get(f"/v1/reservations/{reservation}")
         told = (reply.body["point_id"], reply.body["start_ms"], reply.body["end_ms"]) if reply.status == 200 else None
-        is_kept = told == ledger.promised[reservation] and reply.body["status"] == "RESERVED"
+        is_kept = told == ledger.booked[reservation] and reply.body["status"] == "RESERVED"
         return None if is_kept else f"{reservation}: {reply}"
 
-    return [found for found in await asyncio.gather(*map(broken, ledger.promised)) if found]
+    return [found for found in await asyncio.gather(*map(broken, ledger.booked)) if found]

@@ -29,12 +29,12 @@ class RemoteRun:
         self._process = process
         self.folder = folder
 
-    def wait_for_promises(self, more: int, at: str = "") -> None:
+    def wait_for_bookings(self, more: int, at: str = "") -> None:
         """Wait until so many more reservations and charges have been acknowledged, at one server or at any."""
-        wanted = self._promises(at) + more
+        wanted = self._bookings(at) + more
         until_s = time.monotonic() + _PATIENCE_S
-        while self._promises(at) < wanted:
-            assert time.monotonic() < until_s, f"{self._promises(at)} promises, {wanted} wanted"
+        while self._bookings(at) < wanted:
+            assert time.monotonic() < until_s, f"{self._bookings(at)} bookings, {wanted} wanted"
             assert self._process.poll() is None, self._process.communicate()[0]
             time.sleep(0.1)
 
@@ -46,7 +46,7 @@ class RemoteRun:
     def report(self) -> Any:
         return json.loads((self.folder / "report.json").read_bytes())
 
-    def _promises(self, at: str) -> int:
+    def _bookings(self, at: str) -> int:
         history = self.folder / "history.jsonl"
         lines = history.read_bytes().splitlines(keepends=True) if history.exists() else []
         told = [json.loads(line) for line in lines if line.endswith(b"\n") and b'"ok"' in line]

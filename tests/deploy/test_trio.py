@@ -125,7 +125,7 @@ async def test_a_trip_over_all_three_is_sold_whole(trio: Project) -> None:
         assert [stop["status"] for stop in trip.body["stops"]] == ["RESERVED"] * 3
 
 
-async def test_no_promise_is_lost_to_kills_cut_networks_and_upgrades(trio: Project) -> None:
+async def test_no_booking_is_lost_to_kills_cut_networks_and_upgrades(trio: Project) -> None:
     """One server is killed, another cut off, the broker killed, each made anew, while drivers reserve at all of them."""
     ledger, over = Ledger(), asyncio.Event()
     points = [f"{name}.{line.split()[2]}" for name in SERVERS for line in _entries(name)[:6]]
@@ -138,24 +138,24 @@ async def test_no_promise_is_lost_to_kills_cut_networks_and_upgrades(trio: Proje
         ]  # fmt: skip
         working = asyncio.gather(*(driver.work(over) for driver in drivers))
         try:
-            await _promised(ledger, 30, working)
+            await _booked(ledger, 30, working)
             await asyncio.to_thread(kill_and_start, trio, "server2")
-            await _promised(ledger, 30, working)
+            await _booked(ledger, 30, working)
             await asyncio.to_thread(cut_off_and_mend, trio, "server3")
-            await _promised(ledger, 30, working)
+            await _booked(ledger, 30, working)
             await asyncio.to_thread(kill_and_start, trio, "broker")
-            await _promised(ledger, 30, working)
+            await _booked(ledger, 30, working)
             for name in SERVERS:  # as docs/deploy.md upgrades
                 await asyncio.to_thread(trio.compose, "up", "-d", "--no-deps", "--force-recreate", name)
                 await trio.wait_for_health()
-                await _promised(ledger, 10, working)
+                await _booked(ledger, 10, working)
             over.set()
             await working
         finally:
             working.cancel()
         await trio.wait_for_health()
         operator = Server(http, SERVERS["server1"], trio.token("operator", "auditor"))
-        print(f"\n{len(ledger.promised)} promised, {ledger.refused} refused, {ledger.asked_again} asked again")
+        print(f"\n{len(ledger.booked)} booked, {ledger.refused} refused, {ledger.asked_again} asked again")
         assert ledger.asked_again, "no request was under way at any fault"
         assert ledger.overlaps() == []
         assert await kept(ledger, operator) == []
@@ -224,11 +224,11 @@ def _entries(name: str) -> list[str]:
     return [line for line in (ROOT / "data" / f"{name}.yaml").read_text().splitlines() if line.startswith("  - id:")]
 
 
-async def _promised(ledger: Ledger, more: int, working: "asyncio.Future[list[None]]") -> None:
-    """Wait until so many more promises have been made."""
-    wanted = len(ledger.promised) + more
+async def _booked(ledger: Ledger, more: int, working: "asyncio.Future[list[None]]") -> None:
+    """Wait until so many more bookings have been made."""
+    wanted = len(ledger.booked) + more
     async with asyncio.timeout(240):
-        while len(ledger.promised) < wanted:
+        while len(ledger.booked) < wanted:
             await asyncio.wait((working,), timeout=0.05)
             if working.done():
                 working.result()

@@ -27,11 +27,11 @@ def trio(image: None) -> Iterator[Project]:
 def test_no_promise_is_broken_by_kills_and_cut_networks(trio: Project, tmp_path: Path) -> None:
     """Each of them judged by facts that were there to judge, and drivers noticed the faults."""
     with remote_run(trio, tmp_path, duration_s=40) as run:
-        run.wait_for_promises(5)
+        run.wait_for_bookings(5)
         kill_and_start(trio, "server2")
-        run.wait_for_promises(3)
+        run.wait_for_bookings(3)
         cut_off_and_mend(trio, "server3")
-        run.wait_for_promises(3)
+        run.wait_for_bookings(3)
         kill_and_start(trio, "broker")
         kill_and_start(trio, "server1")
         code, told = run.end()
@@ -48,9 +48,9 @@ def test_no_promise_is_broken_by_kills_and_cut_networks(trio: Project, tmp_path:
 def test_an_older_copy_of_a_database_is_noticed(trio: Project, tmp_path: Path) -> None:
     """The test of the test above: what was acknowledged and then lost is found, whether or not the node itself noticed."""
     with remote_run(trio, tmp_path, duration_s=15) as run:
-        run.wait_for_promises(3, at="server1")
+        run.wait_for_bookings(3, at="server1")
         trio.execute("server1", "recarga", "backup", "/data/old.db")
-        run.wait_for_promises(3, at="server1")
+        run.wait_for_bookings(3, at="server1")
         put_back(trio, "server1", "old.db")
         code, told = run.end()
     assert code == VIOLATION, told

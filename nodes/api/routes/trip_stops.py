@@ -21,9 +21,9 @@ def stops_router(handler: RequestHandler) -> APIRouter:
     @router.post(
         "",
         operation_id="prepareStop",
-        summary="Promise a stop of a trip",
+        summary="Prepare a stop of a trip",
         openapi_extra=command_docs(needs_key=True),
-        responses=success(ReservationAnswer, 201, "Promised: reserved until the trip's decision is known")
+        responses=success(ReservationAnswer, 201, "Prepared: reserved until the trip's decision is known")
         | problems(
             "unknown-point",
             "point-unavailable",
@@ -41,7 +41,7 @@ def stops_router(handler: RequestHandler) -> APIRouter:
     @router.post(
         "/{id}/commit",
         operation_id="commitStop",
-        summary="Confirm a promised stop",
+        summary="Confirm a prepared stop",
         openapi_extra=command_docs(),
         responses=success(ReservationAnswer, 200, "Confirmed, now or by an earlier request")
         | problems("unknown-point", "unknown-reservation", "reservation-over", command=True),
@@ -54,13 +54,13 @@ def stops_router(handler: RequestHandler) -> APIRouter:
     @router.post(
         "/abort",
         operation_id="abortStop",
-        summary="Release a promised stop",
+        summary="Release a prepared stop",
         openapi_extra=command_docs(),
         responses=success(ReservationAnswer, 200, "Released")
         | problems("unknown-point", "unknown-reservation", command=True),
     )
     async def abort_stop(body: AbortBody, http: HttpRequest) -> Response:
-        """The response `unknown-reservation` means that nothing is promised, so that there is nothing to release."""
+        """The response `unknown-reservation` means that nothing is prepared, so that there is nothing to release."""
         check_node(http, owner_of(body.trip_id))
         action = AbortStop(body.trip_id, body.stop, body.is_replaced)
         return await handler.ask(http, "abortStop", body.point_id, action)

@@ -280,7 +280,7 @@ class TripBody(Body):
 
 
 class PrepareBody(Body):
-    """A stop of a trip that the owner of its point shall promise."""
+    """A stop of a trip that the owner of its point shall prepare."""
 
     point_id: PointId
     trip_id: TripId
@@ -298,13 +298,13 @@ class PrepareBody(Body):
 
 
 class CommitBody(Body):
-    """The trip of a promised stop that is confirmed."""
+    """The trip of a prepared stop that is confirmed."""
 
     trip_id: TripId
 
 
 class AbortBody(Body):
-    """A stop of a trip whose promise is released."""
+    """A prepared stop of a trip that is released."""
 
     point_id: PointId
     trip_id: TripId

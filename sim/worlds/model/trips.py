@@ -39,23 +39,23 @@ class ModelTrips:
             return _failed(STOPS_OVERLAP, stop=at)
         self._begun[coordinator] += 1
         identifier = trip_id(coordinator, 1, self._begun[coordinator])
-        promised: list[Reservation] = []
+        prepared: list[Reservation] = []
         for at, stop in enumerate(wish.stops):
             found = self._prepare(identifier, at, wish.driver_id, stop, now_ms)
             if isinstance(found, Reservation):
-                promised.append(found)
+                prepared.append(found)
                 continue
-            for number, reservation in enumerate(promised):
+            for number, reservation in enumerate(prepared):
                 self._points[reservation.point_id].execute(AbortStop(identifier, number), now_ms)
             kind = NO_POINT_FITS if found is None else type_of(type(found))
             members = {} if found is None else {each.name: getattr(found, each.name) for each in fields(found)}
             return _failed(kind, **members | {"trip_id": identifier, "stop": at})
-        for reservation in promised:
+        for reservation in prepared:
             self._points[reservation.point_id].execute(CommitStop(reservation.id, identifier), now_ms)
-        self._stops[identifier] = [(each.point_id, each.id) for each in promised]
+        self._stops[identifier] = [(each.point_id, each.id) for each in prepared]
         if len(self._stops) > _TRIPS_KEPT:
             del self._stops[next(iter(self._stops))]
-        stops = [reservation_json(each) for each in promised]
+        stops = [reservation_json(each) for each in prepared]
         return _trip(identifier, wish.driver_id, TripStatus.CONFIRMED, stops)
 
     def cancel(self, command: CancelTrip, now_ms: int) -> RequestOutcome:

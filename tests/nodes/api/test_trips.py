@@ -35,14 +35,14 @@ class Network:
         return await self.nodes[via].post("/v1/trips", body, headers=headers)
 
     async def busy(self) -> list[tuple[str, int]]:
-        """Return the reserved windows in the owners' calendars, including promised ones."""
+        """Return the reserved windows in the owners' calendars, including prepared ones."""
         held = []
         for node, point in zip(self.nodes, (FIRST, SECOND), strict=True):
             calendar = (await node.get(f"/v1/points/{point}/calendar")).body
             held += [(point, window[0]) for window in calendar["busy"]]
             found = node.node.actor.point(point)
             assert found is not None
-            assert found.in_doubt == {}, "something stays promised"
+            assert found.in_doubt == {}, "something stays prepared"
         return held
 
 

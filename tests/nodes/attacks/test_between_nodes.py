@@ -205,7 +205,7 @@ async def test_a_node_reserves_for_nobody_on_its_own(net: Network) -> None:
         assert (await node.send("POST", "/v1/points/server1.a/start", {"driver_id": "ana"})).problem == "forbidden"
 
 
-async def test_nothing_is_promised_to_who_could_not_be_asked(net: Network) -> None:
+async def test_nothing_is_prepared_for_who_could_not_be_asked(net: Network) -> None:
     """A stop is held until its coordinator says what became of it: one that nobody knows would hold it for ever."""
     server1 = net.nodes["server1"]
     before, at_ms = server1.actor.journal.ver, server1.clock.now_ms() + 6_000 * MINUTE

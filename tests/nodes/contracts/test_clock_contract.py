@@ -1,4 +1,4 @@
-"""What every ``Clock`` promises, whoever sets it."""
+"""What every ``Clock`` guarantees, whoever sets it."""
 
 import asyncio
 from contextvars import ContextVar

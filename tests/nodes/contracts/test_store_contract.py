@@ -1,4 +1,4 @@
-"""What every ``Store`` promises, whatever it is made of: memory, SQLite, PostgreSQL, or SQLite behind a simulated disk."""
+"""What every ``Store`` guarantees, whatever it is made of: memory, SQLite, PostgreSQL, or SQLite behind a simulated disk."""
 
 import asyncio
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""What every ``Store`` promises of what drivers have: theirs, all of it, each once, the newest first."""
+"""What every ``Store`` guarantees of what drivers have: theirs, all of it, each once, the newest first."""
 
 from dataclasses import replace
 from itertools import chain

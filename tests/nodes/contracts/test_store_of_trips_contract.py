@@ -1,4 +1,4 @@
-"""What every ``Store`` promises of trips: their stops on this node's points, and the trips that this node decides on."""
+"""What every ``Store`` guarantees of trips: their stops on this node's points, and the trips that this node decides on."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -31,16 +31,16 @@ def stop(at: int, trip_id: str = TRIP, points: tuple[str, ...] = ("server2.a", "
 
 
 @played
-async def test_promises_come_back_as_they_were_given(world: StoreWorld) -> None:
+async def test_prepared_stops_come_back_as_they_were_given(world: StoreWorld) -> None:
     """Whoever forgot one, or whom to ask about it, would sell its window, or block it for ever."""
     store = world.new()
     author = Author(store, store.open(NOW))
     await author.write(CreatePoint(SPEC), NOW)
     made = [await author.write(stop(at), NOW, key=f"{TRIP}/{at}.0") for at in range(3)]
     await author.write(stop(3, OTHER, ()), NOW)
-    promised, confirmed, rejected = made
+    prepared, confirmed, rejected = made
     assert (
-        isinstance(promised, Reservation) and isinstance(confirmed, Reservation) and isinstance(rejected, Reservation)
+        isinstance(prepared, Reservation) and isinstance(confirmed, Reservation) and isinstance(rejected, Reservation)
     )
     await author.write(CommitStop(confirmed.id, TRIP), NOW + 1)
     await author.write(AbortStop(TRIP, 2), NOW + 2)
@@ -52,16 +52,16 @@ async def test_promises_come_back_as_they_were_given(world: StoreWorld) -> None:
     assert set(point.in_doubt) == {(TRIP, 0), (OTHER, 3)}
     assert point.reservations == author.point.reservations
     assert [held.status for held in point.reservations.values()] == ["PENDING", "RESERVED", "PENDING"]
-    assert point.reservations[promised.id].trip_points == ("server2.a", "server3.b")
+    assert point.reservations[prepared.id].trip_points == ("server2.a", "server3.b")
     assert list(point.calendar) == list(author.point.calendar)
-    assert await again.find_stops(TRIP) == [promised, confirmed, rejected]
+    assert await again.find_stops(TRIP) == [prepared, confirmed, rejected]
     assert (rejected.status, rejected.reason, rejected.released_ms) == ("REJECTED", "trip-aborted", NOW + 2)
     await again.close()
 
 
 @played
-async def test_a_promise_that_came_back_is_decided_like_any_other(world: StoreWorld) -> None:
-    """The decision mostly comes after the restart: it must meet the promise, and be kept."""
+async def test_a_prepared_stop_that_came_back_is_decided_like_any_other(world: StoreWorld) -> None:
+    """The decision mostly comes after the restart: it must find the prepared stop, and be kept."""
     store = world.new()
     author = Author(store, store.open(NOW))
     await author.write(CreatePoint(SPEC), NOW)
@@ -82,8 +82,8 @@ async def test_a_promise_that_came_back_is_decided_like_any_other(world: StoreWo
 
 
 @played
-async def test_a_promises_life_in_one_batch_is_stored_like_one_in_many(world: StoreWorld) -> None:
-    """Promise, decision and charge may share a transaction."""
+async def test_the_life_of_a_prepared_stop_in_one_batch_is_stored_like_one_in_many(world: StoreWorld) -> None:
+    """Preparation, decision and charge may share a transaction."""
     store = world.new()
     author = Author(store, store.open(NOW))
     batch = Batch(author.act(CreatePoint(SPEC), NOW)[0])

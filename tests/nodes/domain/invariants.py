@@ -33,8 +33,8 @@ def check_one_session(recorded: RecordedPoint) -> None:
     assert {session.reservation_id for session in running} <= in_force
 
 
-def check_promises(recorded: RecordedPoint) -> None:
-    """What was promised and not decided is in force, and is found by its trip and stop."""
+def check_prepared_stops(recorded: RecordedPoint) -> None:
+    """What was prepared and not decided is in force, and is found by its trip and stop."""
     point = recorded.point
     pending = [each for each in recorded.reservations.values() if each.status is ReservationStatus.PENDING]
     assert point.in_doubt == {(each.trip_id, each.trip_stop): each.id for each in pending}

@@ -147,7 +147,7 @@ class NaiveModel(NaiveState):
         return None
 
     def _prepare(self, command: PrepareStop, now_ms: int) -> Refused | None:
-        for booking in self.promised():
+        for booking in self.prepared():
             if (booking.trip_id, booking.trip_stop) == (command.trip_id, command.stop):
                 return Refused("ReservationPending", {"reservation_id": booking.id, "trip_id": command.trip_id})
         outcome = self._reserve(command.driver_id, command.start_ms, command.end_ms, now_ms)
@@ -166,7 +166,7 @@ class NaiveModel(NaiveState):
         return None
 
     def _abort(self, command: AbortStop, now_ms: int) -> Refused | None:
-        for booking in self.promised():
+        for booking in self.prepared():
             if (booking.trip_id, booking.trip_stop) == (command.trip_id, command.stop):
                 self._happened(now_ms)
                 reason = "stop-replaced" if command.is_replaced else "trip-aborted"

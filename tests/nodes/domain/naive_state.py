@@ -68,7 +68,7 @@ class NaiveState:
     def in_force(self) -> list[Booking]:
         return sorted((b for b in self.bookings if b.in_force), key=lambda b: b.start_ms)
 
-    def promised(self) -> list[Booking]:
+    def prepared(self) -> list[Booking]:
         return [b for b in self.in_force() if b.status == "PENDING"]
 
     def running(self) -> Charge | None:

@@ -100,7 +100,7 @@ class PointMachine(RuleBasedStateMachine):
         check_same_status(self.recorded, self.model, now_ms)
         invariants.check_no_double_booking(self.recorded)
         invariants.check_one_session(self.recorded)
-        invariants.check_promises(self.recorded)
+        invariants.check_prepared_stops(self.recorded)
         invariants.check_energy_and_cost(self.recorded)
         invariants.check_witnesses(self.recorded)
         invariants.check_calendar(self.recorded)
@@ -219,11 +219,11 @@ class PointMachine(RuleBasedStateMachine):
         end_ms = start_ms + slots * GRID_MS + nudge_ms
         self.ask(PrepareStop(trip, stop, driver, start_ms, end_ms, points))
 
-    @precondition(lambda self: self.model.promised())
+    @precondition(lambda self: self.model.prepared())
     @rule(pick=PICKS, trip=st.none() | TRIPS)
     def commit_stop(self, pick: int, trip: str | None) -> None:
-        promised = self.model.promised()
-        booking = promised[pick % len(promised)]
+        prepared = self.model.prepared()
+        booking = prepared[pick % len(prepared)]
         assert booking.trip_id is not None
         self.ask(CommitStop(booking.id, booking.trip_id if trip is None else trip))
 

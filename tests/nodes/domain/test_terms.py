@@ -8,7 +8,7 @@ import pytest
 from nodes.domain.point import TERMS_RANGES, Terms
 
 
-def test_the_defaults_are_what_the_docs_promise() -> None:
+def test_the_defaults_are_what_the_docs_say() -> None:
     """Clients of the seed contract never send terms, so these are theirs."""
     assert Terms() == Terms(
         cancel_until_s=0,

@@ -52,7 +52,7 @@ def test_a_trip_that_was_begun_is_undecided() -> None:
 
 
 def test_a_confirmed_trip_is_under_way_until_every_owner_knows() -> None:
-    """Who forgets it before leaves a promise in doubt."""
+    """Who forgets it before leaves a prepared stop in doubt."""
     trip = trip_after(TripConfirmed(HELD))
     assert (trip.status, trip.stops, trip.decided_ms) == (TripStatus.CONFIRMED, HELD, 99)
     assert (trip.is_settled, trip.is_under_way, trip.epoch, trip.seq) == (False, True, 2, 2)
@@ -61,7 +61,7 @@ def test_a_confirmed_trip_is_under_way_until_every_owner_knows() -> None:
 
 
 def test_an_aborted_trip_is_over() -> None:
-    """Who holds a promise of it asks, and no record is needed to say no (presumed abort)."""
+    """Who holds a prepared stop of it asks, and no record is needed to say no (presumed abort)."""
     trip = trip_after(TripAborted("window-taken", 0))
     assert (trip.status, trip.reason, trip.failed_stop) == (TripStatus.ABORTED, "window-taken", 0)
     assert (trip.decided_ms, trip.is_under_way) == (99, False)

@@ -1,4 +1,4 @@
-"""Who holds a promise and hears nothing: whom it asks, and what it makes of the answers."""
+"""Who holds a prepared stop and hears nothing: whom it asks, and what it makes of the answers."""
 
 import asyncio
 from collections.abc import Sequence
@@ -107,7 +107,7 @@ async def test_while_the_coordinator_is_away_the_other_owners_are_asked(world: T
 
 
 @played()
-async def test_a_promise_with_alternatives_asks_nobody_but_the_coordinator(world: TripWorld) -> None:
+async def test_a_prepared_stop_with_alternatives_asks_nobody_but_the_coordinator(world: TripWorld) -> None:
     """That the trip stands does not say with which of its points."""
     points = world.points()
     wishes = world.stops(points[0], (points[1], world.other_points()[1]))
@@ -177,7 +177,7 @@ async def test_a_decision_is_told_until_its_owner_itself_has_acknowledged_it(wor
 
 
 @played()
-async def test_a_coordinator_that_stops_promises_an_outcome_and_the_next_life_has_it(world: TripWorld) -> None:
+async def test_a_coordinator_that_stops_announces_an_outcome_and_the_next_life_has_it(world: TripWorld) -> None:
     """Stopping must not wait for owners that are away; and who was told 202 finds a decision there."""
     stops, coordinator = world.stops(*world.points()), world.hosts[0]
     cut = Partition.model_validate(

@@ -1,4 +1,4 @@
-"""Asking for promises: how it ends."""
+"""Preparing stops: how it ends."""
 
 import asyncio
 

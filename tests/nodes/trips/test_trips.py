@@ -91,7 +91,7 @@ async def test_stops_that_overlap_are_refused(world: TripWorld) -> None:
 
 @played()
 async def test_a_stop_that_can_never_be_is_told_as_such(world: TripWorld) -> None:
-    """Each with the problem that a reservation would have; and nothing stays promised."""
+    """Each with the problem that a reservation would have; and nothing stays prepared."""
     points = world.points()
     first = world.stops(points[0])[0]
     past = world.stops(points[1], first=-48)[0]
@@ -126,7 +126,7 @@ async def test_an_owner_that_cannot_be_reached_refuses_the_trip_for_now(world: T
 
 @played()
 async def test_a_coordinator_that_dies_undecided_leaves_nothing(world: TripWorld) -> None:
-    """No record is no trip: who holds a promise asks, and is told so."""
+    """No record is no trip: who holds a prepared stop asks, and is told so."""
     stops = world.stops(*world.points())
     asking = asyncio.ensure_future(world.asked_in_vain(world.plan(*stops)))
     await world.eventually(lambda: PENDING in world.statuses())
@@ -161,8 +161,8 @@ async def test_what_was_confirmed_stands_when_the_coordinator_dies(world: TripWo
 
 
 @played()
-async def test_an_owner_that_dies_with_a_promise_keeps_it(world: TripWorld) -> None:
-    """A promise is on disk before it is given."""
+async def test_an_owner_that_dies_with_a_prepared_stop_keeps_it(world: TripWorld) -> None:
+    """A prepared stop is on disk before the response."""
     stops = world.stops(*world.points())
     asking = asyncio.ensure_future(world.plan(*stops, timeout_ms=20_000))
     point = world.points()[2]
@@ -176,7 +176,7 @@ async def test_an_owner_that_dies_with_a_promise_keeps_it(world: TripWorld) -> N
 
 
 @played()
-async def test_a_promise_outlives_its_window_while_nobody_can_be_asked(world: TripWorld) -> None:
+async def test_a_prepared_stop_outlives_its_window_while_nobody_can_be_asked(world: TripWorld) -> None:
     """To let it expire would be to decide alone."""
     stops = world.stops(*world.points(), first=0)
     asking = asyncio.ensure_future(world.asked_in_vain(world.plan(*stops)))
@@ -196,7 +196,7 @@ async def test_a_promise_outlives_its_window_while_nobody_can_be_asked(world: Tr
 
 
 @played()
-async def test_a_trip_whose_decision_is_late_is_promised_an_outcome(world: TripWorld) -> None:
+async def test_a_trip_whose_decision_is_late_still_gets_an_outcome(world: TripWorld) -> None:
     """202 says where to look; the status then becomes final by itself."""
     stops = world.stops(*world.points())
     cut = Partition.model_validate(

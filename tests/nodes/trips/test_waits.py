@@ -87,7 +87,7 @@ async def test_a_trip_on_the_coordinators_own_points_is_never_forwarded(world: T
 
 @played()
 async def test_a_refusal_says_what_it_took_too(world: TripWorld) -> None:
-    """Refusals are most of what a busy network tells, and take the longest: what was promised is given back first."""
+    """Refusals are most of what a busy network tells, and take the longest: what was prepared is given back first."""
     stops = world.stops(*world.points())
     await world.reserve(stops[2], "bob-1")
     answer, timing, _ = await _timed(world, _plan(world, *world.points()))

@@ -96,7 +96,7 @@ def test_the_places_in_the_list_are_those_in_the_code() -> None:
 async def test_what_refuses_for_no_reason_has_no_effect_and_can_be_tried_again(
     place: str, error: type[Exception]
 ) -> None:
-    """A refusal with Retry-After promises that nothing happened."""
+    """A refusal with Retry-After guarantees that nothing happened."""
     odd = Odd(place, times=0)
     bench = Bench(odd)
     await bench.create()

@@ -51,7 +51,7 @@ def test_the_refused_stop_the_reason_and_the_next_free_time_are_recorded() -> No
 
 
 def test_an_answer_to_a_plan_names_its_trip() -> None:
-    """Also a refusal: the audit looks for stops that were promised for that trip."""
+    """Also a refusal: the audit looks for stops that were prepared for that trip."""
     assert trip_of("trip", TRIP) == trip_of("trip", REFUSED) == "server1.trip.t1-1"
     assert trip_of("trip", {"type": "urn:recarga:problem:node-busy"}) is None
     assert trip_of("trip", None) is None

@@ -24,7 +24,7 @@ def test_a_run_passes_in_plain_words(tmp_path: Path) -> None:
     accepted = report.bookings.accepted
     assert report.verdict == "PASS"
     assert report.explanation.startswith(
-        f"No charger was promised twice: {accepted} acknowledged reservations on 24 points, 0 overlaps. "
+        f"No charger was booked twice: {accepted} acknowledged reservations on 24 points, 0 overlaps. "
     )
 
 
@@ -125,7 +125,7 @@ def test_trips_are_told_beside_reservations_or_without_them(tmp_path: Path) -> N
     run.request(2.0, f="trip", point=None, kind="fail", error="no-point-fits", status=409)
     run.request(3.0, f="cancel_trip", point=None)
     report = _report(run, tmp_path / "trips", KEPT)
-    assert report.explanation.startswith("No charger was promised twice: 1 acknowledged trip on 2 points, 0 overlaps.")
+    assert report.explanation.startswith("No charger was booked twice: 1 acknowledged trip on 2 points, 0 overlaps.")
     assert list(report.operations) == ["trip", "cancel_trip"]
     assert (report.operations["trip"].total.accepted, report.operations["trip"].total.refused) == (1, 1)
     run = MadeRun()

@@ -20,7 +20,7 @@ def test_a_report_that_was_written_reads_as_the_same_report(reported: Reported, 
     assert read_report(folder) == report
 
 
-def test_the_members_that_are_promised_are_there(reported: Reported) -> None:
+def test_the_members_that_are_documented_are_there(reported: Reported) -> None:
     """DESIGN.md's names; renaming one breaks somebody's script."""
     _, folder = reported("ordinary")
     report = orjson.loads((folder / "report.json").read_bytes())

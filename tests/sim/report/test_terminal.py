@@ -31,7 +31,7 @@ def test_plain_output_can_be_read_by_programs(tmp_path: Path) -> None:
     """No escape codes, no wrapped lines; the verdict is the first word."""
     text = _printed(tmp_path, ordinary(), KEPT, terminal=False, width=40)
     lines = text.splitlines()
-    assert lines[0].startswith("PASS: made: No charger was promised twice: ")
+    assert lines[0].startswith("PASS: made: No charger was booked twice: ")
     assert "\x1b" not in text
     assert f"Report: {tmp_path / 'run' / 'report.html'}" in lines
     assert "Again: recarga run made.yaml --seed 7" in lines

@@ -143,9 +143,9 @@ async def test_other_nodes_reject_what_the_old_process_forwards(small: SmallWorl
     """A reservation, and the commit of a trip that the new process doesn't know."""
     trip_id = "server1.t1-1"
     start_ms = small.world.hosts[A].clock.now_ms() + HOUR_MS
-    promise = PrepareStop(trip_id, 0, "ana", start_ms, start_ms + HOUR_MS)
+    prepare = PrepareStop(trip_id, 0, "ana", start_ms, start_ms + HOUR_MS)
     prepared = await running(small.world.hosts[MOVER]).handle(
-        Request(point_of(small, B), promise, key=f"{trip_id}/0.0")
+        Request(point_of(small, B), prepare, key=f"{trip_id}/0.0")
     )
     stop_id = orjson.loads(prepared.body)["id"]
     moving = Moving(small)
@@ -204,7 +204,7 @@ async def test_a_node_that_has_met_the_new_process_discards_answers_of_the_old_o
     await ended
 
 
-async def _trip_in_which_the_old_process_promises(small: SmallWorld) -> None:
+async def _trip_in_which_the_old_process_prepares(small: SmallWorld) -> None:
     start_ms = (small.world.hosts[A].clock.now_ms() // HOUR_MS + 1) * HOUR_MS
     stops = tuple(
         StopWish(start_ms + place * HOUR_MS, start_ms + (place + 1) * HOUR_MS, (point_of(small, node_id),))
@@ -218,16 +218,16 @@ async def _trip_in_which_the_old_process_promises(small: SmallWorld) -> None:
     ended = await moving.bring_back()
     assert (await planning).status == 201
     await ended
-    assert len(_reservations(moving.past, point_of(small, MOVER))) == 1, "the old process has promised it too"
+    assert len(_reservations(moving.past, point_of(small, MOVER))) == 1, "the old process has prepared it too"
     reserved = [
         len(_reservations(running(small.world.hosts[node_id]), point_of(small, node_id))) for node_id in (MOVER, B)
     ]
     assert reserved == [1, 1]
 
 
-def test_a_trip_is_not_decided_on_a_promise_of_the_old_process(tmp_path: Path) -> None:
+def test_a_trip_is_not_decided_on_a_prepared_stop_of_the_old_process(tmp_path: Path) -> None:
     """Its stop would be missing on the new machine. The new process starts before the coordinator gives up waiting."""
-    SmallWorld(tmp_path, *WORLD, "virtual.boot_s={constant: 0.05}").play(_trip_in_which_the_old_process_promises)
+    SmallWorld(tmp_path, *WORLD, "virtual.boot_s={constant: 0.05}").play(_trip_in_which_the_old_process_prepares)
 
 
 @played
