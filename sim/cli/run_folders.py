@@ -136,6 +136,8 @@ def _say(replayed: "ReplayResult") -> None:
 
 
 def _print(replayed: "ReplayResult") -> None:
+    from nodes.version import VERSION
+
     outcome, difference = replayed.outcome, replayed.difference
     ended = outcome.first_failure if outcome.failed else outcome.verdict
     if replayed.same:
@@ -143,6 +145,10 @@ def _print(replayed: "ReplayResult") -> None:
         console().print(f"{what}; {ended}")
         return
     console().print(f"the run differs: hash {outcome.trace_hash}, recorded {replayed.recorded.trace_hash}; {ended}")
+    if (version := replayed.recorded.version) not in (None, VERSION):
+        console().print(
+            f"recarga {version} recorded it, this is {VERSION}: replay it with the version that recorded it"
+        )
     if difference is None:
         console().print("the histories are the same, line by line")
         return

@@ -34,6 +34,8 @@ class RecordedRun:
     trace_hash: str | None
     """Hash of all callbacks of the run; None if an error ended it."""
     mistake: Mistake | None
+    version: str | None = None
+    """The version of Recarga that ran it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,7 +104,8 @@ def read_recorded(path: Path) -> RecordedRun:
         raise ReplayError(f"{folder.history}:{len(lines)}: the last line has no trace_hash")
     if end is not None:
         _check_databases(folder, loaded)
-    return RecordedRun(folder, loaded, loaded.scenario.seed, planted, trace_hash, mistake)
+    version = versions.get("recarga") if isinstance(versions := begin.get("versions"), dict) else None
+    return RecordedRun(folder, loaded, loaded.scenario.seed, planted, trace_hash, mistake, version)
 
 
 def replay(recorded: RecordedRun) -> ReplayResult:

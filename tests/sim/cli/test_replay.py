@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from nodes.version import VERSION
 from sim.explore.failing_run import keep_run
 from sim.explore.workers import Workers
 from tests.sim.cli.commands import recarga
@@ -28,10 +29,12 @@ def test_a_run_is_the_same_until_its_history_is_changed(played: Path) -> None:
     assert said.out.endswith("; PASS\n")
     history = played / "history.jsonl"
     history.write_bytes(history.read_bytes().replace(b'"f":"reserve"', b'"f":"cancel"', 1))
+    history.write_bytes(history.read_bytes().replace(f'"recarga":"{VERSION}"'.encode(), b'"recarga":"0.0.1"', 1))
     said = recarga("replay", played)
     assert said.code == 99
     assert f"of {history}" in said.out
     assert 'recorded: {"index"' in said.out
+    assert f"recarga 0.0.1 recorded it, this is {VERSION}" in said.out
     (event,) = recarga("replay", played, "--json").events
     assert (event["event"], event["same"]) == ("result", False)
     assert '"f":"cancel"' in event["recorded"]
