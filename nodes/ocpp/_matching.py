@@ -1,6 +1,6 @@
 """Decides which charge a station's report belongs to, from its id, connector, card, time and register.
 
-``docs/billing.md`` has the rules as a table. Nothing is written here.
+``docs/billing.md`` has the rules. Nothing is written here.
 """
 
 import hashlib
