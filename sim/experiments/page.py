@@ -11,7 +11,7 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 
 import orjson
-from jinja2 import Environment, FunctionLoader, StrictUndefined
+from jinja2 import ChoiceLoader, Environment, PackageLoader, StrictUndefined
 from markupsafe import Markup
 from pydantic import TypeAdapter
 
@@ -59,7 +59,7 @@ _STYLE_OF_RUNS, _OURS = files("sim.report") / "assets", files("sim.experiments")
 def page_environment() -> Environment:
     """Return the templates' environment for the pages of sweeps and comparisons."""
     environment = Environment(
-        loader=FunctionLoader(lambda name: (_OURS / name).read_text(encoding="utf-8")),
+        loader=ChoiceLoader([PackageLoader("sim.experiments", "assets"), PackageLoader("sim.report", "assets")]),
         autoescape=True,
         undefined=StrictUndefined,
         trim_blocks=True,
