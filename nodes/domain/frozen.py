@@ -1,6 +1,5 @@
 """A decorator for records whose immutability is checked statically instead of at run time."""
 
-from collections.abc import Callable
 from dataclasses import dataclass, field, fields
 from functools import cache
 from typing import Any, TypeVar, dataclass_transform
@@ -26,20 +25,17 @@ def statically_frozen(cls: type[T]) -> type[T]:
 def replaced(record: T, **changes: Any) -> T:
     """Return a copy of a record of ``statically_frozen`` with other values in some fields.
 
-    ``dataclasses.replace`` does the same, but takes four times as long; several copies are made for every request.
+    ``dataclasses.replace`` does the same, but takes twice as long; several copies are made for every request.
     """
     kind: Any = type(record)
-    copy: T = _copier(kind)(record)
+    copy: T = object.__new__(kind)
+    for name in _field_names(kind):
+        setattr(copy, name, getattr(record, name))
     for name, value in changes.items():
         setattr(copy, name, value)
     return copy
 
 
 @cache
-def _copier(kind: Any) -> Callable[[object], Any]:
-    """Return the function that copies such a record. It is generated from the fields, as ``dataclasses`` generates methods."""
-    assignments = "".join(f"copy.{each.name} = record.{each.name}; " for each in fields(kind))
-    names: dict[str, Any] = {"new": object.__new__, "kind": kind}
-    exec(f"def copier(record): copy = new(kind); {assignments}return copy", names)  # noqa: S102 - names of fields
-    copier: Callable[[object], Any] = names["copier"]
-    return copier
+def _field_names(kind: Any) -> tuple[str, ...]:
+    return tuple(each.name for each in fields(kind))

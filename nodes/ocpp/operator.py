@@ -7,7 +7,7 @@ from typing import Any
 import orjson
 
 from nodes.actors.node_actor import NodeActor
-from nodes.domain.station import Card, CardStatus, ConnectorPoint, Registration, Station, UnassignedReport
+from nodes.domain.station import Card, CardStatus, ConnectorPoint, Registration, Station
 from nodes.ocpp.connection import Disconnected
 from nodes.ocpp.gateway import CALL_TIMEOUT_S, StationGateway
 from nodes.ocpp.messages import ACCEPTING, status_in
@@ -27,7 +27,7 @@ from nodes.responses.problems import (
     UNKNOWN_STATION,
     problem,
 )
-from nodes.responses.record_json import compiled, dict_display, json_items
+from nodes.responses.record_json import record_json
 
 BOOT_AGAIN_S = 3.0 * PENDING_S
 """Stations ask again by themselves after ``PENDING_S``; some don't, and are triggered."""
@@ -35,8 +35,6 @@ REPORTED_MS = 10_000
 """A station sends what it has stored without pauses. After that time without a report, it has no more."""
 _HEARTBEAT = "TriggerMessage", {"requestedMessage": "Heartbeat"}
 _BOOT = "TriggerMessage", {"requestedMessage": "BootNotification"}
-_card_json = compiled("card", dict_display(json_items(Card, "card")))
-_unassigned_json = compiled("report", dict_display(json_items(UnassignedReport, "report")))
 
 
 class StationOperator:
@@ -178,7 +176,7 @@ class StationOperator:
         """Return a page of cards, except those that the node has made for apps."""
         now_ms = self._clock.now_ms()
         ids = sorted(id_tag for id_tag, card in self._registry.cards.items() if id_tag > after and not card.is_app)
-        items = [_card_json(self._registry.cards[id_tag].at(now_ms)) for id_tag in ids[:limit]]
+        items = [record_json(self._registry.cards[id_tag].at(now_ms)) for id_tag in ids[:limit]]
         return {"items": items, "next_cursor": ids[limit - 1] if len(ids) > limit else None}
 
     async def put_card(self, card: Card) -> Answer:
@@ -186,7 +184,7 @@ class StationOperator:
         if card.status is CardStatus.CONCURRENT_TX:
             return _invalid("status", "expected ACCEPTED, BLOCKED, EXPIRED or INVALID")
         await self._registry.save_card(card)
-        return Answer(200, orjson.dumps(_card_json(card.at(self._clock.now_ms()))))
+        return Answer(200, orjson.dumps(record_json(card.at(self._clock.now_ms()))))
 
     async def delete_card(self, id_tag: str) -> Answer:
         """Delete a card, and return it as it was."""
@@ -200,7 +198,7 @@ class StationOperator:
                     return problem(CARD_IN_USE, f"{card.id_tag} is charging at {point.id}; stop that session first")
         await self._registry.delete_card(card)
         self._gateway.on_card_deleted(card.driver_id)
-        return Answer(200, orjson.dumps(_card_json(card)))
+        return Answer(200, orjson.dumps(record_json(card)))
 
     def _point_in_use(self, actor: StationActor) -> str | None:
         """Return a point at which a connected station charges, or at which a driver has just started by app."""
@@ -288,7 +286,7 @@ class StationOperator:
             "lenient": station.lenient,
             "warning": None if actor is None else actor.warnings.last,
             "warning_ms": None if actor is None else actor.warnings.last_ms,
-            "unassigned": [_unassigned_json(each) | {"energy_wh": each.energy_wh} for each in station.unassigned],
+            "unassigned": [record_json(each) | {"energy_wh": each.energy_wh} for each in station.unassigned],
             "connectors": {
                 str(number): self._connector_json(station, number, status.get(number)) for number in numbers
             },

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Mapping
 from dataclasses import is_dataclass
+from functools import cache
 from itertools import islice
 from typing import Any
 
@@ -62,24 +63,38 @@ def _json_expression(member: Member, value: str) -> str:
     return dict_display(json_items(member.type, value)) if is_dataclass(member.type) else value
 
 
-def _json_with_witness(record: Any, variable: str, *properties: str) -> Callable[..., Json]:
-    derived = {name: f"{variable}.{name}" for name in properties}
-    witness = f"({variable}.epoch, {variable}.seq)"
-    return compiled(variable, dict_display(json_items(record, variable) | derived | {"witness": witness}))
+def record_json(record: Any) -> Json:
+    """Return the public fields of a record as JSON data."""
+    names, of_records = _public_fields(record.__class__)
+    json = {name: getattr(record, name) for name in names}
+    for name in of_records:
+        json[name] = record_json(json[name])
+    return json
 
 
-_reservation_json: Callable[[Reservation], Json] = _json_with_witness(Reservation, "reservation")
-session_json: Callable[[Session], Json] = _json_with_witness(Session, "session", "stop_pending")
-"""Return a charging session as JSON data."""
-spec_json: Callable[[PointSpec], Json] = compiled("spec", dict_display(json_items(PointSpec, "spec")))
-"""Return a point's description as JSON data."""
-terms_json: Callable[[Terms], dict[str, int]] = compiled("terms", dict_display(json_items(Terms, "terms")))
-"""Return terms as JSON data."""
+@cache
+def _public_fields(kind: type) -> tuple[list[str], list[str]]:
+    """Return their names, and the names of those that are records themselves."""
+    public = [member for member in members(kind) if member.layout.is_public]
+    return [member.name for member in public], [member.name for member in public if is_dataclass(member.type)]
+
+
+spec_json: Callable[[PointSpec], Json] = record_json
+terms_json: Callable[[Terms], dict[str, int]] = record_json
+
+
+def session_json(session: Session) -> Json:
+    """Return a charging session as JSON data."""
+    json = record_json(session)
+    json["stop_pending"] = session.stop_pending
+    json["witness"] = (session.epoch, session.seq)
+    return json
 
 
 def reservation_json(reservation: Reservation, point: Point | None = None) -> Json:
     """Return a reservation as JSON data. What it says about the time until the car is plugged in depends on the point."""
-    json = _reservation_json(reservation)
+    json = record_json(reservation)
+    json["witness"] = (reservation.epoch, reservation.seq)
     if point is None or reservation.status is not ReservationStatus.RESERVED:
         return json | _NOTHING_AHEAD
     json["no_show_ms"] = point.no_show_ms(reservation)

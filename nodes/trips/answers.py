@@ -1,7 +1,5 @@
 """JSON of trips, and responses to requests about them."""
 
-from collections.abc import Callable
-
 import orjson
 
 from nodes.domain.fields import members
@@ -10,34 +8,17 @@ from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.trip import CancelOutcome, HeldStop, Trip, TripStatus
 from nodes.responses.answer import Answer
 from nodes.responses.problems import TRIP_ABORTED, UNKNOWN_NODE, is_problem, problem
-from nodes.responses.record_json import Json, compiled, dict_display, json_bytes, json_items
+from nodes.responses.record_json import Json, json_bytes, record_json
 
 PENDING_RETRY_S = 1
 """``Retry-After`` of a trip without a decision."""
 _NOWHERE = ("owner-unreachable", "unknown-node")
 """Problems that an immediate retry would not solve."""
-
-
-_TRIP_ITEMS = {
-    **dict.fromkeys(("id", "status", "driver_id"), ""),  # the order of the members
-    "coordinator": "owner_of(trip.id)",
-    **json_items(Trip, "trip"),
-    "stops": "stops",
-}
-_trip_json: Callable[[Trip, list[Json]], Json] = compiled("trip, stops", dict_display(_TRIP_ITEMS), owner_of=owner_of)
 _RESERVED = [member.name for member in members(HeldStop) if member.name not in ("reservation_id", "witness")]
 """Fields of a stop that have the name of the reservation's."""
-_STOP_ITEMS = {name: f"stop.{name}" for name in _RESERVED} | {
-    "id": "stop.reservation_id",
-    "driver_id": "trip.driver_id",
-    "status": "status",
-    "trip_id": "trip.id",
-}
-STOP_MEMBERS = [member.name for member in members(Reservation) if member.name in _STOP_ITEMS]
+_STOP_NAMES = {"id", "driver_id", "status", "trip_id", *_RESERVED}
+STOP_MEMBERS = [member.name for member in members(Reservation) if member.name in _STOP_NAMES]
 """The JSON members of a reservation that a stop has as well."""
-_stop_json: Callable[[Trip, HeldStop, ReservationStatus], Json] = compiled(
-    "trip, stop, status", dict_display({name: _STOP_ITEMS[name] for name in STOP_MEMBERS} | {"witness": "stop.witness"})
-)
 
 
 def path_of(trip: Trip) -> str:
@@ -48,7 +29,14 @@ def path_of(trip: Trip) -> str:
 def trip_json(trip: Trip) -> Json:
     """Return a trip as JSON data. Its stops are as the decision left them; their points have the present state."""
     stops = [_stop_json(trip, stop, _stop_status(trip, at)) for at, stop in enumerate(trip.stops)]
-    return _trip_json(trip, stops)
+    first = {"id": trip.id, "status": trip.status, "driver_id": trip.driver_id, "coordinator": owner_of(trip.id)}
+    return first | record_json(trip) | {"stops": stops}
+
+
+def _stop_json(trip: Trip, stop: HeldStop, status: ReservationStatus) -> Json:
+    of_trip = {"id": stop.reservation_id, "driver_id": trip.driver_id, "status": status, "trip_id": trip.id}
+    values = record_json(stop) | of_trip
+    return {name: values[name] for name in STOP_MEMBERS} | {"witness": stop.witness}
 
 
 def trip_answer(trip: Trip, status: int = 200) -> Answer:
