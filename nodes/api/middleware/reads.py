@@ -1,9 +1,9 @@
 """Middleware for reads: answers HEAD like GET, without the body, and compresses large responses."""
 
 import asyncio
-import gzip
 from collections.abc import Awaitable
 
+from starlette.middleware.gzip import DEFAULT_EXCLUDED_CONTENT_TYPES, GZipMiddleware
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from nodes.util.http_headers import accepts_gzip
@@ -15,7 +15,8 @@ _THREAD_MIN_BYTES = 65_536
 """Larger bodies are compressed in a thread; smaller ones take less than the change of threads."""
 _LEVEL = 3
 """A list of 1,000 points shrinks from 580 to 24 kB within 1.5 ms; level 9 takes ten times as long for 20 kB."""
-_COMPRESSIBLE = (b"application/json", b"application/problem+json", b"text/")
+_NOT_COMPRESSED = (*DEFAULT_EXCLUDED_CONTENT_TYPES, "application/x-ndjson")
+"""Starlette's include event streams. An export is a stream, too, whose small parts would be compressed on the event loop."""
 
 
 class ReadRequests:
@@ -23,6 +24,9 @@ class ReadRequests:
 
     def __init__(self, app: ASGIApp) -> None:
         self._app = app
+        self._compressing = GZipMiddleware(
+            app, _COMPRESSED_MIN_BYTES, _LEVEL, _THREAD_MIN_BYTES, exclude_content_types=_NOT_COMPRESSED
+        )
 
     def __call__(self, scope: Scope, receive: Receive, send: Send) -> Awaitable[None]:
         """Serve a request."""
@@ -30,12 +34,11 @@ class ReadRequests:
         if method not in ("GET", "HEAD"):
             return self._app(scope, receive, send)
         accepted = b",".join(value for name, value in scope["headers"] if name == b"accept-encoding")
-        compresses = accepts_gzip(accepted.decode("latin-1"))
-        if method == "GET":
-            return self._app(scope, receive, _compressing(send) if compresses else send)
-        return self._answer_head(scope, receive, send, compresses=compresses)
+        # Starlette would also compress for ``gzip;q=0``, which refuses it.
+        app = self._compressing if accepts_gzip(accepted.decode("latin-1")) else self._app
+        return app(scope, receive, send) if method == "GET" else self._answer_head(app, scope, receive, send)
 
-    async def _answer_head(self, scope: Scope, receive: Receive, send: Send, *, compresses: bool) -> None:
+    async def _answer_head(self, app: ASGIApp, scope: Scope, receive: Receive, send: Send) -> None:
         """Serve the request as GET, up to the response's headers: the body may be an event stream, which never ends."""
         is_answered = asyncio.Event()
 
@@ -45,8 +48,7 @@ class ReadRequests:
                 await send({"type": "http.response.body"})
                 is_answered.set()
 
-        wanted = _compressing(send_headers) if compresses else send_headers
-        getting = asyncio.ensure_future(self._app({**scope, "method": "GET"}, receive, wanted))
+        getting = asyncio.ensure_future(app({**scope, "method": "GET"}, receive, send_headers))
         waiting = asyncio.ensure_future(is_answered.wait())
         try:
             await asyncio.wait((getting, waiting), return_when=asyncio.FIRST_COMPLETED)
@@ -55,45 +57,3 @@ class ReadRequests:
         finally:
             await end(waiting)
             await end(getting)
-
-
-def _compressing(send: Send) -> Send:
-    """Return a ``send`` that compresses the body if that is worth it."""
-    start: Message | None = None
-
-    async def send_compressed(message: Message) -> None:
-        nonlocal start
-        if message["type"] == "http.response.start" and _is_worth_it(message):
-            start = message  # its headers depend on the body
-            return
-        if start is not None:
-            head, start = start, None
-            if not message.get("more_body", False):
-                head, message = await _compressed(head, message["body"])
-            await send(head)
-        await send(message)
-
-    return send_compressed
-
-
-def _is_worth_it(start: Message) -> bool:
-    headers = dict(start["headers"])
-    return (
-        int(headers.get(b"content-length", 0)) >= _COMPRESSED_MIN_BYTES
-        and headers.get(b"content-type", b"").startswith(_COMPRESSIBLE)
-        and b"content-encoding" not in headers
-    )
-
-
-async def _compressed(start: Message, body: bytes) -> tuple[Message, Message]:
-    if len(body) < _THREAD_MIN_BYTES:
-        packed = gzip.compress(body, _LEVEL, mtime=0)
-    else:
-        packed = await asyncio.to_thread(gzip.compress, body, _LEVEL, mtime=0)
-    headers = [header for header in start["headers"] if header[0] != b"content-length"]
-    headers += [
-        (b"content-length", b"%d" % len(packed)),
-        (b"content-encoding", b"gzip"),
-        (b"vary", b"Accept-Encoding"),
-    ]
-    return {**start, "headers": headers}, {"type": "http.response.body", "body": packed}

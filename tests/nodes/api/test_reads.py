@@ -40,11 +40,22 @@ async def test_large_responses_are_compressed_for_those_who_accept_it(client: Cl
             sizes[accepted] = len(body)
             packed = response.headers.get("Content-Encoding") == "gzip"
             assert packed == (accepted == "gzip, br")
+            assert response.headers.get("Vary") == ("Accept-Encoding" if packed else None)
+            assert int(response.headers["Content-Length"]) == len(body)
             items = orjson.loads(gzip.decompress(body) if packed else body)["items"]
             assert len(items) == 20
     assert 5 * sizes["gzip, br"] < sizes["identity"]
     async with client.session.get(f"{client.url}/v1/points/server1.p00") as response:
         assert "Content-Encoding" not in response.headers, "one packet in any case"
+
+
+@pytest.mark.parametrize("path", ["/v1/events?after_ver=0", "/v1/export/all"])
+async def test_streams_are_neither_compressed_nor_held_back(client: Client, path: str) -> None:
+    await client.create()
+    asking = client.session.get(client.url + path, headers={"Accept-Encoding": "gzip"})
+    async with asyncio.timeout(20), asking as response:
+        assert "Content-Encoding" not in response.headers
+        assert await response.content.readuntil(b"server1.centro-01")
 
 
 async def test_a_known_response_is_not_sent_again(client: Client) -> None:
