@@ -20,11 +20,12 @@ from nodes.clients.errors import (
 )
 from nodes.clients.http_client import HttpClient
 from nodes.clients.objects import ApiObject, Json
+from nodes.util._backoff import backoff
 
 _SILENCE_S = 40.0
 """Read timeout: nodes send a comment every 15 s, so two in a row may be lost."""
-_PAUSE_FIRST_S, _PAUSE_MAX_S = 0.25, 5.0
-"""Pause before reconnecting; doubled each time."""
+_PAUSE_S = (0.25, 5.0)
+"""First and longest pause before reconnecting; doubled each time."""
 _LINE_BYTES_MAX = 1_048_576
 """An event is below 64 kB."""
 _POLL_INTERVAL_S = 10.0
@@ -80,23 +81,24 @@ class EventStream:
 
         After an interruption, the same node resumes where it stopped (``Last-Event-ID``); another node cannot.
         """
-        pause_s = _PAUSE_FIRST_S
+        pauses = 0
         failure: ClientError = Unreachable("no node was tried yet")
         while True:
             for url in self._urls_in_order():
                 try:
                     async with aclosing(self._read_from(url)) as items:
                         async for item in items:
-                            pause_s = _PAUSE_FIRST_S
+                            pauses = 0
                             yield item
                     failure = Unreachable(f"{url}: the stream has ended")
                 except NotAllowed:
                     raise
                 except (Problem, InvalidResponse, Unreachable) as error:
                     failure = error
+            pause_s = backoff(*_PAUSE_S, pauses)
             yield Disconnected(failure, pause_s)
             await asyncio.sleep(pause_s)
-            pause_s = min(2 * pause_s, _PAUSE_MAX_S)
+            pauses += 1
 
     def _urls_in_order(self) -> list[str]:
         """Return the nodes' addresses, beginning with the one that can resume."""

@@ -24,6 +24,7 @@ from nodes.clients.errors import (
     Unreachable,
     problem_from,
 )
+from nodes.util._backoff import backoff
 from nodes.version import VERSION
 
 Query = Mapping[str, str | int | float | bool | None]
@@ -153,7 +154,6 @@ class HttpClient:
         request = _Request(method, path + _query_text(query), body, key, version)
         loop = asyncio.get_running_loop()
         deadline_s = loop.time() + self.retry_policy.deadline_s
-        pause_s = self.retry_policy.pause_first_s
         attempts = 0
         can_change = method != "GET"
         is_unknown = False  # whether an attempt may have changed something without a response that says so
@@ -183,8 +183,8 @@ class HttpClient:
             attempts += 1
             self._current = (self._current + 1) % len(self.urls)
             if attempts % len(self.urls) == 0:
-                wait_s = max(retry_after_s, pause_s)
-                pause_s = min(2 * pause_s, self.retry_policy.pause_max_s)
+                policy, rounds = self.retry_policy, attempts // len(self.urls)
+                wait_s = max(retry_after_s, backoff(policy.pause_first_s, policy.pause_max_s, rounds - 1))
                 if loop.time() + wait_s >= deadline_s:
                     raise _with_outcome(failure, key, is_unknown=is_unknown) from None
                 await asyncio.sleep(wait_s)

@@ -12,6 +12,7 @@ from nodes.ocpp.registry import StationRegistry
 from nodes.ports import Clock
 from nodes.requests.request import Ask, Request
 from nodes.responses.answer import Answer
+from nodes.util._backoff import backoff
 
 _FAULT = "station: "
 """Begins the description of a fault that a station reported, and takes back."""
@@ -20,7 +21,7 @@ _END_TRIES = 20
 """About a minute, while point or node are busy. A station that hangs up after its stop doesn't repeat it."""
 _BUSY = (b"node-busy", b"deadline-passed")
 """The problems with status 503 that pass."""
-_PAUSE_S = 0.2
+_PAUSE_S = (0.2, 3.2)
 IN_USE = ("Charging", "SuspendedEV", "SuspendedEVSE", "Occupied")
 """States of a connector that may have a transaction."""
 CHARGING = ("Charging", "SuspendedEV", "SuspendedEVSE")
@@ -171,7 +172,7 @@ class Connectors:
             )
             if not is_busy and (answer.status != 503 or attempt >= _TRIES):
                 break
-            await self._clock.sleep_s(_PAUSE_S * 2 ** min(attempt, _TRIES - 1))
+            await self._clock.sleep_s(backoff(*_PAUSE_S, attempt))
             answer = await self._ask(Request(point_id, command))
         if answer.status >= 400:
             raise TryLater(answer.body.decode())

@@ -39,6 +39,7 @@ from nodes.trips.answers import aborted_answer, is_final, refused_answer, slug_o
 from nodes.trips.preparation import Candidates, Failure, Preparation
 from nodes.trips.timing import Part, TripTiming
 from nodes.trips.trip_store import ActiveTrip, Outcome, TripStore
+from nodes.util._backoff import backoff
 from nodes.util.logs import note_trip
 from nodes.util.tasks import end
 
@@ -68,16 +69,14 @@ class DecisionDelivery:
             return await self._send(request, tries)
 
     async def _send(self, request: Request, tries: int | None) -> Answer | None:
-        pause_ms, longest_ms = self._limits.trip_retry_ms
         jitter = 1 + crc32(f"{request.point_id} {request.key}".encode()) % 256 / 1024
         tried = 0
         while tries is None or tried < tries:
             answer = await self._ask(replace(request, timeout_ms=_ANSWER_MS))
             if is_final(answer) and not is_refusal(answer, ReservationPending):
                 return answer
+            await self._clock.sleep_s(backoff(*self._limits.trip_retry_ms, tried) * jitter / 1000)
             tried += 1
-            await self._clock.sleep_s(pause_ms * jitter / 1000)
-            pause_ms = min(2 * pause_ms, longest_ms)
         return None
 
 

@@ -22,6 +22,7 @@ from nodes.domain.trip_stop_rules import TRIP_ABORTED
 from nodes.errors import StoreFailed
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.request import Ask, ReadDecision, ReadStop, Request
+from nodes.util._backoff import backoff
 from nodes.util.tasks import end
 
 _ANSWER_MS = 2_000
@@ -119,7 +120,7 @@ class InDoubtStops:
             return
         _, tried = self._due[reservation_id]
         first_ms, longest_ms = self._limits.in_doubt_after_ms, self._limits.trip_retry_ms[1]
-        pause_ms = min(first_ms * 2 ** min(tried, 10), longest_ms) * (1 + crc32(reservation_id.encode()) % 256 / 1024)
+        pause_ms = backoff(first_ms, longest_ms, tried) * (1 + crc32(reservation_id.encode()) % 256 / 1024)
         self._due[reservation_id] = (self._clock.monotonic_s() + pause_ms / 1000, tried + 1)
         command = await self._decision(stop)
         if command is not None:

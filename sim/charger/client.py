@@ -22,6 +22,7 @@ from websockets.exceptions import (
 from websockets.typing import Subprotocol
 
 from nodes._redaction import redacted_url
+from nodes.util._backoff import backoff
 from sim.charger.station import ABNORMAL_CLOSURE, Station
 from sim.errors import LaboratoryError
 
@@ -94,7 +95,7 @@ class Client:
                 await self._serve(socket)
             # a connection that the central system closes at once is a failure, too
             failures = 0 if socket is not None and time.monotonic() - connected_s > _STABLE_S else failures + 1
-            socket = await self._wait_and_connect(min(_WAIT_MAX_S, 2.0 ** min(failures, 10)))
+            socket = await self._wait_and_connect(backoff(1.0, _WAIT_MAX_S, failures))
 
     async def _wait_and_connect(self, pause_s: float) -> ClientConnection | None:
         """Connect after a pause, when the station wants it. None: it has failed."""

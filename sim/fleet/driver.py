@@ -2,6 +2,7 @@
 
 from collections.abc import Generator
 from functools import cached_property
+from math import inf
 from operator import itemgetter
 from random import Random
 from typing import Any
@@ -9,6 +10,7 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.requests.request import Request
+from nodes.util._backoff import backoff
 from sim.fleet._giving_up import reason_to_give_up
 from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
 from sim.fleet.plan import Plan
@@ -95,7 +97,7 @@ class Driver:
                 return outcome
             if attempt == client.scenario.client.retries_max:
                 return outcome
-            pause_s = max(outcome.retry_after_s, _RETRY_S * 2**attempt * (0.5 + self.rng.random()))
+            pause_s = max(outcome.retry_after_s, backoff(_RETRY_S, inf, attempt) * (0.5 + self.rng.random()))
             yield client.environment.timeout(pause_s * client.scale)
             attempt += 1
 

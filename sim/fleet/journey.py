@@ -12,6 +12,7 @@ from simpy.events import Event
 from nodes.domain.commands import Cancel
 from nodes.domain.ids import owner_of
 from nodes.requests.request import CancelTrip, Nearby, PlanTrip, ReadTrip, Request, StopWish, coordinator_of
+from nodes.util._backoff import backoff
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.driver import Driver
 from sim.fleet.generated_points import place_in
@@ -156,11 +157,10 @@ class Journey:
 
     def _poll_decision(self, trip_id: str) -> Generator[Event, Any, RequestOutcome]:
         """Poll a trip until it is decided, ``_POLLS_MAX`` times at most."""
-        driver, pause_s = self._driver, _POLL_S[0]
+        driver = self._driver
         outcome = RequestOutcome("info", error="not-decided")
-        for _ in range(_POLLS_MAX):
-            yield driver.client.environment.timeout(pause_s * driver.client.scale)
-            pause_s = min(2 * pause_s, _POLL_S[1])
+        for polls in range(_POLLS_MAX):
+            yield driver.client.environment.timeout(backoff(*_POLL_S, polls) * driver.client.scale)
             outcome = yield from driver.request(
                 "read", Request(trip_id, ReadTrip(trip_id, driver.id)), {"what": "trip"}
             )

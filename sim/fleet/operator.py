@@ -11,6 +11,7 @@ from simpy.events import Event
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
+from nodes.util._backoff import backoff
 from sim.fleet.background_client import BackgroundClient
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.outages import Outage
@@ -97,7 +98,7 @@ class Operator(BackgroundClient):
         self, point_id: str, action: ChangePoint | ReportFault | ClearFault, value: Json
     ) -> Generator[Event, Any, None]:
         """Repeat a request, with one key and through one node after the other, until it is decided or time runs out."""
-        client, rng, pause_s = self._client, self._rng, _PAUSE_S[0]
+        client, rng, pauses = self._client, self._rng, 0
         self._serial += 1
         request = Request(point_id, action, f"{client.run_id}-operator-{self._serial}")
         given_up_s = max(self._until_s, client.environment.now) + _GIVE_UP_S
@@ -106,8 +107,8 @@ class Operator(BackgroundClient):
             outcome: RequestOutcome = yield client.request(self._identities.new(), "operate", node_id, request, value)
             if not outcome.may_be_retried:
                 return
-            yield client.environment.timeout(max(outcome.retry_after_s, pause_s) * client.scale)
-            pause_s = min(2 * pause_s, _PAUSE_S[1])
+            yield client.environment.timeout(max(outcome.retry_after_s, backoff(*_PAUSE_S, pauses)) * client.scale)
+            pauses += 1
 
 
 _VIEWS_PROCESS = -1_000_000

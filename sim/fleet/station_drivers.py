@@ -7,6 +7,7 @@ from random import Random
 
 from nodes.domain.commands import Cancel, PlugIn, Reserve, Stop
 from nodes.requests.request import Request
+from nodes.util._backoff import backoff
 from sim.charger.connector import Connector
 from sim.charger.energy import MJ_PER_WH, Vehicle
 from sim.charger.station import Station
@@ -209,18 +210,17 @@ class StationDrivers:
         self, connector: Connector, f: str, action: Reserve | Cancel | PlugIn | Stop, value: Json
     ) -> RequestOutcome:
         """Send a request, through one node after the other until it is decided."""
-        client, pause_s = self._client, _REQUEST_PAUSE_S[0]
+        client = self._client
         self._serial += 1
         point_id = self._place.points[connector.id - 1].id
         request = Request(point_id, action, f"{client.run_id}-{self._place.id}-{self._serial}")
         outcome = RequestOutcome("fail", error="unreachable")
-        for _ in range(_REQUEST_TRIES):
+        for attempt in range(_REQUEST_TRIES):
             node_id = self._rng.choice(client.city.node_ids)
             outcome = await client.send(self._identities.new(), f, node_id, request, value)
             if not outcome.may_be_retried:
                 break
-            await asyncio.sleep(max(outcome.retry_after_s, pause_s))
-            pause_s = min(2 * pause_s, _REQUEST_PAUSE_S[1])
+            await asyncio.sleep(max(outcome.retry_after_s, backoff(*_REQUEST_PAUSE_S, attempt)))
         return outcome
 
     async def _pause(self, duration_s: float) -> None:

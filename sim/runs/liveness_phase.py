@@ -12,6 +12,7 @@ from typing import Any
 from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
+from nodes.util._backoff import backoff
 from sim.fleet.client import LONG_TIMEOUT_MS, FleetClient, Identity, SingleUseIdentities, UnknownOutcome
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
@@ -81,14 +82,13 @@ class LivenessPhase:
         self, f: str, nodes: list[str], request: Request, value: Json, unknown: UnknownOutcome | None = None
     ) -> RequestOutcome:
         """Send a request to one node after the other until it is decided, ``TRIES`` times at most."""
-        pause_s, outcome = _PAUSE_S[0], RequestOutcome("fail", error="unreachable")
+        outcome = RequestOutcome("fail", error="unreachable")
         for number in range(TRIES):
             caller, node_id = self._new_identity(unknown), nodes[number % len(nodes)]
             outcome = await self._client.send(caller, f, node_id, request, value, LONG_TIMEOUT_MS)
             if not outcome.may_be_retried:
                 break
-            await asyncio.sleep(max(min(outcome.retry_after_s, _RETRY_AFTER_S_MAX), pause_s))
-            pause_s = min(2 * pause_s, _PAUSE_S[1])
+            await asyncio.sleep(max(min(outcome.retry_after_s, _RETRY_AFTER_S_MAX), backoff(*_PAUSE_S, number)))
         return outcome
 
     async def _run_limited(self, steps: list[Coroutine[Any, Any, Any]]) -> None:

@@ -24,6 +24,7 @@ from nodes.ports import Clock, Peers, Timer
 from nodes.requests.request import ReadJournal, ReadSnapshot, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, is_problem
+from nodes.util._backoff import backoff
 from nodes.util.tasks import end
 
 _HEAD = 2**53 - 1
@@ -79,8 +80,8 @@ class AntiEntropy:
     def _later(self, node_id: str) -> None:
         """Ask a round from now, or later if the node did not respond before."""
         limits, failed = self._limits, self._failed.get(node_id, 0)
-        delay_ms = limits.anti_entropy_ms * 2 ** min(failed, 20) * _spread(self._node_id, node_id)
-        delay_ms = min(delay_ms, max(limits.anti_entropy_retry_ms_max, limits.anti_entropy_ms))
+        first_ms = limits.anti_entropy_ms * _spread(self._node_id, node_id)
+        delay_ms = backoff(first_ms, max(limits.anti_entropy_retry_ms_max, limits.anti_entropy_ms), failed)
         self._timers[node_id] = self._clock.call_later_s(delay_ms / 1000, lambda: self._ring(node_id))
 
     def _ring(self, node_id: str) -> None:

@@ -10,6 +10,7 @@ from nodes.errors import PeerTimeout, PeerUnreachable
 from nodes.ports import Clock, Peers
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
+from nodes.util._backoff import backoff
 
 
 class BreakerState(StrEnum):
@@ -50,7 +51,7 @@ class Breaker:
     """Number of results so far, by which results of requests from before the last one are recognized."""
     _failures: int = 0
     """Consecutive failures since the last response."""
-    _last_pause_s: float = 0.0
+    _pauses: int = 0
     _try_at_s: float | None = None
     """End of the pause; None: closed."""
     _is_tried: bool = False
@@ -78,7 +79,7 @@ class Breaker:
     def answered(self) -> None:
         """Note a response to any request: the peer is up."""
         self._turn += 1
-        self._failures, self._last_pause_s = 0, 0.0
+        self._failures, self._pauses = 0, 0
         self._try_at_s, self._is_tried = None, False
 
     def retry_now(self) -> None:
@@ -101,8 +102,8 @@ class Breaker:
 
     def _open(self, now_s: float) -> None:
         self._turn += 1
-        self._last_pause_s = min(2 * self._last_pause_s or self.pause_s, self.pause_s_max)
-        self._try_at_s = now_s + self._last_pause_s
+        self._try_at_s = now_s + backoff(self.pause_s, self.pause_s_max, self._pauses)
+        self._pauses += 1
         self._is_tried = False
         self.opened += 1
 

@@ -13,6 +13,7 @@ from typing import TypeVarTuple, Unpack
 from nodes.config import Limits
 from nodes.errors import BusError
 from nodes.ports import BusListener, Clock, Message, Rng
+from nodes.util._backoff import backoff
 from nodes.util.tasks import end
 from sim.scenario.quantities import BROKER
 from sim.worlds.virtual.connections import Stream
@@ -22,7 +23,7 @@ Ts = TypeVarTuple("Ts")
 
 KEEPALIVE_S = 15.0
 """Silence after which either side closes the connection: 1.5 times the keep-alive of ``nodes.cluster.gossip.mqtt``,
-as MQTT defines."""
+as MQTT defines. A real node leaves a silent broker sooner, after one keep-alive."""
 _RECENT_MAX = 256
 """Recent messages that the fault ``gossip_repeat`` can publish again."""
 
@@ -316,7 +317,7 @@ class VirtualBus:
 
     async def _run(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         first_ms, longest_ms = self._limits.broker_retry_ms
-        pause_ms, loop = first_ms, asyncio.get_running_loop()
+        pauses, loop = 0, asyncio.get_running_loop()
         while True:
             started_s, closed = loop.time(), self._new_future()
             session = await self._connect(listener, subscriptions, closed)
@@ -335,9 +336,9 @@ class VirtualBus:
                 self._close_session(session)
                 listener.on_disconnected()
             if session is not None and (loop.time() - started_s) * 1000 > longest_ms:
-                pause_ms = first_ms
-            await self._clock.sleep_s(pause_ms * (0.5 + self._rng.random()) / 1000)
-            pause_ms = min(2 * pause_ms, longest_ms)
+                pauses = 0
+            await self._clock.sleep_s(backoff(first_ms, longest_ms, pauses) * (0.5 + self._rng.random()) / 1000)
+            pauses += 1
 
     async def _connect(
         self, listener: BusListener, subscriptions: Sequence[str], closed: "asyncio.Future[bool]"

@@ -7,6 +7,7 @@ from typing import Any
 
 from nodes.errors import NodeBusy
 from nodes.ocpp.connection import Connection
+from nodes.util._backoff import backoff
 from sim.charger.station import ABNORMAL_CLOSURE, Station
 from sim.scenario.quantities import VEHICLES
 from sim.worlds.virtual.connections import Stream
@@ -43,10 +44,10 @@ class StationConnections:
 
     async def keep_connected(self, station: Station, node_id: str, rng: Random) -> None:
         """Connect a station whenever it wants to be, after ever longer pauses while that fails."""
-        loop, pause_s = self._network.loop, _RETRY_S[0]
+        loop, failures = self._network.loop, 0
         while True:
             await station.until(lambda: station.wants_connection)
-            await asyncio.sleep(rng.uniform(0.5, 1) * pause_s)
+            await asyncio.sleep(rng.uniform(0.5, 1) * backoff(*_RETRY_S, failures))
             began_s = loop.time()
             if station.wants_connection:
                 connection = StationConnection(
@@ -56,7 +57,7 @@ class StationConnections:
                 self._open[connection] = None
                 await connection.run()
             is_stable = loop.time() - began_s > _CONNECT_S + _STABLE_S
-            pause_s = _RETRY_S[0] if is_stable else min(2 * pause_s, _RETRY_S[1])
+            failures = 0 if is_stable else failures + 1
 
     def working(self, station: Station) -> "StationConnection | None":
         """Return a station's connection, if the station and its node can talk over it now."""
