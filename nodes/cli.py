@@ -77,7 +77,8 @@ def node(
         str | None,
         typer.Option(
             envvar="RECARGA_BROKER",
-            help="MQTT broker, such as mqtt://host:port or mqtts://user@host:port. Without it, there is no gossip.",
+            help="MQTT broker: mqtt://host:port, mqtts://user@host:port, or ws:// and wss:// with a path. "
+            "Without it, there is no gossip.",
         ),
     ] = None,
     broker_password_file: Annotated[

@@ -47,7 +47,7 @@ def _elsewhere(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize(
     "command",
     [
-        [*NODE, "--broker", "wss://me:{}@127.0.0.1/mqtt"],
+        [*NODE, "--broker", "wss://me:{}@127.0.0.1:x/mqtt"],
         [*NODE, "--json", "--broker", "mqtt://me:{}@127.0.0.1:x"],
         [*NODE, "--broker", "me:{}@127.0.0.1"],
         [*NODE, "--broker", "mqtt://127.0.0.1/a?password={}"],

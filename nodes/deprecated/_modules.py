@@ -102,6 +102,7 @@ _MOVED: dict[str, str] = {
     "nodes.cluster.peers.in_flight_limit": "nodes.peers.under_way",
     "nodes.config": "nodes.documents.expectations",
     "nodes.deprecated.import_hook": "nodes.deprecated_names",
+    "nodes.deprecated.mqtt_connection": "nodes.cluster.gossip.mqtt_connection",
     "nodes.documents.parsing": "nodes.documents.positions nodes.documents.tree",
     "nodes.documents.problems": "nodes.documents.wording",
     "nodes.documents.validation": "nodes.documents.findings nodes.documents.model_paths",

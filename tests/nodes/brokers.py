@@ -10,7 +10,15 @@ from pathlib import Path
 
 import pytest
 
+from nodes.auth.dev_ca import dev_ca
 from sim.worlds.process import free_port
+
+_URLS = {
+    "mosquitto": "mqtt://127.0.0.1:{}",
+    "mqtts": "mqtts://localhost:{}",
+    "ws": "ws://127.0.0.1:{}/mqtt",
+    "wss": "wss://localhost:{}/mqtt",
+}
 
 
 class TestBroker:
@@ -18,14 +26,11 @@ class TestBroker:
 
     __test__ = False
 
-    def __init__(self, command: list[str], port: int) -> None:
+    def __init__(self, command: list[str], port: int, url: str = "mqtt://127.0.0.1:{}") -> None:
         self.port = port
+        self.url = url.format(port)
         self._command = command
         self._process: asyncio.subprocess.Process | None = None
-
-    @property
-    def url(self) -> str:
-        return f"mqtt://127.0.0.1:{self.port}"
 
     async def start(self) -> None:
         null, pipe = asyncio.subprocess.DEVNULL, asyncio.subprocess.PIPE
@@ -61,8 +66,11 @@ class TestBroker:
             os.kill(self._process.pid, number)
 
 
-def new_broker(kind: str, folder: Path) -> TestBroker:
-    """Return a broker of that kind, not started; skips the test where it is not installed."""
+def new_broker(kind: str, folder: Path, monkeypatch: pytest.MonkeyPatch | None = None) -> TestBroker:
+    """Return a broker of that kind, not started; skips the test where it is not installed.
+
+    ``mqtts``, ``ws`` and ``wss`` are Mosquitto with such a listener. With ``monkeypatch``, its certificate is trusted.
+    """
     port = free_port()
     if kind == "embedded":
         return TestBroker([sys.executable, "-m", "nodes", "broker", "--port", str(port), "--stop-with-parent"], port)
@@ -70,5 +78,13 @@ def new_broker(kind: str, folder: Path) -> TestBroker:
     if program is None:
         pytest.skip("mosquitto is not installed")
     config = folder / "mosquitto.conf"
-    config.write_text(f"listener {port} 127.0.0.1\nallow_anonymous true\nset_tcp_nodelay true\nuser root\n")
-    return TestBroker([program, "-c", str(config)], port)
+    lines = [f"listener {port} 127.0.0.1", "allow_anonymous true", "set_tcp_nodelay true", "user root"]
+    if kind in ("mqtts", "wss"):
+        dev_ca(folder, ["broker"])
+        lines += [f"certfile {folder}/broker/cert.pem", f"keyfile {folder}/broker/key.pem"]
+        if monkeypatch is not None:
+            monkeypatch.setenv("SSL_CERT_FILE", f"{folder}/ca/ca.pem")
+    if kind in ("ws", "wss"):  # Mosquitto 2.0.11 doesn't start with WebSocket listeners alone
+        lines += ["protocol websockets", "socket_domain ipv4", f"listener {free_port()} 127.0.0.1"]
+    config.write_text("\n".join([*lines, ""]))
+    return TestBroker([program, "-c", str(config)], port, _URLS[kind])

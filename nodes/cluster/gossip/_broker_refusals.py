@@ -1,4 +1,4 @@
-"""Keeps track of what a broker refuses, for any MQTT client, and logs it once."""
+"""Keeps track of what a broker refuses, and logs it once."""
 
 import logging
 import re
@@ -86,7 +86,7 @@ class RefusalTracker:
         self.refusal = BrokerRefusal(what, detail)
         if self.refusal != self._logged:
             self._logged = self.refusal
-            _log.warning("broker %s refuses the %s (%s): %s", self._broker, what, detail, _ADVICE[what])
+            _log.error("broker %s refuses the %s (%s): %s", self._broker, what, detail, _ADVICE[what])
 
     def _clear(self) -> None:
         if self._logged is not None:

@@ -1,56 +1,65 @@
-"""The ``Bus`` port over MQTT 3.1.1, with reconnects."""
+"""The ``Bus`` port over MQTT 3.1.1 (aiomqtt), with reconnects."""
 
 import asyncio
 import ssl
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from urllib.parse import unquote, urlsplit
+from urllib.parse import quote, unquote, urlsplit
+
+from aiomqtt import MqttError, Will
 
 from nodes._redaction import redacted_url
+from nodes.cluster.gossip._broker_connection import BrokerConnection, LoginRefused
 from nodes.cluster.gossip._broker_refusals import RefusalTracker
-from nodes.cluster.gossip.mqtt_connection import LoginRefused, MqttConnection, MqttError
 from nodes.config import Limits
 from nodes.errors import BusError, ConfigError
 from nodes.ports import BrokerRefusal, BusListener, Clock, Message, Rng
+from nodes.util._backoff import backoff
 from nodes.util.tasks import end
 
-_PORTS = {"mqtt": 1883, "mqtts": 8883}
+_PORTS = {"mqtt": 1883, "mqtts": 8883, "ws": 80, "wss": 443}
 """Default port by URL scheme (IANA)."""
 _KEEPALIVE_S = 10
-"""MQTT keep-alive: a broker that is silent for one and a half of these counts as gone."""
-_CLOSE_S = 1.0
-"""Time for the last packets to leave when a connection is closed."""
+"""MQTT keep-alive. A broker that is silent for that long counts as gone; a node, after one and a half times that."""
 
 
 @dataclass(frozen=True, slots=True)
 class BrokerAddress:
-    """The address of a broker: ``mqtt://[user[:password]@]host[:port]``, or ``mqtts://`` for TLS."""
+    """The address of a broker: ``mqtt://[user[:password]@]host[:port]``, or ``mqtts://`` for TLS.
+
+    ``ws://`` and ``wss://`` are the same over WebSocket, and may have a path.
+    """
 
     host: str
     port: int = 1883
     username: str | None = None
     password: str | None = field(default=None, repr=False)
     is_tls: bool = False
+    websocket_path: str | None = field(default=None, repr=False)
+    """With its query, which may hold a secret. None: no WebSocket."""
 
     @classmethod
     def parse(cls, url: str) -> "BrokerAddress":
         """Parse a broker's URL. Raises ``ConfigError``."""
         hint = "; write / ? # [ ] and % in a password as %2F %3F %23 %5B %5D and %25" if "@" in url else ""
-        invalid = ConfigError(
-            f"broker: expected mqtt://host:port or mqtts://host:port, got {redacted_url(url)!r}{hint}"
-        )
+        expected = "mqtt://host:port, mqtts://host:port, ws://host:port/path or wss://host:port/path"
+        invalid = ConfigError(f"broker: expected {expected}, got {redacted_url(url)!r}{hint}")
         try:
             parts = urlsplit(url)
             port = parts.port or _PORTS.get(parts.scheme, 0)
         except ValueError:
             raise invalid from None  # its text may quote the password
-        is_cut = "@" in parts.query + parts.fragment  # by a ? or # in the password
-        if parts.scheme not in _PORTS or not parts.hostname or parts.path not in ("", "/") or is_cut:
+        is_websocket = parts.scheme in ("ws", "wss")
+        is_cut = "@" in parts.path + parts.query + parts.fragment  # by a /, ? or # in the password
+        has_wrong_path = not is_websocket and parts.path not in ("", "/")
+        if parts.scheme not in _PORTS or not parts.hostname or has_wrong_path or is_cut:
             raise invalid
         username = None if parts.username is None else unquote(parts.username)
         password = None if parts.password is None else unquote(parts.password)
-        return cls(parts.hostname, port, username, password, is_tls=parts.scheme == "mqtts")
+        target = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+        path = quote(target, safe="/?%:!$&'()*+,;=") if is_websocket else None
+        return cls(parts.hostname, port, username, password, parts.scheme in ("mqtts", "wss"), path)
 
     def with_password_of(self, file: Path) -> "BrokerAddress":
         """Return the address with the password from a file. Raises ``ConfigError``."""
@@ -71,7 +80,7 @@ class MqttBus:
         self._clock = clock
         self._rng = rng
         self._limits = limits
-        self._connection: MqttConnection | None = None
+        self._connection: BrokerConnection | None = None
         self._task: asyncio.Task[None] | None = None
         self._refusals = RefusalTracker(f"{address.host}:{address.port}")
 
@@ -107,22 +116,22 @@ class MqttBus:
 
     async def _run(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         first_ms, longest_ms = self._limits.broker_retry_ms
-        pause_ms, loop = first_ms, asyncio.get_running_loop()
+        pauses, loop = 0, asyncio.get_running_loop()
         while True:
             before, started_s = self.connects, loop.time()
             try:
                 await self._serve(listener, subscriptions)
             except LoginRefused as error:
-                self._refusals.on_login_refused(error.reason)
+                self._refusals.on_login_refused(str(error))
             except (MqttError, OSError) as error:  # also TimeoutError and those of TLS
-                has_failed_long = pause_ms == longest_ms and self.connects == before
+                has_failed_long = backoff(first_ms, longest_ms, pauses) == longest_ms and self.connects == before
                 is_lasting = has_failed_long or isinstance(error, ssl.SSLCertVerificationError)
                 self._refusals.on_failed(str(error) or "it does not respond", is_lasting=is_lasting)
             # Two nodes with one id would else end each other's connections all the time
             if self.connects > before and (loop.time() - started_s) * 1000 > longest_ms:
-                pause_ms = first_ms
-            await self._clock.sleep_s(pause_ms * (0.5 + self._rng.random()) / 1000)
-            pause_ms = min(2 * pause_ms, longest_ms)
+                pauses = 0
+            await self._clock.sleep_s(backoff(first_ms, longest_ms, pauses) * (0.5 + self._rng.random()) / 1000)
+            pauses += 1
 
     async def _serve(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         """Connect and deliver messages until the connection ends. Raises ``MqttError`` or ``OSError`` then."""
@@ -132,13 +141,11 @@ class MqttBus:
             listener.on_message(message)
 
         early: list[Message] = []
-        will = listener.will()
-        async with asyncio.timeout(self._limits.broker_timeout_s):
-            connection = await self._connect(early.append)
+        connection = self._new_connection(listener.will(), early.append)
         try:
             async with asyncio.timeout(self._limits.broker_timeout_s):
-                address = self._address
-                await connection.open(self._client_id, will, _KEEPALIVE_S, address.username, address.password)
+                await connection.open(self._address.host, self._address.port)
+            async with asyncio.timeout(self._limits.broker_timeout_s):
                 refused = await connection.subscribe(subscriptions)
             self._refusals.on_subscribed(refused)
             self.connects += 1
@@ -153,39 +160,42 @@ class MqttBus:
                 self._connection = None
                 listener.on_disconnected()
         finally:
-            connection.close()
-            try:
-                await asyncio.wait([connection.ended], timeout=_CLOSE_S)
-            finally:
-                connection.abort()
+            await connection.close()
 
-    async def _connect(self, on_message: Callable[[Message], None]) -> MqttConnection:
+    def _new_connection(self, will: Message, on_message: Callable[[Message], None]) -> BrokerConnection:
         address = self._address
-        _, connection = await asyncio.get_running_loop().create_connection(
-            lambda: MqttConnection(on_message, self._limits.gossip_bytes_max),
-            address.host,
-            address.port,
+        return BrokerConnection(
+            on_message,
+            self._limits,
+            hostname=address.host,
+            port=address.port,
+            username=address.username,
+            password=address.password,
+            identifier=self._client_id,
+            will=Will(will.topic, will.payload, qos=1, retain=will.retain),
+            clean_session=True,
+            keepalive=_KEEPALIVE_S,
+            transport="tcp" if address.websocket_path is None else "websockets",
+            websocket_path=address.websocket_path,
             # OpenSSL's default authorities: the system's, or those of SSL_CERT_FILE
-            ssl=ssl.create_default_context() if address.is_tls else None,
+            tls_context=ssl.create_default_context() if address.is_tls else None,
         )
-        return connection
 
-    async def _keep_alive(self, connection: MqttConnection, refused: Sequence[str]) -> None:
-        """Ping the broker until the connection ends, or the broker has been silent for too long. Raises ``MqttError`` then.
+    async def _keep_alive(self, connection: BrokerConnection, refused: Sequence[str]) -> None:
+        """Ping the broker until the connection ends. Raises ``MqttError`` then.
 
-        What it has refused is tried again with each ping. The connection stays meanwhile, for what it allows.
+        paho's own pings come so late that a pause of the node of four seconds would cost the connection. What the broker
+        has refused is tried again with each ping. The connection stays meanwhile, for what it allows.
         """
         loop = asyncio.get_running_loop()
-        while loop.time() - connection.heard_s < 1.5 * _KEEPALIVE_S:
+        while True:
             connection.ping()
             await asyncio.wait([connection.ended], timeout=_KEEPALIVE_S / 2)
             if connection.ended.done():
-                raise MqttError("the connection has ended")
+                raise MqttError(connection.ended.result())
             async with asyncio.timeout(self._limits.broker_timeout_s):
                 if refused:
                     refused = await connection.subscribe(refused)
                     self._refusals.on_subscribed(refused)
                 elif (probe := self._refusals.check_echo(loop.time())) is not None:
                     await connection.publish([probe])
-        connection.abort()
-        raise MqttError("the broker does not respond")

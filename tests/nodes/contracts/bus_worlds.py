@@ -8,8 +8,8 @@ from typing import Any, Self
 import pytest
 
 from nodes.cluster.gossip import mqtt
+from nodes.cluster.gossip._broker_connection import BrokerConnection
 from nodes.cluster.gossip.mqtt import BrokerAddress, MqttBus
-from nodes.cluster.gossip.mqtt_connection import MqttConnection
 from nodes.config import Limits
 from nodes.ports import Bus, Message
 from nodes.util.clocks import LiveClock
@@ -61,6 +61,8 @@ class Listener:
 class BusWorld(World, ABC):
     """A broker that can be killed, hung and started again, and buses that are stopped when the test ends."""
 
+    long_payload_bytes = 10_000
+
     def __init__(self) -> None:
         self._made: list[Bus] = []
 
@@ -108,6 +110,8 @@ class LiveBusWorld(BusWorld):
     def __init__(self, broker: TestBroker) -> None:
         super().__init__()
         self._broker = broker
+        if broker.url.startswith("ws"):
+            self.long_payload_bytes = 3_000  # Mosquitto 2.0.11 pauses for 100 ms after each 4 kB of a longer message
 
     def make(self, name: str, limits: Limits) -> Bus:
         address = BrokerAddress.parse(self._broker.url)
@@ -129,7 +133,7 @@ class LiveBusWorld(BusWorld):
         _connection(bus).abort()
 
     def silence(self, bus: MqttBus, name: str) -> None:
-        _connection(bus).ping = lambda: None  # type: ignore[method-assign]
+        _connection(bus)._paho._send_pingreq = lambda: None  # type: ignore[method-assign]
 
     def be_impatient(self, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(mqtt, "_KEEPALIVE_S", 2)
@@ -174,7 +178,7 @@ class VirtualBusWorld(InVirtualTime, BusWorld):
         monkeypatch.setattr(virtual_broker, "KEEPALIVE_S", 3.0)
 
 
-def _connection(bus: MqttBus) -> MqttConnection:
+def _connection(bus: MqttBus) -> BrokerConnection:
     connection = bus._connection
     assert connection is not None
     return connection

@@ -1,4 +1,4 @@
-"""What every ``Bus`` promises: over the embedded broker, over Mosquitto, and over the simulated one."""
+"""What every ``Bus`` promises: over the embedded broker, over Mosquitto by each URL scheme, and over the simulated one."""
 
 import asyncio
 from dataclasses import replace
@@ -16,9 +16,18 @@ from tests.nodes.contracts.playing import played, until
 TOPIC = "pontos/server1.a/disponibilidade"
 
 
-@pytest.fixture(params=["embedded", "mosquitto", "virtual"])
-def world(request: pytest.FixtureRequest, tmp_path: Path) -> BusWorld:
-    return VirtualBusWorld() if request.param == "virtual" else LiveBusWorld(new_broker(request.param, tmp_path))
+@pytest.fixture(
+    params=[
+        "embedded",
+        "mosquitto",
+        "virtual",
+        *(pytest.param(each, marks=pytest.mark.long) for each in ("mqtts", "ws", "wss")),
+    ]
+)
+def world(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> BusWorld:
+    if request.param == "virtual":
+        return VirtualBusWorld()
+    return LiveBusWorld(new_broker(request.param, tmp_path, monkeypatch))
 
 
 def once(messages: list[Message]) -> list[Message]:
@@ -168,15 +177,16 @@ async def test_a_farewell_in_order_publishes_no_will(world: BusWorld) -> None:
 async def test_a_farewell_while_messages_arrive_publishes_no_will(world: BusWorld) -> None:
     """The broker must read the farewell although the node no longer reads the messages."""
     other, watcher = await world.new("server1")
+    payload = b"x" * world.long_payload_bytes
     for number in range(5):
         bus, listener = await world.new(f"leaving{number}")
         await until(lambda listener=listener: listener.connected and watcher.connected)
-        under_way = [asyncio.ensure_future(other.publish(Message(TOPIC, b"x" * 10_000))) for _ in range(100)]
+        under_way = [asyncio.ensure_future(other.publish(Message(TOPIC, payload))) for _ in range(100)]
         await until(lambda listener=listener: listener.heard)
         await bus.stop()
         await asyncio.gather(*under_way)
     await until(lambda: len(watcher.heard) >= 500)
-    assert set(watcher.payloads) == {b"x" * 10_000}
+    assert set(watcher.payloads) == {payload}
 
 
 @played
@@ -293,7 +303,18 @@ async def test_stopping_while_it_connects_is_soon_done(world: BusWorld) -> None:
 
 
 @pytest.mark.parametrize(
-    "url", ["mqtts://", "mqtt://", "http://x:1", "mqtt://x:99999", "mqtt://x:y", "mqtt://x/path", "localhost:1883"]
+    "url",
+    [
+        "mqtts://",
+        "mqtt://",
+        "http://x:1",
+        "mqtt://x:99999",
+        "mqtt://x:y",
+        "mqtt://x/path",
+        "localhost:1883",
+        "ws:///mqtt",
+        "wss://me:1/a@host/mqtt",
+    ],
 )
 def test_a_wrong_broker_url_is_a_clear_error(url: str) -> None:
     """It says what was expected."""
@@ -304,3 +325,17 @@ def test_a_wrong_broker_url_is_a_clear_error(url: str) -> None:
 def test_credentials_are_read_from_the_url() -> None:
     """Percent-encoded, as in any URL."""
     assert BrokerAddress.parse("mqtt://us%40er:p%3Aw@host") == BrokerAddress("host", 1883, "us@er", "p:w")
+
+
+@pytest.mark.parametrize(
+    ("url", "port", "is_tls", "path"),
+    [
+        ("mqtts://host/", 8883, True, None),
+        ("ws://host", 80, False, "/"),
+        ("wss://host/a b/é%2F?key=1", 443, True, "/a%20b/%C3%A9%2F?key=1"),
+    ],
+)
+def test_the_scheme_gives_port_tls_and_websocket(url: str, port: int, is_tls: bool, path: str | None) -> None:
+    address = BrokerAddress.parse(url)
+    assert address == BrokerAddress("host", port, is_tls=is_tls, websocket_path=path)
+    assert "key" not in repr(address)

@@ -18,6 +18,7 @@ from nodes.config import Limits
 from nodes.ports import Message
 from sim.worlds.process import free_port
 from tests.nodes.brokers import new_broker
+from tests.nodes.contracts.bus_worlds import LiveBusWorld
 from tests.nodes.contracts.playing import until
 from tests.nodes.running import Client, running_node
 from tests.nodes.test_metrics import metrics
@@ -70,6 +71,7 @@ async def test_a_refused_login(broker: Any, tmp_path: Path, caplog: pytest.LogCa
         await until(lambda: client.node.point_index.connected)
         assert await shown(client) == (FINE, [])
     refused, over = warnings(caplog)
+    assert (_broker_refusals.__name__, logging.ERROR, refused) in caplog.record_tuples
     assert "refuses the login (not authorized): check the user and password" in refused
     assert over.endswith("the connection works now")
     assert "s3cret" not in caplog.text
@@ -141,3 +143,14 @@ def test_only_a_new_message_on_a_subscribed_topic_is_an_echo() -> None:
     assert tracker.check_echo(10) == Message("a/b", b"2")
     tracker.on_message(Message("a/b", b"2"))
     assert (tracker.check_echo(99), tracker.refusal) == (None, None)
+
+
+@pytest.mark.parametrize("kind", ["mqtts", "wss"])
+async def test_an_untrusted_certificate_is_logged_at_once(
+    kind: str, tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    async with LiveBusWorld(new_broker(kind, tmp_path)) as world:
+        _, listener = await world.new("server1", Limits(broker_retry_ms=(60_000, 600_000)))
+        await until(lambda: warnings(caplog))
+    assert "certificate verify failed" in warnings(caplog)[0]
+    assert not listener.connects
