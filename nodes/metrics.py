@@ -4,26 +4,48 @@ from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Iterable
 from itertools import accumulate
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from prometheus_client import CollectorRegistry, generate_latest
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily, Metric
 from prometheus_client.registry import Collector
 
-from nodes.cluster.peers.circuit_breaker import BreakerState
+from nodes.actors.node_actor import NodeActor
+from nodes.cluster.event_stream import EventStream
+from nodes.cluster.gossip.anti_entropy import AntiEntropy
+from nodes.cluster.gossip.publisher import GossipPublisher
+from nodes.cluster.gossip.rollback_detection import RollbackDetector
+from nodes.cluster.gossip.view import View
+from nodes.cluster.peers.circuit_breaker import BreakerState, CircuitBreakerPeers
 from nodes.domain.point import PointStatus
-from nodes.ports import Refused
-
-if TYPE_CHECKING:
-    from nodes.node import Node
+from nodes.ocpp.gateway import StationGateway
+from nodes.points.index import PointIndex
+from nodes.ports import Clock, Refused
+from nodes.trips.trips import Trips
 
 _SECONDS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
+
+
+class _Components(Protocol):
+    """The components of a node that are read at each scrape."""
+
+    actor: NodeActor
+    anti_entropy: AntiEntropy
+    clock: Clock
+    event_stream: EventStream
+    peers: CircuitBreakerPeers
+    point_index: PointIndex
+    publisher: GossipPublisher | None
+    rollback_detector: RollbackDetector
+    stations: StationGateway
+    trips: Trips
+    view: View
 
 
 class NodeMetrics:
     """The node's metrics. Only requests are counted as they happen; everything else is read at each scrape."""
 
-    def __init__(self, node: "Node") -> None:
+    def __init__(self, node: _Components) -> None:
         self._answers = _Answers()
         self.answered = self._answers.add
         """Count a response: operation (one of a fixed set of names), status, seconds."""
@@ -88,7 +110,7 @@ class _Refusals(Collector):
 class _State(Collector):
     """Reads the node's state and counters at each scrape."""
 
-    def __init__(self, node: "Node") -> None:
+    def __init__(self, node: _Components) -> None:
         self._node = node
 
     def collect(self) -> Iterable[Metric]:
@@ -137,7 +159,7 @@ class _State(Collector):
         yield _gauge(
             "recarga_history_forked",
             "1 if the database is an outdated copy, so that the node refuses to serve",
-            int(bool(node.forked)),
+            int(bool(node.rollback_detector.forked)),
         )
         yield _counter(
             "recarga_pulls",
