@@ -61,7 +61,7 @@ def aborted_answer(trip: Trip) -> Answer:
 
 
 def held_from(answer: Answer) -> HeldStop:
-    """Return the promised stop from an owner's response."""
+    """Return the prepared stop from an owner's response."""
     reservation = orjson.loads(answer.body)
     reserved = {name: reservation[name] for name in _RESERVED}
     reserved.update(reservation_id=reservation["id"], witness=tuple(reservation["witness"]))

@@ -1,6 +1,6 @@
 """The trip coordinator: one record per trip, one durable decision, and a task that completes the trip.
 
-The order makes a trip atomic: first the promises of all owners, then the decision on this node's disk, then any
+The order makes a trip atomic: first all owners prepare their stops, then the decision on this node's disk, then any
 response or message that depends on it. A trip without a durable decision counts as aborted (presumed abort), so a
 coordinator may forget an undecided trip in a crash. A confirmation is sent to every owner until it acknowledges,
 across restarts.
@@ -233,7 +233,7 @@ class Coordinator:
         """Complete a trip: decide it, deliver the decision, cancel its stops, whatever is left to do."""
         try:
             while True:
-                # 1. Collect the owners' promises and record the decision.
+                # 1. Let the owners prepare their stops, and record the decision.
                 if run.trip.status is TripStatus.PENDING:
                     await self._decide(run)
                 # 2. Send the decision to every owner until all have acknowledged it.
@@ -257,7 +257,7 @@ class Coordinator:
 
     async def _decide(self, run: ActiveTrip) -> None:
         if run.is_recovered:
-            # Promises of the previous process are unknown here. Owners that hold some will ask and learn of the abort.
+            # What was prepared for the previous process is unknown here. Its owners will ask and learn of the abort.
             await self._trip_store.room(run.timing)
             self._trip_store.record(run, TripAborted(_RESTARTED), aborted_answer)
             return
@@ -268,7 +268,7 @@ class Coordinator:
         if isinstance(outcome, Failure):
             await self._abort(run, outcome, list(preparation.may_hold))
             return
-        # Points that may have promised a stop, though another point got it: they are released after the commit.
+        # Points that may have prepared a stop, though another point got it: they are released after the commit.
         held = {(at, stop.point_id) for at, stop in enumerate(outcome)}
         run.replaced = [place for place in preparation.may_hold if place not in held]
         self._trip_store.record(run, TripConfirmed(outcome), lambda trip: trip_answer(trip, 201))
@@ -287,7 +287,7 @@ class Coordinator:
         await self._release_stops(run, places, is_replaced=False)
 
     async def _release_stops(self, run: ActiveTrip, places: Sequence[tuple[int, str]], *, is_replaced: bool) -> None:
-        """Tell owners to release what they may have promised."""
+        """Tell owners to release what they may have prepared."""
         requests = [Request(point_id, AbortStop(run.trip.id, at, is_replaced)) for at, point_id in places]
         await asyncio.gather(*(self._delivery.send(request, run.timing, tries=_ABORT_TRIES) for request in requests))
 

@@ -1,4 +1,4 @@
-"""The participant's side of two-phase commit: stops in doubt, promised without a decision yet.
+"""The participant's side of two-phase commit: stops in doubt, prepared without a decision yet.
 
 Their owner asks the coordinator and, if that is unreachable, the owners of the trip's other stops (the cooperative
 termination protocol of Bernstein, Hadzilacos and Goodman, *Concurrency Control and Recovery in Database Systems*,
@@ -36,7 +36,7 @@ class Known(StrEnum):
     ABORTED = "ABORTED"
     IN_DOUBT = "IN_DOUBT"
     NOTHING = "NOTHING"
-    """It was not asked, refused, or released a promise that the trip didn't need."""
+    """It was not asked, refused, or released a prepared stop that the trip didn't need."""
 
 
 class InDoubtStops:
@@ -66,7 +66,7 @@ class InDoubtStops:
         self._wake()
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
-        """Add promised stops, and remove those that have been decided."""
+        """Add prepared stops, and remove those that have been decided."""
         for journal_event in events:
             event = journal_event.event
             if isinstance(event, ReservationPrepared):

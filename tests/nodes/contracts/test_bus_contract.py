@@ -1,4 +1,4 @@
-"""What every ``Bus`` promises: over the embedded broker, over Mosquitto by each URL scheme, and over the simulated one."""
+"""What every ``Bus`` guarantees: over the embedded broker, over Mosquitto by each URL scheme, and over the simulated one."""
 
 import asyncio
 from dataclasses import replace
@@ -31,7 +31,7 @@ def world(request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.Mo
 
 
 def once(messages: list[Message]) -> list[Message]:
-    """Return messages without repetitions: at least once is the promise, and amqtt says twice what is retained."""
+    """Return messages without repetitions: at least once is the guarantee, and amqtt says twice what is retained."""
     return list(dict.fromkeys(messages))
 
 
