@@ -134,7 +134,7 @@ def test_a_whole_queue_leaves_when_the_run_closes(world, tmp_path):
     waits = {"name": "waits", "walk_up_share": 1, "queue_share": 1, "stay_s": 20_000, "patience_s": 100_000}
     data = {
         "network": SITE | {"points_per_node": 1, "area": {"radius_m": 10}},
-        "fleet": {"vehicles": 20, "classes": [waits]},
+        "fleet": {"vehicles": 20, "classes": [waits | {"leaves_when_full": False}]},
     }
     lines = [line for line in read_history(played(world, data, tmp_path) / "history.jsonl") if line["f"] == "fate"]
     assert sorted(line["value"]["fate"] for line in lines) == ["left"] * 19 + ["served"]
