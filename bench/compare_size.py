@@ -14,11 +14,13 @@ from statistics import median
 from bench.machine import peak_memory_mb
 from bench.result import Options, Result, Row
 from bench.servers import running
-from nodes.domain.events import PointCreated, ReservationReserved
+from nodes.domain.apply import apply_event
+from nodes.domain.events import Event, PointCreated, ReservationReserved
 from nodes.domain.ids import reservation_id
-from nodes.domain.point import Connector, Location, PointSpec
+from nodes.domain.point import Connector, Location, Point, PointSpec
 from nodes.ports import Batch, JournalEvent
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.store._rows import snapshot
 from nodes.store.sql_store import SqlStore
 from sim.worlds.process import free_port
 
@@ -94,8 +96,8 @@ async def _fill(folder: Path, points: int, reservations: int) -> None:
             point_id = f"server1.p{number:05d}"
             place = Location(rng.uniform(-8.1, -8.0), rng.uniform(-34.95, -34.85))
             spec = PointSpec(f"Point {number}", place, 22_000, Connector.IEC_62196_T2, 189)
-            ver += 1
-            batch.events.append(JournalEvent(ver, epoch, point_id, 1, now_ms, PointCreated(spec)))
+            point, ver = Point(point_id, spec, epoch), ver + 1
+            batch.events.append(_applied(point, PointCreated(spec), ver, now_ms))
             for index in range(each):
                 ver += 1
                 name, key = reservation_id(point_id, epoch, index + 2), f"key-{number}-{index}"
@@ -103,9 +105,14 @@ async def _fill(folder: Path, points: int, reservations: int) -> None:
                 event = ReservationReserved(
                     name, f"driver-{index}", window_ms, window_ms + _HOUR_MS // 2, 189, "BRL", now_ms
                 )
-                batch.events.append(JournalEvent(ver, epoch, point_id, index + 2, now_ms, event, key))
+                batch.events.append(_applied(point, event, ver, now_ms, key))
                 batch.answers.append(
                     CachedResponse(key, f"Reserve {point_id} {{}}", Answer(201, b"x" * 350, (epoch, index + 2)), now_ms)
                 )
         await store.append(batch)
     await store.close()
+
+
+def _applied(point: Point, event: Event, ver: int, now_ms: int, key: str | None = None) -> JournalEvent:
+    changed = [snapshot(record) for record in apply_event(point, event, now_ms, key)]
+    return JournalEvent(ver, point.epoch, point.id, point.seq, now_ms, event, key, changed)

@@ -8,7 +8,7 @@ Each port has a live adapter (``nodes.util.clocks``, ``nodes.store``, ``nodes.cl
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Protocol, runtime_checkable
+from typing import Any, Protocol, runtime_checkable
 
 from nodes.domain.events import Event
 from nodes.domain.frozen import statically_frozen
@@ -82,6 +82,8 @@ class Buggify(Protocol):
 
 DriverBooking = Reservation | Session | Trip
 """A driver's booking."""
+Snapshot = tuple[type, tuple[Any, ...]]
+"""A record at one moment: its class, and the values of its columns, the id first."""
 
 
 @statically_frozen
@@ -97,6 +99,8 @@ class JournalEvent:
     event: Event | TripEvent
     key: str | None = None
     """The idempotency key of the request that caused it, if it had one."""
+    changed: Sequence[Snapshot] | None = field(default=None, compare=False, repr=False)
+    """The records that the store writes with it, as its command left them. None in events that were read from the journal."""
 
 
 @dataclass(slots=True)

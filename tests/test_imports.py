@@ -45,7 +45,7 @@ def test_help_imports_nothing_that_only_the_commands_work_needs():
 @pytest.mark.parametrize(
     ("mode", "needless"),
     [
-        ("virtual", ["aiohttp", "aiomqtt", "fastapi", "jwt", "sqlmodel", "starlette", "uvicorn"]),
+        ("virtual", ["aiohttp", "aiomqtt", "alembic", "fastapi", "jwt", "starlette", "uvicorn"]),
         ("model", ["aiohttp", "aiomqtt", "fastapi", "jwt", "sqlalchemy", "starlette", "uvicorn"]),
     ],
 )

@@ -15,7 +15,7 @@ from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.actors.mailbox import Backpressure, Envelope, Mailbox, PointLock, RetryLookup
 from nodes.actors.timers import PointTimers
 from nodes.config import Limits
-from nodes.domain.apply import Subject, apply
+from nodes.domain.apply import Subject, apply_event
 from nodes.domain.commands import (
     BeginTransaction,
     Command,
@@ -250,26 +250,25 @@ class PointActor:
         return subject
 
     def _change(self, events: Sequence[Event], now_ms: int, key: str | None) -> Subject | None:
-        """Journal the events and apply them. Returns the subject of the last one."""
+        """Apply the events, and journal them with the records that they changed. Returns the subject of the last one."""
         if not events:
             return None
-        point, subject = self.point, None
-        self.segment = self._context.journal.append(point.id, point.seq, now_ms, events, key)
+        point, seq = self.point, self.point.seq
+        changed: list[object] = []
+        ended: list[Reservation | Session] = []
+        subject: Subject | None = None
         for event in events:
-            ending = self._ending(event)
-            subject = apply(point, event, now_ms)
-            if ending:
-                self._remember_ended(ending)
+            records = apply_event(point, event, now_ms, key)
+            subject = records[0]
+            changed += records
+            if isinstance(event, (ReservationReleased, SessionStopped)):
+                ended += (each for each in records if isinstance(each, (Reservation, Session)))
+        self.segment = self._context.journal.append(point.id, seq, now_ms, events, key, changed)
+        if ended:
+            self._remember_ended(ended)
         if subject is point:
             self._context.on_point(point.id)
         return subject
-
-    def _ending(self, event: Event) -> list[Reservation | Session]:
-        if isinstance(event, ReservationReleased):
-            return [self.point.reservations[event.reservation_id]]
-        if isinstance(event, SessionStopped) and self.point.session is not None:
-            return [self.point.reservations[event.reservation_id], self.point.session]
-        return []
 
     def _remember_ended(self, ending: list[Reservation | Session]) -> None:
         """Keep ended subjects until their end is durable; drop those whose end is by now."""

@@ -109,6 +109,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "PointSearch.__init__": {"catalogue": "point_index", "server": "node_actor"},
         "PointIndex.__init__": {"server": "node_actor"},
     },
+    "nodes.store.postgres.connection_watch": {"SessionWatch.__init__": {"look": "check_health"}},
     "nodes.trips.coordinator": {
         "Coordinator.__init__": {"server": "node_actor"},
         "DecisionDelivery.send Coordinator.plan Coordinator.cancel Coordinator.read": {"waits": "timing"},

@@ -91,8 +91,11 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     },
     "nodes.points.importer": {"PointsImporter": {"enter": "import_points"}},
     "nodes.ports": {"Store": {"list_held": "list_bookings"}},
-    "nodes.store.database": {"Database": {"list_held": "list_bookings"}},
+    "nodes.store.database": {"Database": {"list_held": "list_bookings", "look": "check_health"}},
     "nodes.store.journal": {"Journal": {"settle": "reply_when_durable"}},
+    "nodes.store.medium": {"Medium": {"look": "check_health"}},
+    "nodes.store.postgres.schema": {"PostgresSchema": {"look": "check_health"}},
+    "nodes.store.sqlite.file": {"SqliteFile": {"look": "check_health"}},
     "nodes.store.sql_store": {"SqlStore": {"list_held": "list_bookings"}},
     "nodes.trips.trip_store": {
         "TripStore": {"enter": "ensure_journaled"},

@@ -2,6 +2,7 @@
 
 PORTS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.node": {"Node.__init__": {"store": "nodes.ports:Store"}},
+    "nodes.store.database": {"Database.__init__": {"medium": "nodes.store.medium:Medium"}},
     "sim.experiments.running": {"SweepRunner.__init__": {"engine": "sim.experiments.engines:Engine"}},
     "sim.fleet.client": {"FleetClient.__init__": {"target": "sim.fleet.target:Target"}},
     "sim.worlds.virtual.peers": {

@@ -19,6 +19,7 @@ from operator import attrgetter
 from types import ModuleType
 from typing import Any
 
+from nodes.deprecated._adapters import ADAPTERS
 from nodes.deprecated._arguments import ARGUMENTS, POSITIONS, REQUEST_ARGUMENTS
 from nodes.deprecated._members import MEMBERS
 from nodes.deprecated._modules import MODULES
@@ -77,7 +78,7 @@ class _ReleasedPaths:
         if (module := fullname.removesuffix(".__main__")) in MODULES:  # python -m: moved modules pass for packages
             program = find_spec(_PROGRAMS.get(module, MODULES[module]))
             return program and spec_from_file_location(fullname, program.origin, submodule_search_locations=None)
-        tables = (NAMES, MEMBERS, ARGUMENTS, POSITIONS, PORTS, _FORMER_PARENTS)
+        tables = (NAMES, MEMBERS, ARGUMENTS, POSITIONS, PORTS, ADAPTERS, _FORMER_PARENTS)
         if "." not in fullname or not any(fullname in table for table in tables):
             return None
         found = PathFinder.find_spec(fullname, path, target)
@@ -111,6 +112,8 @@ class _PresentModule(SourceFileLoader):
             _add_positions(getattr(module, class_name), order.split())
         _wrap(module, PORTS.get(name, {}), _with_released_ports)
         _wrap(module, ARGUMENTS.get(name, {}), _with_released_arguments)
+        if name in ADAPTERS:
+            ADAPTERS[name](module)
         _add_names(module)
 
 

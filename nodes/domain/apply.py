@@ -1,4 +1,6 @@
-"""Applies events to a point: ``apply(point, event)``. Recovery uses it too, so it makes no decisions."""
+"""Applies events to a point. This is the only place that knows what an event changes; it makes no decisions."""
+
+from typing import Any
 
 from nodes.domain.events import (
     Event,
@@ -26,37 +28,44 @@ Subject = Point | Reservation | Session
 
 
 def apply(point: Point, event: Event, at_ms: int) -> Subject:
-    """Apply an event to the point, and return its subject in the new state.
+    """Apply an event to the point, and return its subject in the new state."""
+    subject: Subject = apply_event(point, event, at_ms)[0]
+    return subject
 
-    An ended reservation or session is returned once and no longer part of the point.
+
+def apply_event(point: Point, event: Event, at_ms: int, key: str | None = None) -> tuple[Any, ...]:
+    """Apply an event to the point, and return the records that it has changed, its subject first. The store writes these.
+
+    An ended reservation or session is returned once and no longer part of the point. ``key`` is the idempotency key of the
+    request that caused the event.
     """
     point.seq += 1
     point.updated_ms = at_ms
     match event:
         case ReservationReserved():
-            return _reserved(point, event)
+            return (_reserved(point, event, key),)
         case SessionMetered():
-            return _metered(point, event)
+            return (_metered(point, event),)
         case SessionStarted():
             return _started(point, event)
         case SessionStopped():
             return _stopped(point, event)
         case SessionSettled():
-            return _settled(point, event)
+            return (_settled(point, event),)
         case SessionAttached():
-            return _attached(point, event)
+            return (_attached(point, event),)
         case SessionRecorded():
-            return _recorded(point, event)
+            return _recorded(point, event), _empty_reservation(point, event, key)
         case ReservationReleased():
-            return _released(point, event)
+            return (_released(point, event),)
         case ReservationExtended():
-            return _extended(point, event)
+            return (_extended(point, event),)
         case ReservationPrepared():
-            return _prepared(point, event)
+            return (_prepared(point, event, key),)
         case ReservationConfirmed():
-            return _confirmed(point, event)
+            return (_confirmed(point, event),)
         case PointCreated() | PointChanged() | StationStateChanged():
-            return _of_point(point, event, at_ms)
+            return (_of_point(point, event, at_ms),)
 
 
 def _of_point(point: Point, event: PointCreated | PointChanged | StationStateChanged, at_ms: int) -> Point:
@@ -79,21 +88,23 @@ def _changed(point: Point, event: PointChanged, at_ms: int) -> Point:
     return point
 
 
-def _reserved(point: Point, event: ReservationReserved) -> Reservation:
-    reservation = _hold(point, event, ReservationStatus.RESERVED)
+def _reserved(point: Point, event: ReservationReserved, key: str | None) -> Reservation:
+    reservation = _hold(point, event, ReservationStatus.RESERVED, key)
     reservation.open_ended = event.open_ended
     return reservation
 
 
-def _prepared(point: Point, event: ReservationPrepared) -> Reservation:
-    reservation = _hold(point, event, ReservationStatus.PENDING)
+def _prepared(point: Point, event: ReservationPrepared, key: str | None) -> Reservation:
+    reservation = _hold(point, event, ReservationStatus.PENDING, key)
     reservation.trip_id, reservation.trip_stop = event.trip_id, event.trip_stop
     reservation.trip_points = event.trip_points
     point.in_doubt[event.trip_id, event.trip_stop] = reservation.id
     return reservation
 
 
-def _hold(point: Point, event: ReservationReserved | ReservationPrepared, status: ReservationStatus) -> Reservation:
+def _hold(
+    point: Point, event: ReservationReserved | ReservationPrepared, status: ReservationStatus, key: str | None
+) -> Reservation:
     reservation = Reservation(
         id=event.reservation_id,
         point_id=point.id,
@@ -106,6 +117,7 @@ def _hold(point: Point, event: ReservationReserved | ReservationPrepared, status
         created_ms=event.created_ms,
         epoch=point.epoch,
         seq=point.seq,
+        idempotency_key=key,
     )
     point.reservations[reservation.id] = reservation
     point.calendar.add(reservation.start_ms, reservation.end_ms, reservation.id)
@@ -139,7 +151,7 @@ def _extended(point: Point, event: ReservationExtended) -> Reservation:
     return reservation
 
 
-def _started(point: Point, event: SessionStarted) -> Session:
+def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]:
     assert point.session is None, f"{point.id} has an active session"
     reservation = point.reservations[event.reservation_id]
     if event.start_ms < reservation.start_ms:
@@ -168,7 +180,7 @@ def _started(point: Point, event: SessionStarted) -> Session:
         meter_stop_wh=event.meter_start_wh,
         start_key=event.start_key,
     )
-    return point.session
+    return point.session, reservation
 
 
 def _attached(point: Point, event: SessionAttached) -> Session:
@@ -208,21 +220,41 @@ def _recorded(point: Point, event: SessionRecorded) -> Session:
     return session
 
 
+def _empty_reservation(point: Point, event: SessionRecorded, key: str | None) -> Reservation:
+    """Return the reservation of a session that was recorded afterwards. It never held a window."""
+    return Reservation(
+        id=event.reservation_id,
+        point_id=point.id,
+        driver_id=event.driver_id,
+        status=ReservationStatus.FULFILLED,
+        start_ms=event.start_ms,
+        end_ms=event.start_ms,
+        released_ms=event.start_ms,
+        price_per_kwh_minor=event.price_per_kwh_minor,
+        currency=event.currency,
+        reason=event.reason,
+        created_ms=event.start_ms,
+        epoch=point.epoch,
+        seq=point.seq,
+        idempotency_key=key,
+    )
+
+
 def _metered(point: Point, event: SessionMetered) -> Session:
     session = _session(point, event.session_id)
     return _read(point, session, event)
 
 
-def _stopped(point: Point, event: SessionStopped) -> Session:
+def _stopped(point: Point, event: SessionStopped) -> tuple[Session, Reservation]:
     session = _session(point, event.session_id)
     session.status, session.reason = event.status, event.reason
     session.ended_ms = event.end_ms if event.stopped_ms is None else event.stopped_ms
     session.stop_reason = event.stop_reason
     if session.is_open:
         point.open_sessions[session.id] = session
-    _end(point, event.reservation_id, event.reservation_status, event.end_ms, event.reason)
+    reservation = _end(point, event.reservation_id, event.reservation_status, event.end_ms, event.reason)
     point.session, point.ended_session = None, session
-    return _read(point, session, event)
+    return _read(point, session, event), reservation
 
 
 def _settled(point: Point, event: SessionSettled) -> Session:

@@ -2,7 +2,7 @@
 added has a default, which it gets in older journals.
 """
 
-from typing import ClassVar
+from typing import ClassVar, get_args
 
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.point import PointSpec, StationState
@@ -240,23 +240,5 @@ Event = (
     | SessionSettled
 )
 
-EVENT_TYPES: dict[str, type[Event]] = {
-    kind.type: kind
-    for kind in (
-        PointCreated,
-        PointChanged,
-        StationStateChanged,
-        ReservationReserved,
-        ReservationPrepared,
-        ReservationConfirmed,
-        ReservationReleased,
-        ReservationExtended,
-        SessionStarted,
-        SessionAttached,
-        SessionRecorded,
-        SessionMetered,
-        SessionStopped,
-        SessionSettled,
-    )
-}
+EVENT_TYPES: dict[str, type[Event]] = {kind.type: kind for kind in get_args(Event)}
 """Every event class by its name in the journal."""

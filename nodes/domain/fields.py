@@ -1,7 +1,7 @@
 """Metadata of record fields: unit, range, example, column and JSON member.
 
 A record is a dataclass. Each of its fields is declared once, there; everything that repeats its fields derives from
-``members``: the columns of its table and its rows (``nodes.store``), its JSON (``nodes.responses.record_json``), and the
+``members``: the rows that the store writes and reads, its JSON (``nodes.responses.record_json``), and the
 pydantic models of the API, of gossip, of points files and of clients (``nodes.responses.record_models``).
 """
 
@@ -45,7 +45,7 @@ class Value:
     min_chars: int = 0
     max_chars: int | None = None
     is_64_bit: bool = False
-    """Whether its column needs more than 32 bits."""
+    """Without effect: the types of columns are in ``nodes.store.models``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +57,7 @@ class Layout:
     is_column: bool = True
     """Whether the store keeps it."""
     is_nullable: bool = False
-    """Whether the column may be null though the field is never ``None``: null means the default."""
+    """Whether its default, a structured value, is stored as null."""
     is_flat: bool = False
     """Whether the fields of its value, itself a record, are columns of their own."""
     after: str | None = None
@@ -94,12 +94,12 @@ class Member:
 
 Millis = Annotated[
     int,
-    Value("milliseconds since the Unix epoch, UTC", 1_793_602_800_000, maximum=MS_MAX, is_64_bit=True),
+    Value("milliseconds since the Unix epoch, UTC", 1_793_602_800_000, maximum=MS_MAX),
 ]
-EnergyWh = Annotated[int, Value("watt-hours", 7_200, maximum=ENERGY_WH_MAX, is_64_bit=True)]
+EnergyWh = Annotated[int, Value("watt-hours", 7_200, maximum=ENERGY_WH_MAX)]
 PowerW = Annotated[int, Value("watts", 22_000, minimum=1, maximum=MAX_POWER_W, unit=" W")]
 PriceMinor = Annotated[int, Value("per kWh, in the currency's minor unit", 189, maximum=MAX_PRICE_MINOR)]
-Counter = Annotated[int, Value(is_64_bit=True), INTERNAL]
+Counter = Annotated[int, INTERNAL]
 """The epoch or sequence number of a version; JSON shows both as ``witness``."""
 TIME_ZONE_PATTERN = r"^[A-Z][A-Za-z0-9_+-]{0,31}(/[A-Za-z0-9_+-]{1,31}){0,2}$"
 TimeZone = Annotated[str, Value("IANA time zone", "America/Recife", pattern=TIME_ZONE_PATTERN)]

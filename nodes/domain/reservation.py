@@ -1,6 +1,6 @@
 """A reservation of a charging point."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Annotated
 
@@ -52,5 +52,7 @@ class Reservation:
     epoch: Counter
     """With ``seq``: the version of the point at the last change of this reservation."""
     seq: Counter
-    open_ended: Annotated[bool, Layout(after="extended", is_nullable=True, since=3)] = False
+    open_ended: Annotated[bool, Layout(after="extended", since=3)] = False
     """Whether its driver named no end: the window is extended again and again while the car charges."""
+    idempotency_key: Annotated[str | None, INTERNAL] = field(default=None, compare=False)
+    """That of the request which made it."""

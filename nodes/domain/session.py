@@ -42,9 +42,7 @@ class Session:
     started_ms: Millis
     ended_ms: Millis | None = None
     energy_wh: EnergyWh = 0
-    cost_minor: Annotated[
-        int, Value("in the currency's minor unit; while charging, the cost so far", is_64_bit=True)
-    ] = 0
+    cost_minor: Annotated[int, Value("in the currency's minor unit; while charging, the cost so far")] = 0
     price_per_kwh_minor: PriceMinor
     currency: Currency
     max_power_w: PowerW
@@ -60,7 +58,7 @@ class Session:
     seq: Counter
     implausible_wh: Annotated[
         int | None,
-        Value("watt-hours that the meter reported and the session cannot have taken; not billed", is_64_bit=True),
+        Value("watt-hours that the meter reported and the session cannot have taken; not billed"),
         Layout(since=3, after="energy_wh"),
     ] = None
     station_id: Annotated[str | None, Value("the OCPP station that charges", "CP1"), Layout(since=4)] = None
@@ -70,11 +68,11 @@ class Session:
         str | None, Value("why the station stopped, in OCPP's word", "EVDisconnected"), Layout(since=4)
     ] = None
     """None: the station hasn't reported the end yet, so the bill may still grow."""
-    meter_start_wh: Annotated[
-        int | None, Value("the station's register at the start", 1_204_300, is_64_bit=True), Layout(since=4)
-    ] = None
-    meter_stop_wh: Annotated[int | None, Value("its last reading", 1_211_500, is_64_bit=True), Layout(since=4)] = None
-    meter_peak_wh: Annotated[int | None, Value(is_64_bit=True), Layout(is_public=False, since=4)] = None
+    meter_start_wh: Annotated[int | None, Value("the station's register at the start", 1_204_300), Layout(since=4)] = (
+        None
+    )
+    meter_stop_wh: Annotated[int | None, Value("its last reading", 1_211_500), Layout(since=4)] = None
+    meter_peak_wh: Annotated[int | None, Layout(is_public=False, since=4)] = None
     """The reading before the register went back, in case that was an error (``nodes.domain.station_meter``)."""
     start_key: Annotated[str | None, Layout(is_public=False, since=7)] = None
     """Digest of the ``StartTransaction`` of OCPP 1.6, which tells a repetition from another start with the same id."""

@@ -92,9 +92,9 @@ class UnassignedReport:
     last_ms: Millis
     first_wh: Annotated[
         int | None,
-        Value("the register up to which a bill counts, or else at its first reading", 1_211_500, is_64_bit=True),
+        Value("the register up to which a bill counts, or else at its first reading", 1_211_500),
     ] = None
-    last_wh: Annotated[int | None, Value("the register at its last reading", 1_213_000, is_64_bit=True)] = None
+    last_wh: Annotated[int | None, Value("the register at its last reading", 1_213_000)] = None
     stop_reason: Annotated[str | None, Value("if it is a stop: why, in OCPP's word", "Local")] = None
 
     @property
@@ -140,15 +140,15 @@ class Station:
     created_ms: Millis
     certificate_name: Annotated[str | None, Layout(since=5)] = None
     """Common name of the client certificate that it must present (security profile 3). Then no password is accepted."""
-    pending: Annotated[tuple[PendingTransaction, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
+    pending: Annotated[tuple[PendingTransaction, ...], Layout(is_public=False, since=5)] = ()
     """Oldest first."""
-    inoperative: Annotated[tuple[int, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
+    inoperative: Annotated[tuple[int, ...], Layout(is_public=False, since=5)] = ()
     """Connectors that the node may have switched off for maintenance. Stations keep that until they are told otherwise."""
-    lenient: Annotated[bool, Layout(is_nullable=True, since=6)] = False
+    lenient: Annotated[bool, Layout(since=6)] = False
     """Whether its messages are accepted although they violate the standard, as far as their meaning is clear."""
-    unassigned: Annotated[tuple[UnassignedReport, ...], Layout(is_public=False, is_nullable=True, since=7)] = ()
+    unassigned: Annotated[tuple[UnassignedReport, ...], Layout(is_public=False, since=7)] = ()
     """Oldest first."""
-    app_tags: Annotated[tuple[AppTag, ...], Layout(is_public=False, is_nullable=True, since=7)] = ()
+    app_tags: Annotated[tuple[AppTag, ...], Layout(is_public=False, since=7)] = ()
     """Those of each point oldest first."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
@@ -181,12 +181,12 @@ class Card:
     is_app: Annotated[bool, INTERNAL] = False
     """Whether the node made it, for a driver who has no card. Only earlier versions stored such cards: see ``AppTag``."""
     created_ms: Annotated[Millis, INTERNAL]
-    is_deleted: Annotated[bool, Layout(is_public=False, is_nullable=True, since=5)] = False
+    is_deleted: Annotated[bool, Layout(is_public=False, since=5)] = False
     """The row of a deleted card stays, for its ``deletions``."""
-    deletions: Annotated[tuple[CardDeletion, ...], Layout(is_public=False, is_nullable=True, since=5)] = ()
+    deletions: Annotated[tuple[CardDeletion, ...], Layout(is_public=False, since=5)] = ()
     """Oldest first. A station that was offline may still report charges from before them."""
 
-    concurrent: Annotated[bool, Layout(is_nullable=True, since=6)] = False
+    concurrent: Annotated[bool, Layout(since=6)] = False
     """Whether it may charge at several points at once, as the identifier of stations that start without a card must."""
 
     def at(self, now_ms: int) -> "Card":

@@ -7,9 +7,10 @@ import os
 from collections.abc import Callable, Generator
 from importlib import import_module
 from pathlib import Path
-from typing import TypeVar
+from typing import Any, TypeVar
 
-from sqlalchemy import Connection, func, insert, select, update
+from sqlalchemy import Connection, Executable
+from sqlmodel import col, func, insert, select, update
 
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
@@ -19,21 +20,13 @@ from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
 from nodes.store import queries
-from nodes.store.batch_rows import batch_rows
+from nodes.store._batch import BatchWriter, rows_of
 from nodes.store.export import ExportedTable, export_lines
-from nodes.store.medium import BatchRunner, Medium
+from nodes.store.medium import Medium
+from nodes.store.models import AnswerRow, JournalRow, NodeRow, ReservationRow, Row, SessionRow, TripRow
 from nodes.store.schema_version import MIGRATIONS, SCHEMA_VERSION
 from nodes.store.sqlite.file import DURABLE, SqliteFile
 from nodes.store.sqlite.writer_process import WriterProcess
-from nodes.store.tables import (
-    ANSWERS,
-    JOURNAL,
-    METADATA,
-    NODE,
-    RESERVATIONS,
-    SESSIONS,
-    TRIPS,
-)
 
 _log = logging.getLogger(__name__)
 
@@ -52,7 +45,7 @@ def migrate(connection: Connection, schema_version: int) -> None:
     for version, module in MIGRATIONS.items():
         if version > schema_version:
             import_module(module).upgrade(operations)
-    connection.execute(update(NODE).values(schema_version=SCHEMA_VERSION))
+    connection.execute(update(NodeRow).values(schema_version=SCHEMA_VERSION))
 
 
 T = TypeVar("T")
@@ -66,7 +59,7 @@ class Database:
         self._node_id = node_id
         self._retention_ms = answer_retention_s * 1000
         self._holder = holder or f"pid {os.getpid()}, node {node_id}"
-        self._batches: BatchRunner | None = None
+        self._writer: BatchWriter | None = None
 
     def open(self, now_ms: int) -> Recovered:
         """See ``Store.open``."""
@@ -77,7 +70,7 @@ class Database:
             raise medium.error(error) from error
         try:
             recovered = self._recover(connection, now_ms)
-            self._batches = medium.batches(connection, self._node_id, recovered.epoch)
+            self._writer = medium.batches(connection, self._node_id, recovered.epoch)
         except StoreError:
             self.close()
             raise
@@ -91,38 +84,27 @@ class Database:
 
     def append(self, batch: Batch) -> None:
         """See ``Store.append``."""
-        if self._batches is None:
+        if self._writer is None:
             raise StoreFailed(self.medium.name, "the store is closed")
         try:
-            self._batches.run(batch_rows(batch, self._node_id, answer_retention_ms=self._retention_ms))
+            self._writer.write(rows_of(batch, self._node_id, answer_retention_ms=self._retention_ms))
         except self.medium.errors as error:
             raise self.medium.error(error) from error
 
-    def look(self) -> None:
+    def check_health(self) -> None:
         """Check that the database can still be written. Raises ``StoreError``."""
         try:
-            self.medium.look()
+            self.medium.check_health()
         except self.medium.errors as error:
             raise self.medium.error(error) from error
 
     def find_answer(self, key: str) -> CachedResponse | None:
         """See ``Store.find_answer``."""
-
-        def find(connection: Connection) -> CachedResponse | None:
-            row = connection.execute(select(ANSWERS).where(ANSWERS.c.key == key)).one_or_none()
-            return None if row is None else queries.cached_response_from(row)
-
-        return self._read(find)
+        return self._first(select(AnswerRow).where(AnswerRow.key == key), queries.cached_response_from)
 
     def find_reservation(self, reservation_id: str) -> Reservation | None:
         """See ``Store.find_reservation``."""
-
-        def find(connection: Connection) -> Reservation | None:
-            query = select(RESERVATIONS).where(RESERVATIONS.c.id == reservation_id)
-            row = connection.execute(query).one_or_none()
-            return None if row is None else queries.reservation_from(row)
-
-        return self._read(find)
+        return self._first(select(ReservationRow).where(ReservationRow.id == reservation_id), queries.reservation_from)
 
     def find_in_force(self, point_id: str) -> tuple[int, list[Reservation]]:
         """See ``Store.find_in_force``."""
@@ -130,23 +112,14 @@ class Database:
 
     def find_session(self, session_id: str) -> Session | None:
         """See ``Store.find_session``."""
-
-        def find(connection: Connection) -> Session | None:
-            row = connection.execute(select(SESSIONS).where(SESSIONS.c.id == session_id)).one_or_none()
-            return None if row is None else queries.session_from(row)
-
-        return self._read(find)
+        return self._first(select(SessionRow).where(SessionRow.id == session_id), queries.session_from)
 
     def find_transaction(self, station_id: str, transaction_id: str) -> Session | None:
         """See ``Store.find_transaction``."""
-        is_it = (SESSIONS.c.station_id == station_id, SESSIONS.c.transaction_id == transaction_id)
-        query = select(SESSIONS).where(*is_it).order_by(SESSIONS.c.started_ms.desc()).limit(1)
-
-        def find(connection: Connection) -> Session | None:
-            row = connection.execute(query).one_or_none()
-            return None if row is None else queries.session_from(row)
-
-        return self._read(find)
+        query = select(SessionRow).where(
+            SessionRow.station_id == station_id, SessionRow.transaction_id == transaction_id
+        )
+        return self._first(query.order_by(col(SessionRow.started_ms).desc()).limit(1), queries.session_from)
 
     def find_price(self, point_id: str, at_ms: int) -> tuple[int, str] | None:
         """See ``Store.find_price``."""
@@ -154,16 +127,11 @@ class Database:
 
     def find_trip(self, trip_id: str) -> Trip | None:
         """See ``Store.find_trip``."""
-
-        def find(connection: Connection) -> Trip | None:
-            row = connection.execute(select(TRIPS).where(TRIPS.c.id == trip_id)).one_or_none()
-            return None if row is None else queries.trip_from(row)
-
-        return self._read(find)
+        return self._first(select(TripRow).where(TripRow.id == trip_id), queries.trip_from)
 
     def find_stops(self, trip_id: str) -> list[Reservation]:
         """See ``Store.find_stops``."""
-        query = select(RESERVATIONS).where(RESERVATIONS.c.trip_id == trip_id).order_by(RESERVATIONS.c.trip_stop)
+        query = select(ReservationRow).where(ReservationRow.trip_id == trip_id).order_by(col(ReservationRow.trip_stop))
         return self._read(lambda connection: [queries.reservation_from(row) for row in connection.execute(query)])
 
     def list_bookings(self, query: ReadBookings) -> list[DriverBooking]:
@@ -184,13 +152,13 @@ class Database:
 
     def close(self) -> None:
         """See ``Store.close``."""
-        self._batches = None
+        self._writer = None
         self.medium.close()
 
     def _recover(self, connection: Connection, now_ms: int) -> Recovered:
         with connection.begin():
             known = self.medium.check(connection)
-            if NODE.name not in known:
+            if NodeRow.__tablename__ not in known:
                 if known:
                     detail = f"it is no Recarga database, it holds {', '.join(sorted(known))}"
                     raise StoreForeign(self.medium.name, detail)
@@ -205,14 +173,14 @@ class Database:
 
     def _create(self, connection: Connection, now_ms: int) -> None:
         self.medium.make_room(connection)
-        METADATA.create_all(connection, checkfirst=False)
+        Row.metadata.create_all(connection, checkfirst=False)
         row = {"id": self._node_id, "schema_version": SCHEMA_VERSION, "epoch": 0, "ver": 0}
-        connection.execute(insert(NODE), [row | {"created_ms": now_ms, "started_ms": now_ms}])
+        connection.execute(insert(NodeRow), [row | {"created_ms": now_ms, "started_ms": now_ms}])
 
     def _raise_epoch(self, connection: Connection, now_ms: int) -> tuple[int, int]:
         """Check that the database belongs to this node, and start the next epoch. Returns epoch and ``ver``."""
         path = self.medium.name
-        row = connection.execute(select(NODE).with_for_update()).one_or_none()
+        row = connection.execute(select(NodeRow).with_for_update()).one_or_none()
         if row is None:
             raise StoreCorrupt(path, "the table node is empty")
         if row.schema_version > SCHEMA_VERSION:
@@ -220,12 +188,17 @@ class Database:
             raise StoreTooNew(path, detail)
         if row.id != self._node_id:
             raise StoreForeign(path, f"it belongs to node {row.id}, not to {self._node_id}")
-        head = connection.scalar(select(func.max(JOURNAL.c.ver))) or 0
+        head = connection.scalar(select(func.max(JournalRow.ver))) or 0
         if head != row.ver:
             raise StoreCorrupt(path, f"the journal ends at {head}, the tables at {row.ver}")
         migrate(connection, row.schema_version)
-        connection.execute(update(NODE).values(epoch=row.epoch + 1, started_ms=now_ms))
+        connection.execute(update(NodeRow).values(epoch=row.epoch + 1, started_ms=now_ms))
         return row.epoch + 1, row.ver
+
+    def _first(self, query: Executable, read: Callable[[Any], T]) -> T | None:
+        """Return the record of a query's first row, if there is one."""
+        row = self._read(lambda connection: connection.execute(query).first())
+        return None if row is None else read(row)
 
     def _read(self, query: Callable[[Connection], T]) -> T:
         """Run a query on a reading connection."""

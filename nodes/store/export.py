@@ -8,9 +8,10 @@ from collections.abc import Generator, Iterator, Sequence
 from enum import StrEnum
 
 import orjson
-from sqlalchemy import Connection, select
+from sqlalchemy import Connection
+from sqlmodel import select
 
-from nodes.store.tables import METADATA, NODE
+from nodes.store.models import NodeRow, Row
 
 _ROWS_AT_ONCE = 500
 
@@ -30,9 +31,9 @@ class ExportedTable(StrEnum):
 
 def export_lines(connection: Connection, wanted: ExportedTable, now_ms: int) -> Generator[bytes, None, None]:
     """Yield lines, some hundred at a time."""
-    names = sorted(METADATA.tables) if wanted is ExportedTable.ALL else [wanted.value]
+    names = sorted(Row.metadata.tables) if wanted is ExportedTable.ALL else [wanted.value]
     with connection.begin():
-        node, count = connection.execute(select(NODE)).one(), 0
+        node, count = connection.execute(select(NodeRow)).one(), 0
         head = {
             "schema_version": node.schema_version,
             "node": node.id,
@@ -50,10 +51,10 @@ def export_lines(connection: Connection, wanted: ExportedTable, now_ms: int) -> 
 
 def _pages(connection: Connection, name: str) -> Iterator[list[dict[str, object]]]:
     """Yield a table's rows in order of its key, page by page, so that memory use is bounded."""
-    source = METADATA.tables[name]
+    source = Row.metadata.tables[name]
     (key,) = source.primary_key.columns
     names = [str(column.name) for column in source.columns]  # SQLAlchemy's own type of text can't be a key in JSON
-    query = select(source).order_by(key).limit(_ROWS_AT_ONCE)
+    query = source.select().order_by(key).limit(_ROWS_AT_ONCE)
     after = None
     while True:
         page = query if after is None else query.where(key > after)

@@ -17,6 +17,7 @@ from nodes.domain.trip import TripEvent
 from nodes.errors import StoreError, StoreFailed
 from nodes.ports import Batch, Buggify, JournalEvent, Store
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.store._rows import snapshot
 
 Reply = asyncio.Future[Answer]
 
@@ -86,18 +87,27 @@ class Journal:
         self._waiting_for_room.append(callback)
 
     def append(
-        self, point_id: str, point_seq: int, at_ms: int, events: Sequence[Event | TripEvent], key: str | None
+        self,
+        point_id: str,
+        point_seq: int,
+        at_ms: int,
+        events: Sequence[Event | TripEvent],
+        key: str | None,
+        changed: Sequence[object] | None = None,
     ) -> int:
         """Add the events that follow ``point_seq`` on that point or trip; return the number of the segment that holds them.
 
+        ``changed`` are the records that the events have changed; they are written as they are now.
         The caller has checked ``has_room`` or accepts that a segment grows beyond its size: nothing is refused here.
         """
         assert self.failure is None, "the store has failed"
         segment = self._open
+        states = None if changed is None else [snapshot(record) for record in changed]
         for event in events:
             self.ver += 1
             point_seq += 1
-            segment.batch.events.append(JournalEvent(self.ver, self.epoch, point_id, point_seq, at_ms, event, key))
+            stamped = JournalEvent(self.ver, self.epoch, point_id, point_seq, at_ms, event, key, states)
+            segment.batch.events.append(stamped)
             segment.size += 1
         self._wake()
         return segment.number

@@ -6,14 +6,7 @@ from typing import Protocol
 from sqlalchemy import Connection
 
 from nodes.errors import StoreError
-from nodes.store.rows import Row
-
-
-class BatchRunner(Protocol):
-    """Executes batches."""
-
-    def run(self, rows: dict[str, list[Row]]) -> None:
-        """Execute a batch in one durable transaction. Takes rows by kind of change (``nodes.store.batch_sql``)."""
+from nodes.store._batch import BatchWriter
 
 
 class Medium(Protocol):
@@ -37,7 +30,7 @@ class Medium(Protocol):
     def make_room(self, connection: Connection) -> None:
         """Create what must exist before the tables do, such as a schema."""
 
-    def batches(self, connection: Connection, node_id: str, epoch: int) -> BatchRunner:
+    def batches(self, connection: Connection, node_id: str, epoch: int) -> BatchWriter:
         """Prepare the writing connection for batches. It is used for nothing else afterwards."""
 
     def reading(self) -> AbstractContextManager[Connection]:
@@ -46,7 +39,7 @@ class Medium(Protocol):
     def error(self, error: Exception) -> StoreError:
         """Return the ``StoreError`` that an exception of the driver means."""
 
-    def look(self) -> None:
+    def check_health(self) -> None:
         """Check that the writing connection still works. Raises one of ``errors`` or ``StoreError``."""
 
     def socket(self) -> int | None:

@@ -8,13 +8,9 @@ from typing import TypeVar, TypeVarTuple
 
 from sqlalchemy import URL
 
-from nodes.domain.reservation import Reservation
-from nodes.domain.session import Session
-from nodes.domain.trip import Trip
 from nodes.errors import NodeBusy, StoreError, StoreFailed
-from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
-from nodes.requests.request import ReadBookings
-from nodes.responses.answer import CachedResponse
+from nodes.ports import Batch, Recovered
+from nodes.store._reads import DatabaseReads
 from nodes.store.database import Database, SqliteDatabase
 from nodes.store.export import ExportedTable
 from nodes.store.postgres.connection_watch import SessionWatch
@@ -24,7 +20,7 @@ T = TypeVar("T")
 Ts = TypeVarTuple("Ts")
 
 
-class SqlStore:
+class SqlStore(DatabaseReads):
     """One node's database, in a folder or at a PostgreSQL server. Another process writes the file, a thread to the server; a
     thread reads. The event loop never blocks.
     """
@@ -50,7 +46,7 @@ class SqlStore:
             )
         socket = self._database.medium.socket()
         if socket is not None:
-            self._watch = SessionWatch(socket, self._look, on_lost)
+            self._watch = SessionWatch(socket, self._check_health, on_lost)
             self._watch.start()
 
     async def append(self, batch: Batch) -> None:
@@ -73,46 +69,6 @@ class SqlStore:
         await done
         if self._watch is not None:
             self._watch.resume()
-
-    async def find_answer(self, key: str) -> CachedResponse | None:
-        """See ``Store.find_answer``."""
-        return await self._run(self._reader, self._database.find_answer, key)
-
-    async def find_reservation(self, reservation_id: str) -> Reservation | None:
-        """See ``Store.find_reservation``."""
-        return await self._run(self._reader, self._database.find_reservation, reservation_id)
-
-    async def find_in_force(self, point_id: str) -> tuple[int, list[Reservation]]:
-        """See ``Store.find_in_force``."""
-        return await self._run(self._reader, self._database.find_in_force, point_id)
-
-    async def find_session(self, session_id: str) -> Session | None:
-        """See ``Store.find_session``."""
-        return await self._run(self._reader, self._database.find_session, session_id)
-
-    async def find_transaction(self, station_id: str, transaction_id: str) -> Session | None:
-        """See ``Store.find_transaction``."""
-        return await self._run(self._reader, self._database.find_transaction, station_id, transaction_id)
-
-    async def find_price(self, point_id: str, at_ms: int) -> tuple[int, str] | None:
-        """See ``Store.find_price``."""
-        return await self._run(self._reader, self._database.find_price, point_id, at_ms)
-
-    async def find_trip(self, trip_id: str) -> Trip | None:
-        """See ``Store.find_trip``."""
-        return await self._run(self._reader, self._database.find_trip, trip_id)
-
-    async def find_stops(self, trip_id: str) -> list[Reservation]:
-        """See ``Store.find_stops``."""
-        return await self._run(self._reader, self._database.find_stops, trip_id)
-
-    async def list_bookings(self, query: ReadBookings) -> list[DriverBooking]:
-        """See ``Store.list_bookings``."""
-        return await self._run(self._reader, self._database.list_bookings, query)
-
-    async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
-        """See ``Store.read_journal``."""
-        return await self._run(self._reader, self._database.read_journal, after_ver, limit)
 
     async def export(self, wanted: ExportedTable, now_ms: int, within_s: float) -> AsyncGenerator[bytes, None]:
         """Yield JSON lines (``nodes.store.export``) from a thread and a connection of their own.
@@ -158,14 +114,17 @@ class SqlStore:
             self._database.append(batch)
         except BaseException as error:  # noqa: BLE001 - raised again by ``append``
             failure = error
-        loop.call_soon_threadsafe(_settle, done, failure)
+        loop.call_soon_threadsafe(_complete, done, failure)
 
-    async def _look(self) -> None:
+    async def _check_health(self) -> None:
         """Find out whether the writing connection still works; called by the watch."""
         assert self._watch is not None
         self._watch.pause()
-        await self._run(self._writer, self._database.look)
+        await self._run(self._writer, self._database.check_health)
         self._watch.resume()
+
+    async def _read(self, query: Callable[[*Ts], T], *arguments: *Ts) -> T:
+        return await self._run(self._reader, query, *arguments)
 
     async def _run(self, thread: ThreadPoolExecutor, function: Callable[[*Ts], T], *arguments: *Ts) -> T:
         if self._is_closed:
@@ -173,7 +132,7 @@ class SqlStore:
         return await asyncio.get_running_loop().run_in_executor(thread, function, *arguments)
 
 
-def _settle(done: asyncio.Future[None], error: BaseException | None) -> None:
+def _complete(done: asyncio.Future[None], error: BaseException | None) -> None:
     if done.done():  # its waiter was cancelled
         return
     if error is None:

@@ -90,7 +90,8 @@ class TripStore:
             await self.room(run.timing)
         if run.begun is not None:
             event, run.begun = run.begun, None
-            run.segment = self._node_actor.journal.append(run.trip.id, 0, self._clock.now_ms(), [event], run.trip.key)
+            journal, trip = self._node_actor.journal, run.trip
+            run.segment = journal.append(trip.id, 0, self._clock.now_ms(), [event], trip.key, [trip])
         await self.durable(run)
 
     def admit(self, run: ActiveTrip) -> None:
@@ -146,8 +147,8 @@ class TripStore:
         now_ms = self._clock.now_ms()
         begun, run.begun = run.begun, None
         events, seq = ([event], trip.seq) if begun is None else ([begun, event], 0)
-        run.segment = journal.append(trip.id, seq, now_ms, events, trip.key)
         advance(trip, event, self._node_actor.epoch, now_ms)
+        run.segment = journal.append(trip.id, seq, now_ms, events, trip.key, [trip])
         if answer is not None:
             run.planning.answer = answer(trip)
             self.keep(trip.key, trip.fingerprint, run.planning.answer)

@@ -166,11 +166,11 @@ def epoch_not_raised(
     """
     from sqlalchemy import update
 
-    from nodes.store.tables import NODE
+    from nodes.store.models import NodeRow
 
     epoch, ver = original(database, connection, now_ms)
     epoch = max(1, epoch - 1)
-    connection.execute(update(NODE).values(epoch=epoch))
+    connection.execute(update(NodeRow).values(epoch=epoch))
     return epoch, ver
 
 

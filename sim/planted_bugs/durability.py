@@ -15,12 +15,10 @@ if TYPE_CHECKING:
     from nodes.config import Limits
     from nodes.domain.reservation import Reservation
     from nodes.domain.session import Session
-    from nodes.ports import Batch, Buggify, Store
+    from nodes.ports import Batch, Buggify, JournalEvent, Snapshot, Store
     from nodes.responses.answer import Answer
     from nodes.store.database import Database
     from nodes.store.journal import Journal, Reply
-    from nodes.store.rows import Row
-    from nodes.store.sqlite.batch_statement import BatchStatement
 
 
 @planted_bug("nodes.store.journal:Journal.reply_when_durable", "P2", budget_seeds=20, scenario=("crash",))
@@ -93,14 +91,14 @@ def just_ended_forgotten(
     return None
 
 
-@planted_bug("nodes.store.sqlite.batch_statement:BatchStatement.run", "P2", budget_seeds=20)
+@planted_bug("nodes.store._batch:_last_states", "P2", budget_seeds=20)
 def first_change_of_a_row_wins(
-    original: Callable[..., None], statement: BatchStatement, rows: dict[str, list[Row]]
-) -> None:
+    original: Callable[..., list[Snapshot]], events: Iterable[JournalEvent]
+) -> list[Snapshot]:
     """Of several changes of one row in a batch the first is written instead of the last, so that tables and journal
     differ. Reported as ``row-differs``.
     """
-    original(statement, {change: changed[::-1] for change, changed in rows.items()})
+    return original(reversed(list(events)))
 
 
 @planted_bug("nodes.store.database:Database.append", "P4", budget_seeds=50, scenario=("crash_at_commit_share",))

@@ -11,7 +11,6 @@ from sim.planted_bugs.planting import planted_bug
 if TYPE_CHECKING:
     from nodes.actors.mailbox import Backpressure, Mailbox
     from nodes.actors.timers import PointTimers
-    from nodes.domain.apply import Subject
     from nodes.domain.calendar import Calendar, Entry, Window
     from nodes.domain.commands import Cancel, Command
     from nodes.domain.decide import Decision
@@ -109,18 +108,20 @@ _copies: dict[int, tuple[Point, Answer]] = {}
 """By ``id()`` of the point: the point, and the response with its state when it was last copied."""
 
 
-def _apply_and_copy(original: Callable[..., Subject], point: Point, event: Event, at_ms: int) -> Subject:
+def _apply_and_copy(
+    original: Callable[..., tuple[Any, ...]], point: Point, event: Event, at_ms: int, key: str | None = None
+) -> tuple[Any, ...]:
     from nodes.responses.answer import Answer
     from nodes.responses.record_json import encode
 
-    subject = original(point, event, at_ms)
+    changed = original(point, event, at_ms, key)
     if point.seq % 8 == 1:
         _copies[id(point)] = (point, Answer(200, encode(point, at_ms), (point.epoch, point.seq)))
-    return subject
+    return changed
 
 
 @planted_bug(
-    "nodes.actors.answers:query_answer", "P5", budget_seeds=20, also={"nodes.domain.apply:apply": _apply_and_copy}
+    "nodes.actors.answers:query_answer", "P5", budget_seeds=20, also={"nodes.domain.apply:apply_event": _apply_and_copy}
 )
 def read_from_old_copy(
     original: Callable[..., Answer],

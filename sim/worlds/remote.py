@@ -11,9 +11,9 @@ import aiohttp
 import orjson
 from sqlalchemy import Connection, create_engine, insert
 
+from nodes.store.models import Row
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sqlite.file import sqlite_url
-from nodes.store.tables import METADATA
 from sim.errors import LaboratoryError
 from sim.scenario.faults import Fault
 from sim.worlds.credentials import Credentials
@@ -50,7 +50,7 @@ async def save_export(session: aiohttp.ClientSession, url: str, path: Path) -> J
     """
     engine = create_engine(sqlite_url(path))
     try:
-        METADATA.create_all(engine)
+        Row.metadata.create_all(engine)
         with engine.begin() as connection:
             return await _write(connection, url, _lines(session, url, "all"))
     finally:
@@ -64,7 +64,7 @@ async def _write(connection: Connection, url: str, lines: AsyncIterator[Json]) -
     name, rows, count = "", list[Json](), 0
     async for line in lines:
         if rows and (line.get("table") != name or len(rows) >= _ROWS_AT_ONCE):
-            connection.execute(insert(METADATA.tables[name]), rows)
+            connection.execute(insert(Row.metadata.tables[name]), rows)
             count, rows = count + len(rows), []
         if "end" in line:
             if line["rows"] != count:

@@ -11,16 +11,18 @@ from contextlib import suppress
 
 from nodes.errors import StoreError
 
-_LOOK_S = 5.0
+_CHECK_S = 5.0
 """Longest time between checks for what the socket doesn't show, such as ``fsync`` turned off at the server."""
 
 
 class SessionWatch:
     """Watches the socket from ``start`` to ``stop``, except while the connection is in use (``pause``, ``resume``)."""
 
-    def __init__(self, socket: int, look: Callable[[], Awaitable[None]], on_lost: Callable[[StoreError], None]) -> None:
+    def __init__(
+        self, socket: int, check_health: Callable[[], Awaitable[None]], on_lost: Callable[[StoreError], None]
+    ) -> None:
         self._socket = socket
-        self._look = look
+        self._check_health = check_health
         self._on_lost = on_lost
         self._loop = asyncio.get_running_loop()
         self._became_readable = asyncio.Event()
@@ -68,10 +70,10 @@ class SessionWatch:
     async def _watch(self) -> None:
         while True:
             with suppress(TimeoutError):
-                async with asyncio.timeout(_LOOK_S):
+                async with asyncio.timeout(_CHECK_S):
                     await self._became_readable.wait()
             self._became_readable.clear()
             try:
-                await self._look()
+                await self._check_health()
             except StoreError as error:
                 return self._on_lost(error)

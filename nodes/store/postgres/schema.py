@@ -15,9 +15,9 @@ from sqlalchemy import URL, Connection, Engine, create_engine, event
 from sqlalchemy.exc import DBAPIError, SQLAlchemyError
 
 from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, StoreFull, StoreHeld, StoreReadOnly
-from nodes.store.postgres.batch_function import SUPERSEDED, BatchFunction
+from nodes.store.models import Row
+from nodes.store.postgres._batch_writer import SUPERSEDED, PostgresBatchWriter
 from nodes.store.postgres.url import without_password
-from nodes.store.tables import PARTIAL
 
 _LOCK_TIMEOUT_MS = 2_000
 """How long to wait for the advisory lock. When a process was killed, the server releases its lock within this time, even on
@@ -51,9 +51,12 @@ _STANDBY_WAIT = "SyncRepWaitForLSN"
 """PostgreSQL's function that waits for the synchronous standby. If somebody cancels the wait, the commit succeeds with a
 warning from there, whose text depends on the server's language."""
 _VERSION_MIN = 13
-for _index in PARTIAL:
-    _index.dialect_options["postgresql"]["where"] = _index.dialect_options["sqlite"]["where"]
 _NAME_CHARS_MAX = 63
+
+# The models name the condition of a partial index for SQLite only, because PostgreSQL's dialect takes long to import.
+for _table in Row.metadata.tables.values():
+    for _index in _table.indexes:
+        _index.dialect_options["postgresql"]["where"] = _index.dialect_options["sqlite"]["where"]
 
 
 class PostgresSchema:
@@ -100,16 +103,16 @@ class PostgresSchema:
         if connection.exec_driver_sql("select to_regnamespace(%s)::text", (name,)).scalar() is None:
             connection.exec_driver_sql(f"create schema {name}")
 
-    def batches(self, connection: Connection, node_id: str, epoch: int) -> BatchFunction:
+    def batches(self, connection: Connection, node_id: str, epoch: int) -> PostgresBatchWriter:
         """See ``Medium.batches``."""
         del connection
         own, self._epoch = self._own(), epoch
         own.autocommit = True
         # Keep the value that ``check`` has seen, in case the server's configuration is changed while the node runs.
         own.execute("select set_config('synchronous_commit', current_setting('synchronous_commit'), false)")
-        function = BatchFunction(own, node_id, epoch, self._check_replicated)
+        writer = PostgresBatchWriter(own, node_id, epoch, self._check_replicated)
         self._check_replicated()
-        return function
+        return writer
 
     def reading(self) -> AbstractContextManager[Connection]:
         """See ``Medium.reading``."""
@@ -130,8 +133,8 @@ class PostgresSchema:
         kind, meaning = _MEANINGS.get(state) or _MEANINGS.get(state[:2]) or _UNKNOWN
         return kind(self.name, f"{meaning} ({text})")
 
-    def look(self) -> None:
-        """See ``Medium.look``."""
+    def check_health(self) -> None:
+        """See ``Medium.check_health``."""
         row = self._own().execute("select (select epoch from node), current_setting('fsync')").fetchone()
         assert row is not None
         epoch, fsync = row

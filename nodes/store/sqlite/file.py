@@ -9,7 +9,7 @@ from sqlalchemy import URL, Connection, Engine, create_engine, event, inspect
 from sqlalchemy.exc import DBAPIError, SQLAlchemyError
 
 from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreFull, StoreReadOnly
-from nodes.store.sqlite.batch_statement import BatchStatement
+from nodes.store.sqlite._batch_writer import SqliteBatchWriter
 from nodes.store.sqlite.process_lock import ENDING_S, ProcessLock
 from nodes.store.sqlite.writer_process import WriterProcess
 
@@ -77,13 +77,13 @@ class SqliteFile:
     def make_room(self, connection: Connection) -> None:
         """Do nothing: a new file is ready for tables."""
 
-    def batches(self, connection: Connection, node_id: str, epoch: int) -> BatchStatement:
+    def batches(self, connection: Connection, node_id: str, epoch: int) -> SqliteBatchWriter:
         """See ``Medium.batches``. Nobody else writes while the lock is held, so epochs need not be compared."""
         del node_id, epoch
         if self._writer is None:
-            return BatchStatement(driver_connection(connection))
+            return SqliteBatchWriter(driver_connection(connection))
         self._writer.start(self._path, self._settings, self._lock.fileno())
-        return BatchStatement(self._writer)
+        return SqliteBatchWriter(self._writer)
 
     def reading(self) -> AbstractContextManager[Connection]:
         """See ``Medium.reading``."""
@@ -101,7 +101,7 @@ class SqliteFile:
         kind = _MEANINGS.get(code & 0xFF, StoreFailed)
         return kind(self.name, f"{_WORDS.get(kind, 'reading or writing failed')} ({text})")
 
-    def look(self) -> None:
+    def check_health(self) -> None:
         """Do nothing: an open file stays writable."""
 
     def socket(self) -> int | None:

@@ -8,13 +8,13 @@ import sys
 from sqlalchemy.dialects import sqlite
 from sqlalchemy.schema import CreateIndex, CreateTable
 
-from nodes.store.tables import METADATA
+from nodes.store.models import Row
 
 
 def schema_sql() -> str:
     """Return the statements, the same for every run of a version."""
     statements: list[CreateTable | CreateIndex] = []
-    for table in METADATA.sorted_tables:
+    for table in Row.metadata.sorted_tables:
         indexes = sorted(table.indexes, key=lambda index: str(index.name))
         statements += [CreateTable(table), *map(CreateIndex, indexes)]
     texts = (str(statement.compile(dialect=sqlite.dialect())).strip() for statement in statements)

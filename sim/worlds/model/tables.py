@@ -2,7 +2,7 @@
 
 import sqlite3
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import closing, contextmanager
 from functools import cache
 from importlib.resources import files
@@ -13,22 +13,11 @@ from nodes.domain.ids import owner_of
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.responses.record_json import compiled
-from nodes.store.codec import json_text
-from nodes.store.rows import row_items
+from nodes.store._rows import RowFormat
 from nodes.store.schema_version import SCHEMA_VERSION
 
 _ROWS_AT_ONCE = 5_000
 _TABLES = {Point: "charging_point", Reservation: "reservation", Session: "session"}
-_COLUMNS = {record: row_items(record, "record") for record in _TABLES}
-"""By record: the columns that it fills, and the expressions of their values. The others stay null."""
-# Binding None, a bool or a member of an enumeration is slow: ``sqlite3`` looks for an adapter each time.
-_COLUMNS[Reservation] |= {
-    "status": "record.status._value_",
-    "extended": "1 if record.extended else 0",
-    "open_ended": "1 if record.open_ended else 0",
-}
-_COLUMNS[Session]["status"] = "record.status._value_"
 _OF_STATIONS = (
     "station_id",
     "transaction_id",
@@ -39,18 +28,8 @@ _OF_STATIONS = (
     "meter_peak_wh",
     "start_key",
 )
-"""Always null: a run without nodes has no OCPP stations."""
-for _column in _OF_STATIONS:
-    del _COLUMNS[Session][_column]
-_ROW_OF: dict[type, Callable[[Any], tuple[Any, ...]]] = {
-    record: compiled("record", f"({', '.join(columns.values())})", json_text=json_text)
-    for record, columns in _COLUMNS.items()
-}
-_INSERTS = {
-    record: f"INSERT OR REPLACE INTO {_TABLES[record]} ({', '.join(columns)})"  # noqa: S608 - our names
-    f" VALUES ({', '.join('?' * len(columns))})"
-    for record, columns in _COLUMNS.items()
-}
+"""Columns that stay null, as a run without nodes has no OCPP stations. Binding None is slow in ``sqlite3``."""
+_FORMATS = {record: RowFormat(record, without=_OF_STATIONS) for record in _TABLES}
 
 
 class ModelTables:
@@ -84,14 +63,17 @@ class ModelTables:
         """Write a record in its present state."""
         key = owner_of(record.id), type(record)
         waiting = self._waiting[key]
-        waiting.append(_ROW_OF[type(record)](record))
+        waiting.append(_FORMATS[type(record)].values_of(record))
         if len(waiting) >= _ROWS_AT_ONCE:
             self._write(*key)
 
     def _write(self, node_id: str, record: type) -> None:
         rows, connection = self._waiting.pop((node_id, record)), self._connections[node_id]
+        columns = _FORMATS[record].columns
+        places = ", ".join("?" * len(columns))
+        insert = f"INSERT OR REPLACE INTO {_TABLES[record]} ({', '.join(columns)}) VALUES ({places})"  # noqa: S608 - our names
         connection.execute("BEGIN")
-        connection.executemany(_INSERTS[record], rows)
+        connection.executemany(insert, map(_FORMATS[record].row, rows))
         connection.execute("COMMIT")
 
 

@@ -18,9 +18,9 @@ from typing import Protocol
 
 from nodes.errors import StoreFull
 from nodes.ports import Batch
-from nodes.store.batch_rows import batch_rows
+from nodes.store._batch import rows_of
 from nodes.store.database import SqliteDatabase
-from nodes.store.sqlite.batch_statement import BatchStatement
+from nodes.store.sqlite._batch_writer import SqliteBatchWriter
 from nodes.store.sqlite.file import FLEETING
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
@@ -52,13 +52,13 @@ class ClosedDatabase:
         self._connection = sqlite3.connect(path, isolation_level=None)
         for setting in FLEETING:
             self._connection.execute(setting)
-        self._batches = BatchStatement(self._connection)
+        self._writer = SqliteBatchWriter(self._connection)
         self._node_id = node_id
         self._answer_retention_ms = answer_retention_ms
 
     def append(self, batch: Batch) -> None:
         """See ``WritableDatabase``."""
-        self._batches.run(batch_rows(batch, self._node_id, answer_retention_ms=self._answer_retention_ms))
+        self._writer.write(rows_of(batch, self._node_id, answer_retention_ms=self._answer_retention_ms))
 
     def close(self) -> None:
         """See ``WritableDatabase``."""

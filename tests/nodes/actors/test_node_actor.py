@@ -201,7 +201,7 @@ async def test_a_mistake_of_ours_stops_the_node_instead_of_the_point(
     bench: Bench, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Half-applied memory must not be answered on."""
-    monkeypatch.setattr("nodes.actors.point_actor.apply", lambda *_: 1 / 0)
+    monkeypatch.setattr("nodes.actors.point_actor.apply_event", lambda *_: 1 / 0)
     seen: list[dict[str, object]] = []
     asyncio.get_running_loop().set_exception_handler(lambda _, context: seen.append(context))
     with pytest.raises(StoreFailed):

@@ -1,12 +1,14 @@
 """Who writes into stores: the events of a point, the way the node does."""
 
-from nodes.domain.apply import apply
-from nodes.domain.commands import Command, CreatePoint
+from nodes.domain.apply import apply_event
+from nodes.domain.commands import Command
 from nodes.domain.decide import decide
+from nodes.domain.events import Event, PointCreated
 from nodes.domain.point import Connector, Location, Point, PointSpec, Terms
 from nodes.domain.refusals import Refusal
 from nodes.ports import Batch, JournalEvent, Recovered, Store
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.store._rows import snapshot
 
 NOW = 1_800_000_000_000
 SPEC = PointSpec(
@@ -20,6 +22,17 @@ SPEC = PointSpec(
     connector_label="CHAdeMO",
     file_digest="abc",
 )
+
+
+def applied(point: Point, event: Event, ver: int, now_ms: int, key: str | None = None) -> tuple[JournalEvent, object]:
+    """Apply an event; return it as the journal passes it to the store, and its subject."""
+    records = apply_event(point, event, now_ms, key)
+    changed = [snapshot(record) for record in records]
+    return JournalEvent(ver, point.epoch, point.id, point.seq, now_ms, event, key, changed), records[0]
+
+
+def created(ver: int, point_id: str, epoch: int = 1, spec: PointSpec = SPEC) -> JournalEvent:
+    return applied(Point(point_id, spec, epoch), PointCreated(spec), ver, NOW)[0]
 
 
 class Author:
@@ -36,9 +49,8 @@ class Author:
         stamped, subject = [], None
         for event in decision:
             self.ver += 1
-            subject = apply(self.point, event, now_ms)
-            epoch, seq = self.point.epoch, self.point.seq
-            stamped.append(JournalEvent(self.ver, epoch, self.point.id, seq, now_ms, event, key))
+            entry, subject = applied(self.point, event, self.ver, now_ms, key)
+            stamped.append(entry)
         return stamped, subject
 
     async def write(self, command: Command, now_ms: int, key: str | None = None) -> object:
@@ -51,8 +63,5 @@ def numbered_batch(number: int, after_ver: int) -> Batch:
     """Return a batch that makes three points and keeps one answer, all of which bear the number."""
     batch = Batch(answers=[CachedResponse(f"k{number}", "f", Answer(201, b"{}"), NOW)])
     for offset in range(1, 4):
-        point_id = f"server1.p{number}-{offset}"
-        events = decide(Point(point_id, SPEC, 1), CreatePoint(SPEC), NOW)
-        assert not isinstance(events, Refusal)
-        batch.events.append(JournalEvent(after_ver + offset, 1, point_id, 1, NOW, events[0]))
+        batch.events.append(created(after_ver + offset, f"server1.p{number}-{offset}"))
     return batch

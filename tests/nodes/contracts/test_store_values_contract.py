@@ -6,13 +6,11 @@ from pathlib import Path
 import pytest
 
 from nodes.domain.commands import CreatePoint, ReportFault, Reserve
-from nodes.domain.decide import decide
-from nodes.domain.point import Location, Point
-from nodes.domain.refusals import Refusal
+from nodes.domain.point import Location
 from nodes.domain.reservation import Reservation
-from nodes.ports import Batch, JournalEvent
+from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
-from tests.nodes.contracts.author import NOW, SPEC, Author
+from tests.nodes.contracts.author import NOW, SPEC, Author, created
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, store_world
 
@@ -62,10 +60,7 @@ async def test_ids_are_in_order_of_their_characters(world: StoreWorld) -> None:
     recovered = store.open(NOW)
     batch = Batch()
     for ver, slug in enumerate(slugs, 1):
-        point_id = f"server1.{slug}"
-        events = decide(Point(point_id, SPEC, recovered.epoch), CreatePoint(SPEC), NOW)
-        assert not isinstance(events, Refusal)
-        batch.events.append(JournalEvent(ver, recovered.epoch, point_id, 1, NOW, events[0]))
+        batch.events.append(created(ver, f"server1.{slug}", recovered.epoch))
     await store.append(batch)
     await store.close()
     again = world.new()

@@ -16,6 +16,7 @@ from nodes.domain.trip import (
     begin,
 )
 from nodes.ports import JournalEvent, Recovered
+from nodes.store._rows import snapshot
 from tests.nodes.contracts.author import NOW
 
 HOUR = 3_600_000
@@ -76,4 +77,6 @@ class TripAuthor:
 
     def _stamped(self, trip: Trip, event: TripEvent) -> JournalEvent:
         self.ver += 1
-        return JournalEvent(self.ver, self.epoch, trip.id, trip.seq, NOW + self.ver - 1, event, trip.key)
+        return JournalEvent(
+            self.ver, self.epoch, trip.id, trip.seq, NOW + self.ver - 1, event, trip.key, [snapshot(trip)]
+        )

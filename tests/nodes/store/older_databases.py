@@ -10,8 +10,8 @@ from alembic.autogenerate import produce_migrations, render_python_code
 from alembic.migration import MigrationContext
 from sqlalchemy import URL, BigInteger, Connection, MetaData, NullPool, String, Text, create_engine, inspect, text
 
+from nodes.store.models import Row
 from nodes.store.schema_version import SCHEMA_VERSION
-from nodes.store.tables import METADATA
 
 Place = Path | URL
 """The folder of ``server1.db``, or the database with the schema ``recarga_server1``."""
@@ -109,7 +109,7 @@ def missing_migration(migrated: Place, wanted: dict[str, list[Any]]) -> str:
         return ""
     with connected(migrated) as connection:
         context = MigrationContext.configure(connection)
-        operations = produce_migrations(context, METADATA).upgrade_ops
+        operations = produce_migrations(context, Row.metadata).upgrade_ops
         code = render_python_code(operations, sqlalchemy_module_prefix="", render_item=_render_text_type)
     return "\n".join(
         [

@@ -121,7 +121,7 @@ async def test_a_read_finds_the_server_again_after_its_session_ended(postgres_se
     store.open(NOW)
     await store.append(numbered_batch(1, 0))
     assert await store.find_answer("k1") is not None
-    _end_sessions(postgres_server, url, "and query not like '%run_batch%'")
+    _end_sessions(postgres_server, url, "and query not like '%write_batch%'")
     assert await store.find_answer("k1") is not None
     await store.append(numbered_batch(2, 3))
     await store.close()

@@ -1,15 +1,12 @@
 """Rows and records: what goes into a table comes back as it was."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from types import SimpleNamespace
 from typing import Annotated, Any
 
 from nodes.domain.fields import FLAT, IN_MEMORY, Layout
-from nodes.ports import JournalEvent
-from nodes.responses.record_json import compiled, dict_display
-from nodes.store.codec import json_text
-from nodes.store.rows import new_row, row_items, row_reader
+from nodes.store._rows import row_format, row_reader, snapshot
 
 
 class Colour(StrEnum):
@@ -41,19 +38,12 @@ class Record:
     now: Annotated[dict[str, int], IN_MEMORY] = field(default_factory=dict)
 
 
-@dataclass(frozen=True)
-class Made:
-    place: Place
-    size: Size
-    colour: Colour | None
-
-
 RECORD = Record("a", Place(1.5), Size(3, (Colour.RED,)), Colour.RED, 2, 7, is_open=True, others=("b",))
 
 
 def row_of(record: Record) -> dict[str, Any]:
-    row: dict[str, Any] = compiled("record", dict_display(row_items(Record, "record")), json_text=json_text)(record)
-    return row
+    columns = row_format(Record)
+    return dict(zip(columns.columns, columns.row(snapshot(record)[1]), strict=True))
 
 
 def test_a_row_has_a_column_for_every_stored_field():
@@ -83,15 +73,12 @@ def test_null_is_none_or_the_default():
     assert (read.colour, read.others) == (None, ())
 
 
-def test_a_parameter_replaces_a_column():
-    """A point that is recovered is in the node's new epoch, not in the one that is stored."""
-    assert row_reader(Record, "epoch")(SimpleNamespace(**row_of(RECORD)), 9).epoch == 9
+def test_the_default_of_a_nullable_field_is_stored_as_null():
+    assert row_of(replace(RECORD, others=()))["others"] is None
 
 
-def test_an_event_makes_the_row_of_a_new_record():
-    """Fields of the event by name; then the record's defaults."""
-    row = new_row(Record, Made, id="stamped.point_id")
-    event = Made(Place(1.5), Size(3), None)
-    stamped = JournalEvent(5, 2, "a", 7, 0, event)  # type: ignore[arg-type]
-    expected = Record("a", Place(1.5), Size(3), None, 2, 7)
-    assert row(stamped, event) == row_of(expected) | {"others": None}
+def test_a_snapshot_keeps_the_state_in_which_it_was_taken():
+    record = replace(RECORD)
+    taken = snapshot(record)
+    record.seq += 1
+    assert taken == snapshot(RECORD) != snapshot(record)

@@ -12,11 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from nodes.domain.commands import CreatePoint
-from nodes.domain.decide import decide
 from nodes.domain.events import ReservationReleased, ReservationReserved
 from nodes.domain.point import Location, Point, PointSpec
-from nodes.domain.refusals import Refusal
 from nodes.domain.reservation import ReservationStatus
 from nodes.errors import (
     StoreCorrupt,
@@ -28,10 +25,11 @@ from nodes.errors import (
     StoreReadOnly,
     StoreTooNew,
 )
-from nodes.ports import Batch, JournalEvent
+from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite.file import SqliteFile
+from tests.nodes.contracts.author import applied, created
 from tests.nodes.small_file_system import small_file_system
 
 NOW = 1_800_000_000_000
@@ -40,12 +38,6 @@ SPEC = PointSpec("A", Location(), 22_000, None, 100)
 
 def store_in(folder: Path, node_id: str = "server1") -> SqlStore:
     return SqlStore(folder, node_id, answer_retention_s=86_400)
-
-
-def created(ver: int, point_id: str) -> JournalEvent:
-    events = decide(Point(point_id, SPEC, 1), CreatePoint(SPEC), NOW)
-    assert not isinstance(events, Refusal)
-    return JournalEvent(ver, 1, point_id, 1, NOW, events[0])
 
 
 async def filled(folder: Path) -> Path:
@@ -326,8 +318,9 @@ async def test_batches_with_different_kinds_of_change_are_written(tmp_path: Path
     store.open(NOW)
     reserved = ReservationReserved("server1.a.r1-1", "ana", NOW, NOW + 60_000, 189, "BRL", NOW)
     released = ReservationReleased("server1.a.r1-1", ReservationStatus.CANCELED, NOW, "driver")
-    await store.append(Batch([JournalEvent(1, 1, "server1.a", 1, NOW, reserved)], []))
-    await store.append(Batch([JournalEvent(2, 1, "server1.a", 2, NOW, released)], [ANSWERED]))
+    point = Point("server1.a", SPEC, 1)
+    await store.append(Batch([applied(point, reserved, 1, NOW)[0]], []))
+    await store.append(Batch([applied(point, released, 2, NOW)[0]], [ANSWERED]))
     await store.append(Batch())
     found = await store.find_reservation("server1.a.r1-1")
     assert found is not None and found.status is ReservationStatus.CANCELED

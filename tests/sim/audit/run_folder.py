@@ -11,8 +11,8 @@ from typing import Any
 import orjson
 from sqlalchemy import create_engine
 
+from nodes.store.models import Row as Model
 from nodes.store.schema_version import SCHEMA_VERSION
-from nodes.store.tables import METADATA
 from sim.audit import AuditResult, audit
 from sim.audit.rows import SCHEMA_VERSIONS
 
@@ -34,7 +34,7 @@ def schema() -> list[str]:
     """Return the statements that make a real node's tables."""
     assert SCHEMA_VERSIONS[-1] == SCHEMA_VERSION, "add the new columns to sim.audit.rows"
     engine = create_engine("sqlite://")
-    METADATA.create_all(engine)
+    Model.metadata.create_all(engine)
     with engine.connect() as connection:
         found = connection.exec_driver_sql("SELECT sql FROM sqlite_master WHERE sql IS NOT NULL ORDER BY type DESC")
         statements = [str(row[0]) for row in found]

@@ -7,8 +7,8 @@ from typing import Any
 import sqlalchemy
 from ruamel.yaml import YAML
 
+from nodes.store import models
 from nodes.store.schema_version import SCHEMA_VERSION
-from nodes.store.tables import JOURNAL, METADATA, NODE, POINTS, RESERVATIONS, SESSIONS
 from sim.history import HistoryWriter
 from sim.runs.run_folder import RunFolder
 
@@ -115,7 +115,7 @@ class MadeRun:
     def happened(self, point: str, civil_s: int, seq: int) -> None:
         """Add an event of a point to its node's journal."""
         row = {"ver": len(self._rows) + 1, "node": _node_of(point), "epoch": 1, "point_id": point, "point_seq": seq}
-        self._rows.append((point, JOURNAL, row | {"at_ms": START_MS + civil_s * 1000}))
+        self._rows.append((point, models.JournalRow.__table__, row | {"at_ms": START_MS + civil_s * 1000}))
 
     def fate(self, at_s: float, fate: str, class_name: str = "car", **facts: Any) -> None:
         """Say what a vehicle comes to."""
@@ -162,7 +162,7 @@ class MadeRun:
             "end_ms": START_MS + civil_until_s * 1000,
             "released_ms": None if released_s is None else START_MS + released_s * 1000,
         }
-        self._rows.append((point, RESERVATIONS, row | members))
+        self._rows.append((point, models.ReservationRow.__table__, row | members))
 
     def session(
         self,
@@ -184,7 +184,7 @@ class MadeRun:
             "cost_minor": cost_minor,
             "currency": self.currency,
         }
-        self._rows.append((point, SESSIONS, row | members))
+        self._rows.append((point, models.SessionRow.__table__, row | members))
 
     def write(self, path: Path) -> Path:
         """Write the folder; return it."""
@@ -239,16 +239,16 @@ class MadeRun:
 
     def _write_database(self, folder: RunFolder, node: str) -> None:
         engine = sqlalchemy.create_engine(f"sqlite:///{folder.nodes / node}.db")
-        METADATA.create_all(engine)
+        models.Row.metadata.create_all(engine)
         with engine.begin() as connection:
             row = {"id": node, "schema_version": SCHEMA_VERSION, "epoch": 1, "ver": 42}
-            connection.execute(NODE.insert(), _whole(NODE, row))
+            connection.execute(models.NodeRow.__table__.insert(), _whole(models.NodeRow.__table__, row))
             for point in self.points:
                 if _node_of(point) == node:
                     row = {"id": point, "name": f"Name of {point}", "max_power_w": self.max_power_w}
                     row |= {"connector": "IEC_62196_T2", "currency": self.currency}
-                    connection.execute(POINTS.insert(), _whole(POINTS, row))
-            for table in (RESERVATIONS, SESSIONS, JOURNAL):
+                    connection.execute(models.PointRow.__table__.insert(), _whole(models.PointRow.__table__, row))
+            for table in (models.ReservationRow.__table__, models.SessionRow.__table__, models.JournalRow.__table__):
                 empty = _whole(table, {})
                 rows = [empty | row for point, kind, row in self._rows if kind is table and _node_of(point) == node]
                 if rows:

@@ -5,7 +5,7 @@ from random import Random
 
 import sqlalchemy
 
-from nodes.store.tables import JOURNAL, RESERVATIONS, SESSIONS
+from nodes.store import models
 from sim.history import HistoryWriter
 from sim.runs.run_folder import RunFolder
 from tests.sim.measure.made_run import START_MS, MadeRun, _whole
@@ -91,15 +91,17 @@ def _write_rows(folder: RunFolder, rng: Random, points: list[str], reservations:
                     start_ms = START_MS + number * 3_600_000 // per_point
                     until_ms = START_MS + (number + 1) * 3_600_000 // per_point
                     row = {"id": f"{point}.r{number}", "point_id": point, "status": "FULFILLED"}
-                    rows.append(_whole(RESERVATIONS, row | {"start_ms": start_ms, "end_ms": until_ms}))
+                    rows.append(
+                        _whole(models.ReservationRow.__table__, row | {"start_ms": start_ms, "end_ms": until_ms})
+                    )
                     session = {"id": f"{point}.s{number}", "point_id": point, "status": "COMPLETED", "currency": "BRL"}
                     session |= {"started_ms": start_ms, "ended_ms": until_ms, "energy_wh": 8_000, "cost_minor": 900}
-                    sessions.append(_whole(SESSIONS, session))
+                    sessions.append(_whole(models.SessionRow.__table__, session))
                 for seq in range(1, max(400, 3 * per_point)):
                     event = {"ver": place * 1_000_000 + seq, "node": f"server{node}", "epoch": 1, "point_id": point}
                     event |= {"point_seq": seq, "at_ms": START_MS + seq * 9_000 + rng.randrange(9_000)}
-                    events.append(_whole(JOURNAL, event))
-                connection.execute(RESERVATIONS.insert(), rows)
-                connection.execute(SESSIONS.insert(), sessions)
-                connection.execute(JOURNAL.insert(), events)
+                    events.append(_whole(models.JournalRow.__table__, event))
+                connection.execute(models.ReservationRow.__table__.insert(), rows)
+                connection.execute(models.SessionRow.__table__.insert(), sessions)
+                connection.execute(models.JournalRow.__table__.insert(), events)
         engine.dispose()

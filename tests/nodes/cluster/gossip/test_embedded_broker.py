@@ -4,10 +4,10 @@ import asyncio
 from collections.abc import AsyncIterator
 
 import pytest
+from tests.nodes.cluster.gossip.test_mqtt_connection import length, publish
 
 from nodes.cluster.gossip.embedded_broker import EmbeddedBroker
 from sim.worlds.process import free_port
-from tests.nodes.cluster.gossip.test_mqtt_connection import length, publish
 
 
 def text(words: str) -> bytes:

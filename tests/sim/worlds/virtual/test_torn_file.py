@@ -4,14 +4,14 @@ from collections import Counter
 from pathlib import Path
 from random import Random
 
-from nodes.domain.events import PointCreated
 from nodes.domain.point import Location, PointSpec, Terms
 from nodes.domain.station import Card
-from nodes.ports import Batch, JournalEvent
+from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING
 from sim.worlds.virtual.disk import tear
+from tests.nodes.contracts.author import created
 
 NOW_MS = 1_800_000_000_000
 SPEC = PointSpec("Centro", Location(None, None, None), 22_000, None, 139, "BRL", Terms())
@@ -68,7 +68,7 @@ def torn(kind: type[SqliteDatabase], folder: Path, seed: int, body: bytes = b"{}
 def batch_of(first: int, count: int, body: bytes) -> Batch:
     """Return a batch that creates points, with the cached responses to these requests."""
     numbers = range(first, first + count)
-    events = [JournalEvent(number, 1, f"server1.p{number}", 1, NOW_MS, PointCreated(SPEC)) for number in numbers]
+    events = [created(number, f"server1.p{number}", spec=SPEC) for number in numbers]
     return Batch(events, [CachedResponse(f"key-{number}", "print", Answer(201, body), NOW_MS) for number in numbers])
 
 

@@ -90,6 +90,6 @@ def _read(member: Member, names: dict[str, Any]) -> str:
         names[name] = member.type
     else:
         return value
-    if member.is_optional or member.layout.is_nullable:
+    if member.is_optional or member.layout.is_nullable or member.layout.since > 1:
         return f"({None if member.is_optional else member.default} if {value} is None else {name}({value}))"
     return f"{name}({value})"

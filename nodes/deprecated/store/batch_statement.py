@@ -5,16 +5,23 @@ import sqlite3
 from collections.abc import Callable, Iterable, Sequence
 from operator import itemgetter
 
-from nodes.store.batch_sql import CHANGED_COLUMNS, POINT_CHANGED, POINT_CREATED, changes, insert_of, update_of
-from nodes.store.rows import Row
+from nodes.deprecated.store.batch_sql import (
+    CHANGED_COLUMNS,
+    POINT_CHANGED,
+    POINT_CREATED,
+    changes,
+    insert_of,
+    update_of,
+)
+from nodes.deprecated.store.rows import Row
+from nodes.deprecated.store.tables import POINTS
 from nodes.store.sqlite.writer_process import WriterProcess
-from nodes.store.tables import POINTS
 
 _PARAMETER = re.compile(r":(\w+)")
 
 
 class BatchStatement:
-    """Writes rows, each kind of change in the order of ``nodes.store.batch_sql``."""
+    """Writes rows, each kind of change in the order of ``nodes.deprecated.store.batch_sql``."""
 
     def __init__(self, connection: sqlite3.Connection | WriterProcess) -> None:
         """``connection`` is in autocommit mode."""

@@ -4,6 +4,8 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import Any
 
+from nodes.deprecated.store.batch_sql import POINT_CHANGED, POINT_CREATED, Rows
+from nodes.deprecated.store.rows import Row, new_row, row_items
 from nodes.domain.events import (
     Event,
     PointChanged,
@@ -41,16 +43,14 @@ from nodes.domain.trip import (
 from nodes.ports import Batch, JournalEvent
 from nodes.responses.answer import CachedResponse
 from nodes.responses.record_json import compiled, dict_display
-from nodes.store.batch_sql import POINT_CHANGED, POINT_CREATED, Rows
 from nodes.store.codec import encode_event, json_text
-from nodes.store.rows import Row, new_row, row_items
 
 _PRUNE_FACTOR = 2
 """Expired responses to check per response written: deletes them in bounded steps."""
 
 
 def batch_rows(batch: Batch, node_id: str, *, answer_retention_ms: int) -> dict[str, list[Row]]:
-    """Return the rows to write for a batch, by kind of change (``nodes.store.batch_sql``).
+    """Return the rows to write for a batch, by kind of change (``nodes.deprecated.store.batch_sql``).
 
     They are the journal's own, what its events change in the other tables, and the cached responses. Responses older than
     ``answer_retention_ms`` are deleted with them.

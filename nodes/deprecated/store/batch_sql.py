@@ -1,7 +1,7 @@
 """The SQL of a batch, shared by all databases: one statement per kind of change.
 
-Each has two forms. One reads all rows from a table expression, ``given`` (``nodes.store.postgres.batch_function``); the other
-takes one row as parameters (``nodes.store.sqlite.batch_statement``).
+Each has two forms. One reads all rows from a table expression, ``given`` (``nodes.deprecated.store.batch_function``); the other
+takes one row as parameters (``nodes.deprecated.store.batch_statement``).
 """
 
 from collections.abc import Sequence
@@ -11,9 +11,9 @@ from typing import Any
 from sqlalchemy import BigInteger, Table
 from sqlalchemy.types import TypeEngine
 
+from nodes.deprecated.store.rows import Row, row_items
+from nodes.deprecated.store.tables import ANSWERS, CARDS, JOURNAL, NODE, POINTS, RESERVATIONS, SESSIONS, STATIONS, TRIPS
 from nodes.domain.point import PointSpec
-from nodes.store.rows import Row, row_items
-from nodes.store.tables import ANSWERS, CARDS, JOURNAL, NODE, POINTS, RESERVATIONS, SESSIONS, STATIONS, TRIPS
 
 Rows = list[tuple[str, Row]]
 """Changes: which, and the row."""

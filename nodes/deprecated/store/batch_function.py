@@ -12,7 +12,7 @@ import psycopg
 from sqlalchemy.dialects import postgresql
 from sqlalchemy.types import TypeEngine
 
-from nodes.store.batch_sql import (
+from nodes.deprecated.store.batch_sql import (
     CHANGED_COLUMNS,
     POINT_CHANGED,
     POINT_CREATED,
@@ -22,9 +22,9 @@ from nodes.store.batch_sql import (
     quoted,
     update_of,
 )
+from nodes.deprecated.store.rows import Row
+from nodes.deprecated.store.tables import POINTS
 from nodes.store.postgres.text import JSON_ESCAPES, to_plain
-from nodes.store.rows import Row
-from nodes.store.tables import POINTS
 
 SUPERSEDED = "RE001"
 """SQLSTATE of a batch from a superseded process."""
@@ -40,7 +40,7 @@ _SETTINGS = (
 
 
 class BatchFunction:
-    """Writes rows, each kind of change in the order of ``nodes.store.batch_sql``."""
+    """Writes rows, each kind of change in the order of ``nodes.deprecated.store.batch_sql``."""
 
     def __init__(
         self,

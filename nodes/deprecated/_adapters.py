@@ -1,0 +1,58 @@
+"""Released behaviour that no alias can keep: functions that change a present module when it is loaded."""
+
+# ruff: noqa: SLF001 - they complete the classes whose private members they use
+
+from collections.abc import Callable
+from functools import wraps
+from typing import Any
+
+_Rows = dict[str, list[dict[str, Any]]]
+
+
+def _accept_events_alone(module: Any) -> None:
+    """Let ``Database.append`` take events that come without the records which they changed, and make rows of them.
+
+    The batches of a medium that a program has written itself have only ``run``, and get such rows, too.
+    """
+    present = module.Database.append
+
+    @wraps(present)
+    def append(database: Any, batch: Any) -> None:
+        writer = database._writer
+        has_records = all(stamped.changed is not None for stamped in batch.events)
+        if writer is None or (has_records and hasattr(writer, "write")):
+            present(database, batch)
+            return
+        from nodes.deprecated.store.batch_rows import batch_rows
+
+        try:
+            writer.run(batch_rows(batch, database._node_id, answer_retention_ms=database._retention_ms))
+        except database.medium.errors as error:
+            raise database.medium.error(error) from error
+
+    module.Database.append = append
+
+
+def _run_on_sqlite(writer: Any, rows: _Rows) -> None:
+    from nodes.deprecated.store.batch_statement import BatchStatement
+
+    if not hasattr(writer, "_released"):
+        writer._released = BatchStatement(writer._connection)
+    writer._released.run(rows)
+
+
+def _run_on_postgres(writer: Any, rows: _Rows) -> None:
+    from nodes.deprecated.store.batch_function import BatchFunction
+
+    if not hasattr(writer, "_released"):
+        connection = writer._cursor.connection
+        writer._released = BatchFunction(connection, writer._node_id, writer._epoch, writer._check_commit)
+    writer._released.run(rows)
+
+
+ADAPTERS: dict[str, Callable[[Any], None]] = {
+    "nodes.store.database": _accept_events_alone,
+    "nodes.store.postgres._batch_writer": lambda module: setattr(module.PostgresBatchWriter, "run", _run_on_postgres),
+    "nodes.store.sqlite._batch_writer": lambda module: setattr(module.SqliteBatchWriter, "run", _run_on_sqlite),
+}
+"""By present module."""

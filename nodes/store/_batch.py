@@ -1,0 +1,162 @@
+"""A batch as prepared statements and their rows, the same on all databases. The statements derive from the models.
+
+The domain has applied the events, and each brings the records that it changed. They are written whole, in their last state.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any, Protocol
+
+from sqlalchemy import BigInteger, Table
+from sqlalchemy.types import TypeEngine
+
+from nodes.domain.station import Station
+from nodes.domain.trip import TRIP_EVENTS
+from nodes.ports import Batch, JournalEvent, Snapshot
+from nodes.responses.answer import CachedResponse
+from nodes.store._rows import row_format, snapshot
+from nodes.store.codec import encode_event
+from nodes.store.models import AnswerRow, JournalRow, NodeRow, PointRow, Row, StationRow
+
+_PRUNE_FACTOR = 2
+"""Expired responses to check per response written: deletes them in bounded steps."""
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Statement:
+    """A statement in two forms: for one row of parameters (SQLite), and for all rows of a table ``given`` (PostgreSQL)."""
+
+    parameters: dict[str, TypeEngine[Any]]
+    """Names and types of a row's values, in their order."""
+    for_one: str
+    for_all: str
+
+
+Rows = dict[Statement, list[Sequence[Any]]]
+"""The parameters of each statement that a batch needs."""
+
+
+class BatchWriter(Protocol):
+    """Executes batches."""
+
+    def write(self, rows: Rows) -> None:
+        """Execute ``STATEMENTS`` with these rows, in one durable transaction."""
+
+
+def _insert(table: Table, columns: Sequence[str], on_conflict: str = "") -> Statement:
+    names = ", ".join(f'"{name}"' for name in columns)
+    return Statement(
+        {name: table.c[name].type for name in columns},
+        f"insert into {table.name} ({names}) values ({', '.join('?' * len(columns))}) {on_conflict}",
+        f"insert into {table.name} ({names}) select {names} from given {on_conflict}",
+    )
+
+
+def _upsert(table: Table, columns: Sequence[str]) -> Statement:
+    """Insert rows, or replace those that have the same value in the first column."""
+    key, *others = columns
+    assigned = ", ".join(f'"{name}" = excluded."{name}"' for name in others)
+    return _insert(table, columns, f'on conflict ("{key}") do update set {assigned}')
+
+
+def _update(table: Table, *columns: str) -> Statement:
+    """Set columns of the row whose id is the last parameter."""
+    from_one = ", ".join(f"{name} = ?" for name in columns)
+    from_all = ", ".join(f"{name} = given.{name}" for name in columns)
+    return Statement(
+        {name: table.c[name].type for name in (*columns, "id")},
+        f"update {table.name} set {from_one} where id = ?",
+        f"update {table.name} set {from_all} from given where {table.name}.id = given.id",
+    )
+
+
+def _delete(table: Table) -> Statement:
+    delete = f"delete from {table.name} where id"
+    return Statement({"id": table.c.id.type}, f"{delete} = ?", f"{delete} in (select id from given)")
+
+
+def _prune(table: Table) -> Statement:
+    """Check the ``checked`` oldest rows and delete the expired ones: a bounded amount of work."""
+
+    def delete(checked: str, expired_ms: str) -> str:
+        oldest = f"select id, created_ms from {table.name} order by id limit {checked}"
+        expired = f"select id from ({oldest}) as oldest where created_ms <= {expired_ms}"
+        return f"delete from {table.name} where id in ({expired})"
+
+    for_all = delete("(select checked from given)", "(select expired_ms from given)")
+    return Statement({"checked": BigInteger(), "expired_ms": BigInteger()}, delete("?", "?"), for_all)
+
+
+_SAVE = {
+    model.record: _upsert(model.__table__, row_format(model.record).columns)
+    for model in Row.__subclasses__()
+    if model.record is not None
+}
+"""The statement that writes a record, by its class."""
+_ADD_EVENT = _insert(JournalRow.__table__, ("ver", "node", "epoch", "point_id", "point_seq", "type", "at_ms", "data"))
+_SET_POINT_VERSION = _update(PointRow.__table__, "epoch", "seq", "updated_ms")
+_SET_NODE_VERSION = _update(NodeRow.__table__, "ver")
+_DELETE_STATION = _delete(StationRow.__table__)
+_SAVE_ANSWER = _upsert(
+    AnswerRow.__table__, ("key", "fingerprint", "status", "body", "location", "epoch", "seq", "created_ms")
+)
+_PRUNE_ANSWERS = _prune(AnswerRow.__table__)
+
+STATEMENTS = (
+    _ADD_EVENT,
+    *_SAVE.values(),
+    _SET_POINT_VERSION,  # after the point's row, which may be from an earlier event of the batch
+    _SET_NODE_VERSION,
+    _DELETE_STATION,
+    _SAVE_ANSWER,
+    _PRUNE_ANSWERS,
+)
+"""All statements, in the order in which they are executed."""
+
+
+def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
+    """Return what a batch writes. Responses older than ``answer_retention_ms`` are deleted with it."""
+    rows: Rows = defaultdict(list)
+    states = _last_states(batch.events)
+    for record in batch.registered.values():
+        if isinstance(record, Station) and record.is_deleted:
+            rows[_DELETE_STATION].append((record.id,))
+        else:
+            states.append(snapshot(record))
+    for kind, values in states:
+        rows[_SAVE[kind]].append(row_format(kind).row(values))
+    if batch.events:
+        rows[_ADD_EVENT] = [_journal_row(stamped, node_id) for stamped in batch.events]
+        rows[_SET_POINT_VERSION] = _point_versions(batch.events)
+        rows[_SET_NODE_VERSION] = [(batch.events[-1].ver, node_id)]
+    if batch.answers:
+        last_of_keys = {cached.key: cached for cached in batch.answers}
+        expired_ms = batch.answers[-1].created_ms - answer_retention_ms
+        rows[_SAVE_ANSWER] = [_answer_row(cached) for cached in last_of_keys.values()]
+        rows[_PRUNE_ANSWERS] = [(_PRUNE_FACTOR * len(batch.answers), expired_ms)]
+    return rows
+
+
+def _last_states(events: Iterable[JournalEvent]) -> list[Snapshot]:
+    """Return the last state of each record that the events have changed."""
+    last = {(kind, values[0]): (kind, values) for stamped in events for kind, values in stamped.changed or ()}
+    return list(last.values())
+
+
+def _point_versions(events: Iterable[JournalEvent]) -> list[Sequence[Any]]:
+    """Return the version of each point, which is that of its last event. Most events change nothing else in its row."""
+    last = {stamped.point_id: stamped for stamped in events if not isinstance(stamped.event, TRIP_EVENTS)}
+    return [(stamped.epoch, stamped.point_seq, stamped.at_ms, point_id) for point_id, stamped in last.items()]
+
+
+def _journal_row(stamped: JournalEvent, node_id: str) -> Sequence[Any]:
+    kind, data = stamped.event.type, encode_event(stamped.event)
+    return stamped.ver, node_id, stamped.epoch, stamped.point_id, stamped.point_seq, kind, stamped.at_ms, data
+
+
+def _answer_row(cached: CachedResponse) -> Sequence[Any]:
+    answer = cached.answer
+    epoch, seq = answer.witness or (None, None)
+    body = answer.body.decode()
+    return cached.key, cached.fingerprint, answer.status, body, answer.location, epoch, seq, cached.created_ms

@@ -1,0 +1,66 @@
+"""The reads of the ``Store`` port, for stores that have a ``Database``. They differ only in where a read blocks."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+from typing import TypeVar, TypeVarTuple
+
+from nodes.domain.reservation import Reservation
+from nodes.domain.session import Session
+from nodes.domain.trip import Trip
+from nodes.ports import DriverBooking, JournalEvent
+from nodes.requests.request import ReadBookings
+from nodes.responses.answer import CachedResponse
+from nodes.store.database import Database
+
+T = TypeVar("T")
+Ts = TypeVarTuple("Ts")
+
+
+class DatabaseReads(ABC):
+    """Base of ``SqlStore`` and of the laboratory's store."""
+
+    _database: Database
+
+    @abstractmethod
+    async def _read(self, query: Callable[[*Ts], T], *arguments: *Ts) -> T:
+        """Run a blocking query without blocking the event loop."""
+
+    async def find_answer(self, key: str) -> CachedResponse | None:
+        """See ``Store.find_answer``."""
+        return await self._read(self._database.find_answer, key)
+
+    async def find_reservation(self, reservation_id: str) -> Reservation | None:
+        """See ``Store.find_reservation``."""
+        return await self._read(self._database.find_reservation, reservation_id)
+
+    async def find_in_force(self, point_id: str) -> tuple[int, list[Reservation]]:
+        """See ``Store.find_in_force``."""
+        return await self._read(self._database.find_in_force, point_id)
+
+    async def find_session(self, session_id: str) -> Session | None:
+        """See ``Store.find_session``."""
+        return await self._read(self._database.find_session, session_id)
+
+    async def find_transaction(self, station_id: str, transaction_id: str) -> Session | None:
+        """See ``Store.find_transaction``."""
+        return await self._read(self._database.find_transaction, station_id, transaction_id)
+
+    async def find_price(self, point_id: str, at_ms: int) -> tuple[int, str] | None:
+        """See ``Store.find_price``."""
+        return await self._read(self._database.find_price, point_id, at_ms)
+
+    async def find_trip(self, trip_id: str) -> Trip | None:
+        """See ``Store.find_trip``."""
+        return await self._read(self._database.find_trip, trip_id)
+
+    async def find_stops(self, trip_id: str) -> list[Reservation]:
+        """See ``Store.find_stops``."""
+        return await self._read(self._database.find_stops, trip_id)
+
+    async def list_bookings(self, query: ReadBookings) -> list[DriverBooking]:
+        """See ``Store.list_bookings``."""
+        return await self._read(self._database.list_bookings, query)
+
+    async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
+        """See ``Store.read_journal``."""
+        return await self._read(self._database.read_journal, after_ver, limit)

@@ -1,0 +1,267 @@
+"""The tables of a node's database, as SQLModel classes. Only the node writes; anybody may read::
+
+    with Session(create_engine("sqlite:///data/server1.db")) as database:
+        charges = database.exec(select(SessionRow).where(SessionRow.driver_id == "ana")).all()
+
+A model with a ``record`` stores that record of ``nodes.domain``, whose fields say what its columns mean. Any change here
+needs a migration (``nodes.store.migrations``). New columns go last, where a migration adds them.
+"""
+
+from typing import Any, ClassVar
+
+from sqlalchemy import BigInteger, Index, Integer, MetaData, String, Table, Text, column, text
+from sqlmodel import Field, SQLModel
+
+from nodes.domain.point import Point
+from nodes.domain.reservation import Reservation
+from nodes.domain.session import Session
+from nodes.domain.station import Card, Station
+from nodes.domain.trip import Trip
+from nodes.store.postgres.text import PlainText
+
+_STRING: Any = String().with_variant(PlainText(), "postgresql")
+_JSON: Any = Text().with_variant(PlainText(), "postgresql")
+"""JSON as text, which both databases return byte for byte."""
+_SERIAL: Any = BigInteger().with_variant(Integer, "sqlite")
+"""What counts up for ever. SQLite numbers rows by itself only under the name ``integer``, which there has 64 bits, too."""
+_IN_ORDER_OF_IDS = {"sqlite_with_rowid": False}
+"""For tables that hardly grow. In one that grows, each new row of another point would change another page."""
+
+
+class Row(SQLModel):
+    """The base of all models."""
+
+    metadata: ClassVar[MetaData] = MetaData()  # not SQLModel's, in which a program may have a ``session`` of its own
+    __table__: ClassVar[Table]
+    record: ClassVar[type | None] = None
+    """The record that a row stores. The store writes it whenever an event has changed it."""
+
+
+class NodeRow(Row, table=True):
+    """The node itself; one row."""
+
+    __tablename__ = "node"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    schema_version: int
+    epoch: int = Field(sa_type=BigInteger)
+    ver: int = Field(sa_type=BigInteger)
+    """That of the last event."""
+    created_ms: int = Field(sa_type=BigInteger)
+    started_ms: int = Field(sa_type=BigInteger)
+
+
+class PointRow(Row, table=True):
+    """The present state of a charging point."""
+
+    record = Point
+    __tablename__ = "charging_point"
+    __table_args__ = _IN_ORDER_OF_IDS
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    name: str = Field(sa_type=_STRING)
+    lat: float | None = None
+    lon: float | None = None
+    address: str | None = Field(default=None, sa_type=_STRING)
+    max_power_w: int
+    connector: str | None = Field(default=None, sa_type=_STRING)
+    connector_label: str | None = Field(default=None, sa_type=_STRING)
+    price_per_kwh_minor: int
+    currency: str = Field(sa_type=_STRING)
+    terms: str = Field(sa_type=_JSON)
+    maintenance: bool
+    fault: str | None = Field(default=None, sa_type=_STRING)
+    file_digest: str | None = Field(default=None, sa_type=_STRING)
+    changed_ms: int = Field(sa_type=BigInteger)
+    updated_ms: int = Field(sa_type=BigInteger)
+    epoch: int = Field(sa_type=BigInteger)
+    seq: int = Field(sa_type=BigInteger)
+    time_zone: str | None = Field(default=None, sa_type=_STRING)
+    station_state: str | None = Field(default=None, sa_type=_STRING)
+
+
+class ReservationRow(Row, table=True):
+    """A reservation, also when it is over. The window in force is ``[start_ms, released_ms or end_ms)``."""
+
+    record = Reservation
+    __tablename__ = "reservation"
+    __table_args__ = (
+        # With the status, so that ended ones are skipped without reading their rows. Each index costs 10 us per write.
+        Index("reservation_driver", "driver_id", "created_ms", "id", "status"),
+        Index("reservation_trip", "trip_id", sqlite_where=column("trip_id").is_not(None)),
+    )
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    point_id: str = Field(sa_type=_STRING)
+    driver_id: str = Field(sa_type=_STRING)
+    status: str = Field(sa_type=_STRING)
+    start_ms: int = Field(sa_type=BigInteger)
+    end_ms: int = Field(sa_type=BigInteger)
+    released_ms: int | None = Field(default=None, sa_type=BigInteger)
+    trip_id: str | None = Field(default=None, sa_type=_STRING)
+    trip_stop: int | None = None
+    trip_points: str | None = Field(default=None, sa_type=_JSON)
+    idempotency_key: str | None = Field(default=None, sa_type=_STRING)
+    price_per_kwh_minor: int
+    currency: str = Field(sa_type=_STRING)
+    extended: bool
+    reason: str | None = Field(default=None, sa_type=_STRING)
+    created_ms: int = Field(sa_type=BigInteger)
+    epoch: int = Field(sa_type=BigInteger)
+    seq: int = Field(sa_type=BigInteger)
+    open_ended: bool | None = None
+
+
+_AT_STATION = column("station_id").is_not(None)
+
+
+class SessionRow(Row, table=True):
+    """A charging session."""
+
+    record = Session
+    __tablename__ = "session"
+    __table_args__ = (
+        Index("session_driver", "driver_id", "started_ms", "id", "status"),
+        Index("session_transaction", "station_id", "transaction_id", sqlite_where=_AT_STATION),
+        Index("session_open", "point_id", sqlite_where=_AT_STATION & column("stop_reason").is_(None)),
+    )
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    point_id: str = Field(sa_type=_STRING)
+    reservation_id: str = Field(sa_type=_STRING)
+    driver_id: str = Field(sa_type=_STRING)
+    status: str = Field(sa_type=_STRING)
+    started_ms: int = Field(sa_type=BigInteger)
+    ended_ms: int | None = Field(default=None, sa_type=BigInteger)
+    energy_wh: int = Field(sa_type=BigInteger)
+    cost_minor: int = Field(sa_type=BigInteger)
+    price_per_kwh_minor: int
+    currency: str = Field(sa_type=_STRING)
+    max_power_w: int
+    max_energy_wh: int | None = Field(default=None, sa_type=BigInteger)
+    metered_ms: int | None = Field(default=None, sa_type=BigInteger)
+    reason: str | None = Field(default=None, sa_type=_STRING)
+    epoch: int = Field(sa_type=BigInteger)
+    seq: int = Field(sa_type=BigInteger)
+    implausible_wh: int | None = Field(default=None, sa_type=BigInteger)
+    station_id: str | None = Field(default=None, sa_type=_STRING)
+    transaction_id: str | None = Field(default=None, sa_type=_STRING)
+    id_tag: str | None = Field(default=None, sa_type=_STRING)
+    stop_reason: str | None = Field(default=None, sa_type=_STRING)
+    meter_start_wh: int | None = Field(default=None, sa_type=BigInteger)
+    meter_stop_wh: int | None = Field(default=None, sa_type=BigInteger)
+    meter_peak_wh: int | None = Field(default=None, sa_type=BigInteger)
+    start_key: str | None = Field(default=None, sa_type=_STRING)
+
+
+class TripRow(Row, table=True):
+    """A trip that this node coordinates."""
+
+    record = Trip
+    __tablename__ = "trip"
+    __table_args__ = (
+        Index("trip_driver", "driver_id", "created_ms", "id"),
+        Index("trip_under_way", "id", sqlite_where=column("settled").is_(False) | column("cancel_asked").is_(True)),
+    )
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    driver_id: str = Field(sa_type=_STRING)
+    status: str = Field(sa_type=_STRING)
+    idempotency_key: str = Field(sa_type=_STRING)
+    fingerprint: str = Field(sa_type=_STRING)
+    wanted: str = Field(sa_type=_JSON)
+    stops: str = Field(sa_type=_JSON)
+    reason: str | None = Field(default=None, sa_type=_STRING)
+    failed_stop: int | None = None
+    created_ms: int = Field(sa_type=BigInteger)
+    decided_ms: int | None = Field(default=None, sa_type=BigInteger)
+    settled: bool
+    cancel_asked: bool
+    outcomes: str = Field(sa_type=_JSON)
+    epoch: int = Field(sa_type=BigInteger)
+    seq: int = Field(sa_type=BigInteger)
+
+
+class StationRow(Row, table=True):
+    """A charging station that connects by OCPP."""
+
+    record = Station
+    __tablename__ = "station"
+    __table_args__ = _IN_ORDER_OF_IDS
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    registration: str = Field(sa_type=_STRING)
+    connectors: str = Field(sa_type=_JSON)
+    protocol: str | None = Field(default=None, sa_type=_STRING)
+    vendor: str | None = Field(default=None, sa_type=_STRING)
+    model: str | None = Field(default=None, sa_type=_STRING)
+    serial: str | None = Field(default=None, sa_type=_STRING)
+    firmware: str | None = Field(default=None, sa_type=_STRING)
+    password_hash: str | None = Field(default=None, sa_type=_STRING)
+    next_password_hash: str | None = Field(default=None, sa_type=_STRING)
+    last_seen_ms: int | None = Field(default=None, sa_type=BigInteger)
+    created_ms: int = Field(sa_type=BigInteger)
+    certificate_name: str | None = Field(default=None, sa_type=_STRING)
+    pending: str | None = Field(default=None, sa_type=_JSON)
+    inoperative: str | None = Field(default=None, sa_type=_JSON)
+    lenient: bool | None = None
+    unassigned: str | None = Field(default=None, sa_type=_JSON)
+    app_tags: str | None = Field(default=None, sa_type=_JSON)
+
+
+class CardRow(Row, table=True):
+    """A card or an app, by its identifier. A deleted card keeps its row."""
+
+    record = Card
+    __tablename__ = "card"
+    __table_args__ = _IN_ORDER_OF_IDS
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    driver_id: str = Field(sa_type=_STRING)
+    status: str = Field(sa_type=_STRING)
+    expires_ms: int | None = Field(default=None, sa_type=BigInteger)
+    parent: str | None = Field(default=None, sa_type=_STRING)
+    is_app: bool
+    created_ms: int = Field(sa_type=BigInteger)
+    is_deleted: bool | None = None
+    deletions: str | None = Field(default=None, sa_type=_JSON)
+    concurrent: bool | None = None
+
+
+OF_SETTINGS = text("type in ('point.created', 'point.changed')")
+"""Events with a point's settings. Written out, because a database uses a partial index only for the same words."""
+
+
+class JournalRow(Row, table=True):
+    """An event of a point or, under the trip's id, of a trip. ``(epoch, point_seq)`` orders those of one point or trip."""
+
+    __tablename__ = "journal"
+    __table_args__ = (Index("journal_settings", "point_id", "ver", sqlite_where=OF_SETTINGS),)
+
+    ver: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
+    """Counts the node's events, without gaps."""
+    node: str = Field(sa_type=_STRING)
+    epoch: int = Field(sa_type=BigInteger)
+    point_id: str = Field(sa_type=_STRING)
+    point_seq: int = Field(sa_type=BigInteger)
+    type: str = Field(sa_type=_STRING)
+    at_ms: int = Field(sa_type=BigInteger)
+    data: str = Field(sa_type=_JSON)
+
+
+class AnswerRow(Row, table=True):
+    """A response that is cached under an idempotency key."""
+
+    __tablename__ = "idempotency_key"
+    __table_args__ = (Index("idempotency_key_key", "key", unique=True),)
+
+    id: int | None = Field(default=None, sa_type=_SERIAL, primary_key=True)
+    """Grows with time, so that expired responses have the lowest ids."""
+    key: str = Field(sa_type=_STRING)
+    fingerprint: str = Field(sa_type=_STRING)
+    status: int
+    body: str = Field(sa_type=_JSON)
+    location: str | None = Field(default=None, sa_type=_STRING)
+    epoch: int | None = Field(default=None, sa_type=BigInteger)
+    seq: int | None = Field(default=None, sa_type=BigInteger)
+    created_ms: int = Field(sa_type=BigInteger)
