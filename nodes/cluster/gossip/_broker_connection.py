@@ -101,7 +101,7 @@ class BrokerConnection:
             await self._unless_ended(asyncio.gather(*calls))
 
     def ping(self) -> None:
-        """Make the broker respond. paho ends the connection if nothing arrives for a whole keep-alive."""
+        """Make the broker respond. paho ends the connection if nothing arrives for one to two keep-alives."""
         self._paho._send_pingreq()
 
     def abort(self, reason: str = "the connection has ended") -> None:

@@ -21,7 +21,7 @@ from nodes.util.tasks import end
 _PORTS = {"mqtt": 1883, "mqtts": 8883, "ws": 80, "wss": 443}
 """Default port by URL scheme (IANA)."""
 _KEEPALIVE_S = 10
-"""MQTT keep-alive. A broker that is silent for that long counts as gone; a node, after one and a half times that."""
+"""MQTT keep-alive. A node counts as gone after a silence of one and a half of these, a broker after one to two."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -23,7 +23,7 @@ Ts = TypeVarTuple("Ts")
 
 KEEPALIVE_S = 15.0
 """Silence after which either side closes the connection: 1.5 times the keep-alive of ``nodes.cluster.gossip.mqtt``,
-as MQTT defines. A real node leaves a silent broker sooner, after one keep-alive."""
+as MQTT defines. A real node leaves a silent broker after one to two keep-alives."""
 _RECENT_MAX = 256
 """Recent messages that the fault ``gossip_repeat`` can publish again."""
 
