@@ -47,6 +47,10 @@ def test_every_released_command_option_and_route_exists():
     assert not missing, "\n".join(missing)
 
 
+def test_nothing_more_is_ever_removed():
+    assert REMOVED.keys() <= {"sim.audit.planted_bugs.bug:PlantedBug.edits", "sim.engine.pacing:Pacer.lateness_ns"}
+
+
 def test_every_released_module_can_be_imported():
     assert all(import_module(module) for module in sorted(RELEASED_MODULES))
 

@@ -46,9 +46,9 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "point_status point_sheet": {"speech": "localizer"},
         "price_of": {"speech": "localizer", "point": "item"},
     },
+    "nodes.clients.terminal._base_app": {"BaseApp.show_message": {"is_bad": "is_error"}},
     "nodes.clients.terminal.app": {
         "ClientApp.__init__": {"speech": "localizer"},
-        "ClientApp.show_message": {"is_bad": "is_error"},
     },
     "nodes.clients.terminal.booking_screen": {
         "BookingScreen.__init__": {"question": "title", "words": "label", "speech": "localizer", "ask": "send"}
@@ -169,7 +169,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     "sim.fleet.target": {"Target.search_points": {"look": "search"}},
     "sim.fleet.vehicle": {"Vehicle.__init__": {"desk": "client"}},
     "sim.measure.recording": {"Recording.__init__": {"fates": "vehicle_outcomes"}},
-    "sim.planted_bugs.planting": {"PlantedBug.__init__": {"story": "description"}},
+    "sim.planted_bugs.planting": {"PlantedBug.__init__": {"story": "description", "edits": "changes"}},
     "sim.runs.liveness_phase": {"LivenessPhase.__init__": {"desk": "client"}},
     "sim.runs.run_folder": {"RunRecord.__init__": {"desk": "client"}, "RunRecord.gauges": {"told": "gauges"}},
     "sim.worlds.http_target": {"HttpTarget.search_points point_search_path": {"look": "search"}},
@@ -193,6 +193,7 @@ REQUEST_ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "CacheEntry.__init__ IdempotencyCache.is_valid IdempotencyCache.remember": {"kept": "cached"}
     },
     "nodes.actors.mailbox": {"Envelope.__init__": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
+    "nodes.responses.record_json": {"record_json spec_json terms_json": {"spec": "record", "terms": "record"}},
     "sim.fleet.client": {
         "FleetClient.search_points": {"look": "search"},
         "FleetClient.record_vehicle_outcome": {"fate": "outcome"},

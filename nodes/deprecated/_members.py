@@ -131,7 +131,13 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "sim.fleet.vehicle": {"Vehicle": {"life": "run"}},
     "sim.measure.columns": {"Stops": {"settle": "set_outcomes"}, "Operations": {"settle_stops": "set_stop_outcomes"}},
     "sim.measure.recording": {"Recording": {"fates": "vehicle_outcomes"}},
-    "sim.planted_bugs.planting": {"PlantedBug": {"story": "description"}},
+    "sim.planted_bugs.planting": {
+        "PlantedBug": {
+            "story": "description",
+            "edits": "nodes.deprecated.source_edits:edits",
+            "modules": "nodes.deprecated.source_edits:modules",
+        }
+    },
     "sim.runs.limit_watch": {"LimitWatch": {"hear": "record", "or_ended": "or_aborted"}},
     "sim.runs.liveness_phase": {"LivenessPhase": {"ask_everywhere": "read_all_points", "go_on": "resolve_unknown"}},
     "sim.runs.run_folder": {"RunRecord": {"agreement": "view_convergence", "calm": "local_convergence"}},
@@ -181,4 +187,5 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
         }
     },
 }
-"""Renamed methods and attributes of released classes, by present module and class: old name and new name."""
+"""Renamed methods and attributes of released classes, by present module and class: old name and new name, or
+``module:function`` that computes the attribute from the object."""

@@ -1,14 +1,6 @@
 """Released modules that have moved."""
 
 _MOVED: dict[str, str] = {
-    "nodes": (
-        "nodes.clients.problem_words nodes.documents.json_text nodes.documents.yaml_scalars "
-        "nodes.documents.yaml_text sim.audit.planted_bugs.books sim.audit.planted_bugs.bounds "
-        "sim.audit.planted_bugs.calendars sim.audit.planted_bugs.durability sim.audit.planted_bugs.gossip "
-        "sim.audit.planted_bugs.keys sim.audit.planted_bugs.membership sim.audit.planted_bugs.moves "
-        "sim.audit.planted_bugs.ownership sim.audit.planted_bugs.progress sim.audit.planted_bugs.reading "
-        "sim.audit.planted_bugs.time_passing sim.audit.planted_bugs.trips"
-    ),
     "nodes.actors.answers": "nodes.actors.outcome",
     "nodes.actors.idempotency_cache": "nodes.actors.answer_book",
     "nodes.actors.mailbox": "nodes.actors.envelope nodes.actors.hesitant_gate",
@@ -100,7 +92,20 @@ _MOVED: dict[str, str] = {
     "nodes.cluster.peers.http_encoding": "nodes.peers.wire",
     "nodes.cluster.peers.http_peers": "nodes.peers.http_peers nodes.peers.session",
     "nodes.cluster.peers.in_flight_limit": "nodes.peers.under_way",
-    "nodes.config": "nodes.documents.expectations",
+    "nodes.deprecated.bug_groups": (
+        "sim.audit.planted_bugs.books sim.audit.planted_bugs.bounds sim.audit.planted_bugs.calendars "
+        "sim.audit.planted_bugs.durability sim.audit.planted_bugs.gossip sim.audit.planted_bugs.keys "
+        "sim.audit.planted_bugs.membership sim.audit.planted_bugs.moves sim.audit.planted_bugs.ownership "
+        "sim.audit.planted_bugs.progress sim.audit.planted_bugs.reading sim.audit.planted_bugs.time_passing "
+        "sim.audit.planted_bugs.trips"
+    ),
+    "nodes.deprecated.documents.expectations": "nodes.documents.expectations",
+    "nodes.deprecated.documents.json_text": "nodes.documents.json_text",
+    "nodes.deprecated.documents.model_paths": "nodes.documents.model_paths",
+    "nodes.deprecated.documents.tree": "nodes.documents.tree",
+    "nodes.deprecated.documents.yaml_scalars": "nodes.documents.yaml_scalars",
+    "nodes.deprecated.documents.yaml_text": "nodes.documents.yaml_text",
+    "nodes.deprecated.problem_words": "nodes.clients.problem_words",
     "nodes.deprecated.import_hook": "nodes.deprecated_names",
     "nodes.deprecated.store.batch_function": "nodes.store.postgres.batch_function nodes.store.postgres_statements",
     "nodes.deprecated.store.batch_rows": "nodes.store.batch_rows nodes.store.trip_writes nodes.store.writes",
@@ -110,9 +115,9 @@ _MOVED: dict[str, str] = {
     "nodes.deprecated.store.rows": "nodes.store.rows",
     "nodes.deprecated.store.tables": "nodes.store.tables",
     "nodes.deprecated.mqtt_connection": "nodes.cluster.gossip.mqtt_connection",
-    "nodes.documents.parsing": "nodes.documents.positions nodes.documents.tree",
+    "nodes.documents.parsing": "nodes.documents.positions",
     "nodes.documents.problems": "nodes.documents.wording",
-    "nodes.documents.validation": "nodes.documents.findings nodes.documents.model_paths",
+    "nodes.documents.validation": "nodes.documents.findings",
     "nodes.domain.calendar": "nodes.domain.window",
     "nodes.domain.charging_rules": "nodes.domain.charging",
     "nodes.domain.point": "nodes.domain.terms",
