@@ -1,6 +1,7 @@
 """Where programs pass in objects that implement a port with renamed methods."""
 
 PORTS: dict[str, dict[str, dict[str, str]]] = {
+    "nodes.auth.authenticator": {"Authenticator.__init__": {"source": "nodes.auth.key_file:KeySource"}},
     "nodes.node": {"Node.__init__": {"store": "nodes.ports:Store"}},
     "nodes.store.database": {"Database.__init__": {"medium": "nodes.store.medium:Medium"}},
     "sim.experiments.running": {"SweepRunner.__init__": {"engine": "sim.experiments.engines:Engine"}},

@@ -2,7 +2,7 @@
 
 ``import nodes.catalogue``, ``from nodes.actors.server import Server``, ``node.greet()`` and ``Mailbox(..., gate=journal)``
 go on working: an import hook finds the present names in the tables beside this module, and a ``DeprecationWarning`` says
-what to write instead. ``docs/compatibility.md`` states the promise; ``tests/test_released_names.py`` walks everything released.
+what to write instead. ``docs/compatibility.md`` states the guarantee; ``tests/test_released_names.py`` walks everything released.
 
 Modules are changed when they are loaded, so that a program pays only for those that it uses. Present names cost nothing,
 except that a function with renamed arguments is wrapped; ``REQUEST_ARGUMENTS`` avoids that for those that every request calls.
@@ -205,6 +205,9 @@ class _ReleasedMember:
         _warn(self._name, self.successor)
         setattr(instance, self.successor, value)
 
+    def __delete__(self, instance: object) -> None:
+        delattr(instance, self.successor)
+
 
 class _ComputedMember:
     """A released attribute without a successor: a function in this package computes it from the object."""
@@ -278,6 +281,7 @@ def _with_released_arguments(name: str, function: Callable[..., Any], renamed: d
                 named |= dict.fromkeys(new.split(), named.pop(old))
         return function(*positional, **named)
 
+    vars(call)["released_arguments"] = renamed  # for planted bugs, which repeat the names of a function's arguments
     return call
 
 

@@ -17,7 +17,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import wraps
 from importlib import import_module
-from inspect import Parameter, isfunction, signature
+from inspect import Parameter, getattr_static, isfunction, signature
 from typing import Any
 
 from sim.errors import LaboratoryError
@@ -153,13 +153,17 @@ def find_target(change: Change) -> Target:
         owner: Any = import_module(module)
         for each in classes:
             owner = getattr(owner, each)
-        found = vars(owner)[name]
-    except (ImportError, AttributeError, KeyError) as error:
+        if classes:
+            name = getattr(getattr_static(owner, name), "successor", name)  # a program's bug may use released names
+        found = getattr_static(owner, name) if classes else getattr(owner, name)
+    except (ImportError, AttributeError) as error:
         raise PlantingError(f"{change.address} does not exist; adapt the planted bug that replaces it") from error
     function = found.__func__ if isinstance(found, classmethod) else found
     if not isfunction(function):
         raise PlantingError(f"{change.address} is not a function or method")
-    expected, accepted = _parameters(function), _parameters(change.replacement)[1:]
+    renamed = getattr(function, "released_arguments", {})
+    expected = _parameters(function)
+    accepted = [renamed.get(each, each) for each in _parameters(change.replacement)[1:]]
     if classes:  # the replacement may use another name for ``self``
         expected, accepted = expected[1:], accepted[1:]
     if accepted != expected and "*" not in accepted:
