@@ -222,8 +222,10 @@ class Point:
         Never before the terms last changed, so that shorter terms don't act retroactively. Never after the window's
         end, behind which another reservation may start, even if a trip's stop was confirmed later than that.
         """
-        due_ms = max(reservation.start_ms + self.spec.terms.no_show_s * 1000, self.changed_ms)
-        return min(due_ms, reservation.end_ms)
+        due_ms = reservation.start_ms + self.spec.terms.no_show_s * 1000
+        if due_ms < self.changed_ms:  # runs three times for every reservation; ``max`` and ``min`` are slower
+            due_ms = self.changed_ms
+        return min(reservation.end_ms, due_ms)
 
     def cancel_until_ms(self, reservation: Reservation) -> int:
         """Return until when the reservation can be cancelled, unless a session has begun.
