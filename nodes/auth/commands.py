@@ -4,13 +4,12 @@ import re
 import sys
 import time
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, NoReturn
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from nodes._redaction import redacted
 from nodes.auth.algorithm import Algorithm
-from nodes.command_line import checked_node_id
+from nodes.command_line import checked_node_id, errors
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError
 from nodes.requests.principal import SIGNED_IN, Role
@@ -58,10 +57,8 @@ def new(
     """Create FILE with a new key, readable by its owner only."""
     from nodes.auth.key_file import write_key_file
 
-    try:
+    with errors(json=False):
         write_key_file(file, [_new_key(algorithm, role, sub, node)], is_new=True)
-    except ConfigError as error:
-        _fail(error)
 
 
 @keys.command()
@@ -78,11 +75,9 @@ def add(
     """
     from nodes.auth.key_file import read_key_file, write_key_file
 
-    try:
+    with errors(json=False):
         jwks, revocations = read_key_file(file)
         write_key_file(file, [_new_key(algorithm, role, sub, node), *jwks], revocations, is_new=False)
-    except ConfigError as error:
-        _fail(error)
 
 
 @keys.command()
@@ -92,13 +87,11 @@ def trust(
     """Add the public halves of OTHER's keys to FILE: nodes then accept its tokens, within the keys' limits."""
     from nodes.auth.key_file import read_key_file, write_key_file
 
-    try:
+    with errors(json=False):
         jwks, revocations = read_key_file(file)
         known = {jwk["kid"] for jwk in jwks}
         new_ones = [half for half in _public_halves(other) if half["kid"] not in known]
         write_key_file(file, [*jwks, *new_ones], revocations, is_new=False)
-    except ConfigError as error:
-        _fail(error)
 
 
 @keys.command()
@@ -114,14 +107,12 @@ def revoke(
     """Revoke tokens before they expire. Nodes reject them within a second, and end their event streams."""
     from nodes.auth.key_file import read_key_file, write_key_file
 
-    try:
+    with errors(json=False):
         jwks, revocations = read_key_file(file)
         now_s = int(time.time())
         revoked = _revocation(token_file, jti, sub, role, now_s)
         kept = [each for each in revocations if each.until_s > now_s]
         write_key_file(file, jwks, [*kept, revoked], is_new=False)
-    except ConfigError as error:
-        _fail(error)
 
 
 def token(
@@ -144,13 +135,11 @@ def token(
     from nodes.auth.key_file import signing_key
     from nodes.auth.tokens import Grant, sign
 
-    try:
+    with errors(json=False):
         grant = Grant(_cluster(cluster), role, sub, frozenset(node) if node else None)
         text = sign(
             signing_key(key_file, (role, sub), grant.nodes), grant, time.time_ns() // 1_000_000, _seconds(expires)
         )
-    except ConfigError as error:
-        _fail(error)
     sys.stdout.write(text + "\n")
 
 
@@ -217,8 +206,3 @@ def _seconds(text: str) -> int:
     if match is None:
         raise ConfigError(f"--expires: expected a number and s, m, h or d, such as 12h, got {text[:40]!r}")
     return int(match[1]) * _UNITS_S[match[2]]
-
-
-def _fail(error: ConfigError) -> NoReturn:
-    typer.echo(f"recarga: {redacted(str(error))}", err=True)
-    raise typer.Exit(2)

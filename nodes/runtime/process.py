@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import gc
 import logging
-import resource
 import socket
 import ssl
 from collections.abc import AsyncGenerator, Callable, Generator
@@ -22,7 +21,7 @@ from nodes.node import Node
 from nodes.ocpp.endpoint import StationEndpoint
 from nodes.points import PointsFile, read_points_file
 from nodes.runtime.assembly import Settings, assemble, broker_address, traces_of
-from nodes.util.process import check_exposure, stop_signals
+from nodes.util.process import allow_open_files, check_exposure, stop_signals
 from nodes.util.tasks import end
 
 _log = logging.getLogger(__name__)
@@ -50,9 +49,9 @@ async def republish_new_points(node: Node) -> None:
             node.publisher.on_time(point_id)
 
 
-_GC_THRESHOLDS = (1_000, 2_500, 100)
-"""The young generation is collected often, so that each pause is under a millisecond; the older ones seldom, because the many
-cached responses are never garbage."""
+_GC_THRESHOLDS = (3_000, 400, 100)
+"""The young generation is collected often, so that each pause is under a millisecond, but not for the objects of the requests
+in flight alone; the older ones seldom, because the many cached responses are never garbage."""
 _OTHER_FILES = 1_024
 """Open files beside clients' connections: those to other nodes, to the broker and to the database."""
 
@@ -62,7 +61,7 @@ async def serve(settings: Settings, ready: Callable[[Node], None]) -> int:
 
     Raises ``RecargaError`` if it cannot start; then nothing is left open.
     """
-    _allow_connections(settings.config.limits.connections_max)
+    allow_open_files(settings.config.limits.connections_max + _OTHER_FILES)
     async with running(settings) as node:
         _freeze_gc()
         with stop_signals() as stop_requested:
@@ -170,15 +169,6 @@ def _no_collections() -> Generator[None, None, None]:
     finally:
         if was_enabled:
             gc.enable()
-
-
-def _allow_connections(connections_max: int) -> None:
-    """Raise the process's limit of open files as far as the connections need and the system allows."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = connections_max + _OTHER_FILES
-    if soft != resource.RLIM_INFINITY and soft < wanted:
-        limit = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, limit), hard))
 
 
 def _freeze_gc() -> None:

@@ -1,10 +1,11 @@
-"""Helpers for processes: stop signals, and a check of who can reach an address."""
+"""Helpers for processes: stop signals, the limit of open files, and a check of who can reach an address."""
 
 import asyncio
 import contextlib
 import ipaddress
 import logging
 import os
+import resource
 import signal
 from collections.abc import Generator
 
@@ -30,6 +31,14 @@ def check_exposure(host: str, advice: str, *, is_guarded: bool = False) -> None:
         raise ConfigError(
             f"host: {host} can be reached from other machines, and without authentication they could do everything: {advice}"
         )
+
+
+def allow_open_files(wanted: int) -> None:
+    """Raise the process's limit of open files to ``wanted``, or as far as the system allows."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft != resource.RLIM_INFINITY and soft < wanted:
+        allowed = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, hard))
 
 
 @contextlib.contextmanager

@@ -2,7 +2,6 @@
 
 import asyncio
 import os
-import resource
 import time
 from collections.abc import Collection, Generator, Sequence
 from random import SystemRandom
@@ -13,6 +12,7 @@ from simpy.events import Event
 
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
+from nodes.util.process import allow_open_files
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.fleet._pooled_client import PooledClient
@@ -128,7 +128,8 @@ class LocalRun:
         self._on_progress(Progress("starting the network", vehicles=vehicles))
         start_ms = int(self._scenario.time.start.timestamp() * 1000)
         await self._world.start(civil_ms=start_ms)
-        _allow_open_files(len(self._world.urls) * self._scenario.client.connections_max + _OTHER_FILES)
+        # A connection that can't be opened would look like a node that is down.
+        allow_open_files(len(self._world.urls) * self._scenario.client.connections_max + _OTHER_FILES)
         target = HttpTarget(self._world.urls, self._scenario.client.connections_max, self._credentials)
         try:
             await self._world.wait_until_ready()
@@ -244,17 +245,6 @@ class LocalRun:
                 read = Request(point.id, ReadPoint())
                 reads.append(client.send(reader, "read", owner, read, {"what": "point"}, is_scheduled=False))
             await asyncio.gather(*reads)
-
-
-def _allow_open_files(wanted: int) -> None:
-    """Raise the process's limit as far as the system allows: a connection that can't be opened looks like a node that is
-    down.
-    """
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if soft != resource.RLIM_INFINITY and soft < wanted:
-        resource.setrlimit(
-            resource.RLIMIT_NOFILE, (wanted if hard == resource.RLIM_INFINITY else min(wanted, hard), hard)
-        )
 
 
 def _namespaces(loaded: LoadedScenario) -> Namespaces | None:
