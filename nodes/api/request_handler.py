@@ -5,11 +5,11 @@ FastAPI's help.
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
+from typing import get_args
 
 import orjson
 from fastapi import Request as HttpRequest
 from fastapi import Response
-from starlette.types import Receive, Scope, Send
 
 from nodes.api.middleware.caller import asked_prefix, caller_of
 from nodes.auth.authenticator import Authenticator
@@ -19,19 +19,18 @@ from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_node_id
 from nodes.domain.point import PointStatus
 from nodes.errors import DeadlineExceeded, RecargaError
-from nodes.http_server.http_protocol import write_response
 from nodes.http_server.root_path import PREFIX_HEADER
 from nodes.node import Node
 from nodes.ports import Clock
 from nodes.requests.request import (
     Action,
+    Query,
     ReadCalendar,
     ReadPoint,
     ReadReservation,
     ReadSession,
     Request,
     TripQuery,
-    is_query,
 )
 from nodes.responses.answer import Answer, Witness
 from nodes.responses.problems import KEY_INVALID, KEY_MISSING, PRECONDITION_INVALID, ProblemType, problem
@@ -53,6 +52,7 @@ class Deadline:
         return left_ms
 
 
+_READS = frozenset(get_args(Query | TripQuery))
 _KEY_CHARS_MAX = 128
 TIMEOUT_MS_MIN = 1_000
 """Shortest timeout of clients; shorter ones are raised to it, because a busy machine needs some time. Forwarded requests
@@ -97,11 +97,10 @@ class RequestHandler:
             return respond(problem(*headers.flaw))
         if needs_key and headers.key is None and headers.forwarded_by is None:
             return respond(problem(KEY_MISSING, "send an Idempotency-Key header: any text, new for each new request"))
-        is_read = is_query(action) or isinstance(action, TripQuery)
         request = Request(
             point_id,
             action,
-            None if is_read else headers.key,  # reads are not stored under keys
+            None if type(action) in _READS else headers.key,  # reads are not stored under keys
             headers.if_match,
             headers.timeout_ms,
             headers.epoch,
@@ -154,11 +153,6 @@ class _Answered(Response):
         if answer.epoch is not None:
             self.raw_headers.append((b"recarga-epoch", b"%d" % answer.epoch))
 
-    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """See ``Response``."""
-        if not write_response(send, self.status_code, self.raw_headers, bytes(self.body)):
-            await super().__call__(scope, receive, send)
-
 
 _JSON, _PROBLEM_JSON = b"application/json", b"application/problem+json"
 
@@ -171,7 +165,7 @@ def respond(answer: Answer) -> Response:
 # ETags (RFC 9110, sections 8.8 and 13.1) are versions of points, which ``If-Match`` expects. Reservations and sessions depend on
 # nothing else. Points and calendars also contain the time, so equal versions don't mean equal bytes: their ETags are weak.
 
-_WITH_TIME = (ReadPoint, ReadCalendar, CreatePoint, ChangePoint, ReportFault, ClearFault)
+_WITH_TIME = frozenset((ReadPoint, ReadCalendar, CreatePoint, ChangePoint, ReportFault, ClearFault))
 _REVALIDATED = (ReadPoint, ReadReservation, ReadSession)
 """Not calendars: by default they begin now, so they differ each time."""
 
@@ -182,7 +176,7 @@ def respond_with_etag(answer: Answer, action: Action, if_none_match: str, *, is_
     ``is_stale``: it is about another node's point, and may be outdated. Then it must not stand for the owner's own response.
     """
     response = _Answered(answer)
-    is_weak = isinstance(action, _WITH_TIME)
+    is_weak = type(action) in _WITH_TIME
     if answer.witness is None or answer.status >= 300 or not (is_weak or if_none_match):
         return response
     epoch, seq = answer.witness

@@ -67,6 +67,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.dispatcher": {"Dispatcher": {"settle": "catch_errors"}},
     "nodes.domain.point": {"Point": {"next_alarm_ms": "next_timer_ms"}},
     "nodes.http_server.http_protocol": {
+        "CoalescingTransport": {"write_whole": "write"},
         "ConnectionCounter": {"enter": "add", "leave": "remove"},
         "LimitedHttpProtocol": {"visitors": "connection_counter", "look_after": "check_timeouts"},
     },

@@ -5,13 +5,11 @@
 
 import asyncio
 from collections import Counter
-from collections.abc import Iterable
 from functools import partial
 from typing import Any
 
 import httptools
-from starlette.types import Send
-from uvicorn.protocols.http.httptools_impl import STATUS_LINE, HttpToolsProtocol, RequestResponseCycle
+from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from nodes.auth.rate_limits import address_name
 from nodes.config import Limits
@@ -64,11 +62,6 @@ class CoalescingTransport(asyncio.Transport):
             held, self._held = self._held, b""
             self._transport.write(held + data)
 
-    def write_whole(self, data: bytes) -> None:
-        """Write a whole response, for which nothing has to wait."""
-        held, self._held = self._held, None
-        self._transport.write(held + data if held else data)
-
     def unwrapped(self) -> asyncio.Transport:
         """Return the transport itself, after sending what was written."""
         self._send()
@@ -103,39 +96,6 @@ class CoalescingTransport(asyncio.Transport):
         held, self._held = self._held, None
         if held and not self._transport.is_closing():
             self._transport.write(held)
-
-
-_CYCLE = """scope transport flow logger access_logger access_log default_headers message_event on_response disconnected
-keep_alive waiting_for_100_continue body bytearray more_body response_started response_complete chunked_encoding
-expected_content_length"""
-_IS_KNOWN = {*RequestResponseCycle.__init__.__code__.co_names} == {*_CYCLE.split()}
-"""Whether the state of uvicorn's response cycle is the one that ``write_response`` knows. Another version may have more."""
-_NOT_IN_VALUES = bytes([*range(0x09), *range(0x0A, 0x20), 0x7F])
-
-
-def write_response(send: Send, status: int, headers: Iterable[tuple[bytes, bytes]], body: bytes) -> bool:
-    """Write a whole response, whose headers have its length, in one step: two ASGI messages take four times as long.
-
-    Returns False, without doing anything, if it must be sent as ASGI messages: middleware processes them, the server is
-    another one, or the connection is in an unusual state.
-    """
-    cycle: Any = getattr(send, "__self__", None)
-    if type(cycle) is not RequestResponseCycle or not _IS_KNOWN or type(cycle.transport) is not CoalescingTransport:
-        return False
-    is_unusual = (
-        cycle.response_started or cycle.disconnected or cycle.waiting_for_100_continue or cycle.flow.write_paused
-    )
-    if is_unusual or not cycle.keep_alive or cycle.access_log or cycle.scope["method"] == "HEAD":
-        return False
-    lines = [*map(b": ".join, cycle.default_headers), *map(b": ".join, headers)]
-    head = b"\r\n".join(lines)
-    if len(head) - len(head.translate(None, _NOT_IN_VALUES)) != 2 * (len(lines) - 1):
-        return False  # control characters beside the line ends: uvicorn raises the error
-    cycle.transport.write_whole(b"".join((STATUS_LINE[status], head, b"\r\n\r\n", body)))
-    cycle.response_started = cycle.response_complete = True
-    cycle.message_event.set()
-    cycle.on_response()
-    return True
 
 
 def _refusal(status: str) -> bytes:

@@ -1,6 +1,6 @@
 """JSON of points, reservations and sessions, for responses, gossip and event streams."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import is_dataclass
 from functools import cache
 from itertools import islice
@@ -9,7 +9,7 @@ from typing import Any
 import orjson
 
 from nodes.domain.apply import Subject
-from nodes.domain.fields import Member, members
+from nodes.domain.fields import members
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Point, PointSpec, Terms
 from nodes.domain.reservation import Reservation, ReservationStatus
@@ -33,34 +33,6 @@ def encode(subject: Subject, now_ms: int, point: Point | None = None) -> bytes:
     if isinstance(subject, Session):
         return json_bytes(session_json(subject))
     return json_bytes(point_json(subject, now_ms))
-
-
-def compiled(parameters: str, expression: str, **names: Any) -> Callable[..., Any]:
-    """Return a function of that expression, which is generated from the records' fields and compiled once.
-
-    ``dataclasses`` creates ``__init__`` in the same way. A dictionary display is three times as fast as a loop over
-    fields.
-    """
-    function: Callable[..., Any] = eval(f"lambda {parameters}: {expression}", names)  # noqa: S307 - no input of anybody
-    return function
-
-
-def dict_display(items: Mapping[str, str]) -> str:
-    """Return the expression of a dictionary with these keys and value expressions."""
-    return f"{{{', '.join(f'{key!r}: {value}' for key, value in items.items())}}}"
-
-
-def json_items(record: Any, variable: str) -> dict[str, str]:
-    """Return the JSON members of a record, and the expressions of their values."""
-    return {
-        member.name: _json_expression(member, f"{variable}.{member.name}")
-        for member in members(record)
-        if member.layout.is_public
-    }
-
-
-def _json_expression(member: Member, value: str) -> str:
-    return dict_display(json_items(member.type, value)) if is_dataclass(member.type) else value
 
 
 def record_json(record: Any) -> Json:

@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import Any
 
+from nodes.deprecated.expressions import compiled, dict_display
 from nodes.deprecated.store.batch_sql import POINT_CHANGED, POINT_CREATED, Rows
 from nodes.deprecated.store.rows import Row, new_row, row_items
 from nodes.domain.events import (
@@ -42,7 +43,6 @@ from nodes.domain.trip import (
 )
 from nodes.ports import Batch, JournalEvent
 from nodes.responses.answer import CachedResponse
-from nodes.responses.record_json import compiled, dict_display
 from nodes.store.codec import encode_event, json_text
 
 _PRUNE_FACTOR = 2

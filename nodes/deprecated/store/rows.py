@@ -7,9 +7,9 @@ from typing import Any, get_origin
 
 import orjson
 
+from nodes.deprecated.expressions import compiled, dict_display
 from nodes.domain.fields import Member, members
 from nodes.ports import JournalEvent
-from nodes.responses.record_json import compiled, dict_display
 from nodes.store.codec import decoder, json_text
 
 Row = dict[str, Any]

@@ -1,0 +1,14 @@
+"""Logic is code that mypy and a debugger can see."""
+
+import re
+from pathlib import Path
+
+ROOT = Path(__file__).parents[1]
+_CALL = re.compile(r"(?<![\w.])(?:eval|exec)\(")
+
+
+def test_only_deprecated_code_runs_strings() -> None:
+    """Ruff finds ``eval`` and ``exec`` too, but a comment can silence it."""
+    sources = [path for package in ("nodes", "sim", "recarga") for path in (ROOT / package).rglob("*.py")]
+    folders = {path.parent for path in sources if _CALL.search(path.read_text(encoding="utf-8"))}
+    assert folders == {ROOT / "nodes" / "deprecated"}
