@@ -180,7 +180,8 @@ class Database:
     def _raise_epoch(self, connection: Connection, now_ms: int) -> tuple[int, int]:
         """Check that the database belongs to this node, and start the next epoch. Returns epoch and ``ver``."""
         path = self.medium.name
-        row = connection.execute(select(NodeRow).with_for_update()).one_or_none()
+        in_every_schema = select(NodeRow.id, NodeRow.schema_version, NodeRow.epoch, NodeRow.ver)
+        row = connection.execute(in_every_schema.with_for_update()).one_or_none()
         if row is None:
             raise StoreCorrupt(path, "the table node is empty")
         if row.schema_version > SCHEMA_VERSION:

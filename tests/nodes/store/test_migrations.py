@@ -6,10 +6,12 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable
+from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import MagicMock
 from uuid import uuid4
 
 import pytest
@@ -18,7 +20,9 @@ from sqlalchemy import BigInteger, Column, make_url
 
 from nodes.errors import StoreError
 from nodes.store import database, migrations, schema_version
+from nodes.store._rows import _stored_fields
 from nodes.store.migrations._types import STRING
+from nodes.store.models import Row
 from nodes.store.schema_version import MIGRATIONS, SCHEMA_VERSION
 from nodes.store.sql_store import SqlStore
 from tests.nodes.store.older_databases import (
@@ -175,6 +179,16 @@ async def test_a_migration_adds_a_table_and_fills_it_once(place, monkeypatch: py
     assert after["node"][0]["schema_version"] == SCHEMA_VERSION + 1
 
 
+async def test_a_migration_may_add_a_column_to_the_table_node(place, monkeypatch: pytest.MonkeyPatch) -> None:
+    """That table is read before the upgrade."""
+    write_older(place, 6)
+    with connected(place) as connection:
+        connection.exec_driver_sql("alter table node drop column created_ms")
+    add_migration(monkeypatch, lambda op: op.add_column("node", Column("created_ms", BigInteger)))
+    await start(place)
+    assert all_rows(place)["node"][0]["created_ms"] is None
+
+
 async def test_a_migration_that_fails_changes_nothing(place, monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(op: Operations) -> None:
         add_totals(op)
@@ -196,6 +210,18 @@ def test_a_migration_imports_no_model(module: str) -> None:
     imported = {node.module for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)}
     imported |= {alias.name for node in ast.walk(tree) if isinstance(node, ast.Import) for alias in node.names}
     assert {name for name in imported if name.startswith("nodes")} <= {"nodes.store.migrations._types"}
+
+
+@pytest.mark.parametrize("version", MIGRATIONS)
+def test_a_field_names_the_version_that_added_its_column(version: int) -> None:
+    """Without ``Layout.since``, clients would require it of older nodes, and stored fingerprints would no longer match."""
+    op = MagicMock()
+    import_module(MIGRATIONS[version]).upgrade(op)
+    records = {model.__tablename__: model.record for model in Row.__subclasses__()}
+    for table, column in (call.args for call in op.add_column.call_args_list):
+        for _, member in _stored_fields(records[table]) if records[table] else ():
+            if member.column == column.name:
+                assert member.layout.since == version, f"{table}.{column.name} needs Layout(since={version})"
 
 
 @pytest.mark.parametrize("wrong", ["0002_tariffs", "0004_tariffs", "3_tariffs"])
