@@ -65,7 +65,7 @@ class Layout:
     column: str | None = None
     """Its column's name, where that is another."""
     since: int = 1
-    """The database schema that its column came with. An older database gets the column when it is opened, empty."""
+    """The schema version that added it. Older nodes don't send a later field, and fingerprints omit it while it is None."""
 
 
 FLAT = Layout(is_flat=True)

@@ -17,8 +17,19 @@ from nodes.domain.trip import TRIP_EVENT_TYPES
 from nodes.ports import JournalEvent
 from nodes.responses.record_json import availability_json, public_fault
 
-HIDDEN = {"driver_id", "id_tag", "trip_id", "trip_stop", "trip_points", "stops", "fingerprint", "start_key"}
+HIDDEN = {
+    "driver_id",
+    "id_tag",
+    "trip_id",
+    "trip_stop",
+    "trip_points",
+    "stops",
+    "fingerprint",
+    "start_key",
+}
 """Fields that no reader gets."""
+HIDDEN_TYPES: set[str] = set()
+"""Events of which no reader gets any field."""
 KINDS = pytest.mark.parametrize("kind", [*EVENT_TYPES.values(), *TRIP_EVENT_TYPES.values()], ids=lambda kind: kind.type)
 SPEC = PointSpec("Centro", Location(), 22_000, None, 100, file_digest="<file_digest>")
 TRIP = "server1.trip.t1-1"
@@ -32,18 +43,18 @@ def marked(kind: Any) -> JournalEvent:
 
 @KINDS
 def test_every_field_is_either_listed_or_known_to_be_hidden(kind: Any) -> None:
-    """A new class or field isn't shown. Add it to ``nodes/cluster/_event_members.py``, or to ``HIDDEN`` above."""
-    assert kind in PUBLIC
-    listed, names = [*PUBLIC[kind], *RESTRICTED.get(kind, ())], {each.name for each in fields(kind)}
-    assert sorted(listed) == sorted(names - HIDDEN)
+    """A new class or field isn't shown. Add it to ``nodes/cluster/_event_members.py``, or hide it above."""
+    assert (kind in PUBLIC) != (kind.type in HIDDEN_TYPES)
+    listed, names = [*PUBLIC.get(kind, ()), *RESTRICTED.get(kind, ())], {each.name for each in fields(kind)}
+    assert sorted(listed) == ([] if kind.type in HIDDEN_TYPES else sorted(names - HIDDEN))
 
 
 @KINDS
 def test_readers_get_the_listed_members_and_nothing_else(kind: Any) -> None:
     stamped = marked(kind)
     for make, listed in (
-        (own_event_item, PUBLIC[kind]),
-        (restricted_event_item, PUBLIC[kind] + RESTRICTED.get(kind, ())),
+        (own_event_item, PUBLIC.get(kind, ())),
+        (restricted_event_item, PUBLIC.get(kind, ()) + RESTRICTED.get(kind, ())),
     ):
         text = make("server1", stamped).data.decode()
         assert tuple(orjson.loads(text)["data"]) == listed
@@ -56,7 +67,7 @@ def test_gossip_has_nothing_of_an_event_that_is_not_public(kind: Any) -> None:
     news = PendingPointChanges()
     news.add(marked(kind), 10)
     text = orjson.dumps([news.reservations, news.sessions]).decode()
-    assert {each.name for each in fields(kind) if f"<{each.name}>" in text} <= set(PUBLIC[kind])
+    assert {each.name for each in fields(kind) if f"<{each.name}>" in text} <= set(PUBLIC.get(kind, ()))
 
 
 @pytest.mark.parametrize("kind", TRIP_EVENT_TYPES.values(), ids=lambda kind: kind.type)
