@@ -47,9 +47,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "price_of": {"speech": "localizer", "point": "item"},
     },
     "nodes.clients.terminal._base_app": {"BaseApp.show_message": {"is_bad": "is_error"}},
-    "nodes.clients.terminal.app": {
-        "ClientApp.__init__": {"speech": "localizer"},
-    },
+    "nodes.clients.terminal.app": {"ClientApp.__init__": {"speech": "localizer"}},
     "nodes.clients.terminal.booking_screen": {
         "BookingScreen.__init__": {"question": "title", "words": "label", "speech": "localizer", "ask": "send"}
     },
@@ -155,7 +153,11 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     },
     "sim.experiments.measuring": {"vehicles_present Records.__init__": {"visits": "vehicles"}},
     "sim.experiments.running": {"SweepRunner.__init__": {"on_news": "on_progress"}},
-    "sim.experiments.summary": {"summarise": {"asked": "options"}},
+    "sim.experiments.schedule": {"Schedule.__init__": {"enough": "stopping_rule"}},
+    "sim.experiments.summary": {
+        "summarise": {"asked": "options"},
+        "SweepOptions.__init__": {"enough": "stopping_rule"},
+    },
     "sim.explore.task": {"Task.__init__": {"limit_s": "cpu_limit_s wall_limit_s"}},
     "sim.fleet.client": {"FleetClient.__init__": {"line": "queue"}},
     "sim.fleet.crowds": {"Crowds.__init__": {"desk": "client"}},

@@ -60,7 +60,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     },
     "nodes.cluster.gossip.replication": {"ReplicationEndpoint": {"come_to": "position"}},
     "nodes.cluster.gossip.view": {"View": {"on_sign": "_on_sign", "on_claim": "_on_claim", "needs_word": "needs_sync"}},
-    "nodes.cluster.membership.members": {"Members": {"bury": "declare_dead", "roster": "digest"}},
+    "nodes.cluster.membership.members": {"Members": {"bury": "declare_dead", "roster": "digest", "watch": "status_of"}},
     "nodes.cluster.membership.prober": {"Prober": {"fall_silent": "stop_sending", "say_farewell": "send_farewell"}},
     "nodes.cluster.membership.reason": {"Reason": {"told": "json"}},
     "nodes.cluster.peers.circuit_breaker": {"Breaker CircuitBreakerPeers": {"hopeful": "retry_now"}},
@@ -96,8 +96,8 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.store.journal": {"Journal": {"settle": "reply_when_durable"}},
     "nodes.store.medium": {"Medium": {"look": "check_health"}},
     "nodes.store.postgres.schema": {"PostgresSchema": {"look": "check_health"}},
-    "nodes.store.sqlite.file": {"SqliteFile": {"look": "check_health"}},
     "nodes.store.sql_store": {"SqlStore": {"list_held": "list_bookings"}},
+    "nodes.store.sqlite.file": {"SqliteFile": {"look": "check_health"}},
     "nodes.trips.trip_store": {
         "TripStore": {"enter": "ensure_journaled"},
         "Outcome": {"is_promised": "caller_got_202", "told": "ready"},
@@ -112,6 +112,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "sim.engine.simulated_process": {"SimulatedProcess": {"held": "deferred"}},
     "sim.experiments.engines": {"Engine LocalEngine ExecutorEngine": {"renew": "restart"}},
     "sim.experiments.measuring": {"Records": {"visits": "vehicles"}},
+    "sim.experiments.summary": {"SweepOptions": {"enough": "stopping_rule"}},
     "sim.explore.task": {"Task": {"limit_s": "wall_limit_s"}},
     "sim.fleet.client": {
         "FleetClient": {

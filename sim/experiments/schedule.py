@@ -121,11 +121,11 @@ class CellState:
 class Schedule:
     """Decides which replication runs next, and collects the results."""
 
-    def __init__(self, cells: Sequence[Cell], enough: StoppingRule, make_task: MakeTask, find: Find) -> None:
+    def __init__(self, cells: Sequence[Cell], stopping_rule: StoppingRule, make_task: MakeTask, find: Find) -> None:
         """``find`` looks up each task in the cache before it is handed out; ``reused`` counts the hits."""
-        self.cells = [CellState(cell, enough.replications) for cell in cells]
+        self.cells = [CellState(cell, stopping_rule.replications) for cell in cells]
         self.reused = 0
-        self._enough = enough
+        self._stopping_rule = stopping_rule
         self._make_task = make_task
         self._find = find
         self._numbers: dict[tuple[int, int], int] = {}
@@ -165,11 +165,14 @@ class Schedule:
 
     def is_precise(self, state: CellState) -> bool | None:
         """Whether a cell's intervals are as narrow as requested; None: no precision was requested."""
-        target = self._enough.until_half_width
+        target = self._stopping_rule.until_half_width
         if target is None:
             return None
-        least = min(REPLICATIONS_MIN, self._enough.replications_max)
-        return len(state.results) >= least and max_relative_half_width(state.in_order, self._enough.measures) <= target
+        least = min(REPLICATIONS_MIN, self._stopping_rule.replications_max)
+        return (
+            len(state.results) >= least
+            and max_relative_half_width(state.in_order, self._stopping_rule.measures) <= target
+        )
 
     @property
     def lost(self) -> list[tuple[Cell, int, str]]:
@@ -205,13 +208,15 @@ class Schedule:
 
     def _extend_if_imprecise(self, state: CellState) -> None:
         """Want more replications of a cell if all have ended and its intervals are too wide."""
-        enough = self._enough
-        if enough.until_half_width is None or state.playing or state.begun < state.wanted:
+        stopping_rule = self._stopping_rule
+        if stopping_rule.until_half_width is None or state.playing or state.begun < state.wanted:
             return
-        if state.wanted < enough.replications_max and not self.is_precise(state):
-            width = max_relative_half_width(state.in_order, enough.measures)
-            next_count = replications_needed(state.wanted, width, enough.until_half_width, enough.replications_max)
-            state.wanted = min(enough.replications_max, max(next_count, REPLICATIONS_MIN))
+        if state.wanted < stopping_rule.replications_max and not self.is_precise(state):
+            width = max_relative_half_width(state.in_order, stopping_rule.measures)
+            next_count = replications_needed(
+                state.wanted, width, stopping_rule.until_half_width, stopping_rule.replications_max
+            )
+            state.wanted = min(stopping_rule.replications_max, max(next_count, REPLICATIONS_MIN))
 
 
 def _costs(state: CellState) -> Iterator[float]:

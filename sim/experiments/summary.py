@@ -49,7 +49,7 @@ class SweepOptions:
     engine: str
     warm_up: float | str
     axes: list[Axis]
-    enough: StoppingRule
+    stopping_rule: StoppingRule
     started: datetime
     command_of: Callable[[CellState, int], str]
     """Returns the command that repeats a cell's replication with that seed alone."""
@@ -76,10 +76,10 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         engine=options.engine,
         confidence=CONFIDENCE,
         warm_up=options.warm_up,
-        replications=options.enough.replications,
-        until_half_width=options.enough.until_half_width,
-        replications_max=options.enough.replications_max,
-        measures=list(options.enough.measures),
+        replications=options.stopping_rule.replications,
+        until_half_width=options.stopping_rule.until_half_width,
+        replications_max=options.stopping_rule.replications_max,
+        measures=list(options.stopping_rule.measures),
         axes=axes,
         verdict=verdict,
         explanation=explanation,

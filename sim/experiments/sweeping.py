@@ -163,7 +163,7 @@ class SweepPlan:
             found = results.find(task.key, with_report=task.with_report)
             return None if found is not None and found.predates_revenue and REVENUE in self.settings.measures else found
 
-        return Schedule(cells, self._enough(), make, find)
+        return Schedule(cells, self._stopping_rule(), make, find)
 
     def _options(self, axes: list[Axis], warm_up: WarmUp) -> SweepOptions:
         def command_of(state: CellState, seed: int) -> str:
@@ -176,13 +176,13 @@ class SweepPlan:
             self.engine,
             warm_up,
             axes,
-            self._enough(),
+            self._stopping_rule(),
             started,
             command_of,
             self.has_nodes,
         )
 
-    def _enough(self) -> StoppingRule:
+    def _stopping_rule(self) -> StoppingRule:
         settings = self.settings
         measures = tuple(settings.measures) or DEFAULT_MEASURES
         most = max(settings.replications, settings.replications_max)

@@ -152,14 +152,14 @@ class Members:
         self._limits = limits
         self._on_change = on_change
         self._on_doubt = on_doubt
-        self._watches: dict[str, PeerStatus] = {}
+        self._statuses: dict[str, PeerStatus] = {}
 
-    def watch(self, node_id: str) -> PeerStatus:
+    def status_of(self, node_id: str) -> PeerStatus:
         """Return the probe results of a peer."""
-        watch = self._watches.get(node_id)
-        if watch is None:
-            watch = self._watches[node_id] = PeerStatus()
-        return watch
+        status = self._statuses.get(node_id)
+        if status is None:
+            status = self._statuses[node_id] = PeerStatus()
+        return status
 
     def state(self, node_id: str) -> NodeState:
         """Return the state of a node."""
@@ -178,7 +178,7 @@ class Members:
             return
         if epoch < node.met_epoch:
             raise StaleEpoch(node_id, epoch, node.met_epoch, vouched=node.met_as_given)
-        self.watch(node_id).heard_s = now.s
+        self.status_of(node_id).heard_s = now.s
         if epoch > node.met_epoch:
             self._on_doubt(node_id)
 
@@ -203,11 +203,11 @@ class Members:
         node = self._know(claim.node)
         if node is None:
             return False
-        watch = self.watch(claim.node)
+        status = self.status_of(claim.node)
         node.met_as_given = as_given or (node.met_as_given and claim.epoch == met)
-        node.met_epoch, watch.heard_s = claim.epoch, now.s
+        node.met_epoch, status.heard_s = claim.epoch, now.s
         if answered:
-            watch.answered(now.s)
+            status.answered(now.s)
         self._take(claim, Reason(ReasonCode.FAREWELL if claim.state is NodeState.LEFT else ReasonCode.MET), now)
         return True
 
@@ -237,10 +237,10 @@ class Members:
         node = self._nodes.get(node_id)
         if node is None:
             return
-        watch = self.watch(node_id)
-        watch.probes_failed += 1
-        watch.indirect_failed += indirect
-        reason = _unanswered(watch)
+        status = self.status_of(node_id)
+        status.probes_failed += 1
+        status.indirect_failed += indirect
+        reason = _unanswered(status)
         if node.state is NodeState.ALIVE:
             self._become(node, NodeState.SUSPECT, reason, now)
         elif node.state in (NodeState.SUSPECT, NodeState.UNKNOWN):
@@ -277,9 +277,9 @@ class Members:
         """Declare nodes dead whose suspicion timeout has passed."""
         for node in list(self._nodes.values()):
             if node.state is NodeState.SUSPECT:
-                watch = self.watch(node.node_id)
-                if now.s >= watch.suspected_s + suspicion_s(self.size, len(watch.accusers), self._limits):
-                    self._become(node, NodeState.DEAD, _unanswered(watch), now)
+                status = self.status_of(node.node_id)
+                if now.s >= status.suspected_s + suspicion_s(self.size, len(status.accusers), self._limits):
+                    self._become(node, NodeState.DEAD, _unanswered(status), now)
 
     @property
     def size(self) -> int:
@@ -302,14 +302,14 @@ class Members:
         before, node.state = node.state, state
         self.digest.put(_claim(node))
         if state is NodeState.SUSPECT:
-            watch = self.watch(node.node_id)
-            watch.suspected_s, watch.accusers = now.s, {}
+            status = self.status_of(node.node_id)
+            status.suspected_s, status.accusers = now.s, {}
         if state is not before:
             node.since_ms, node.reason = now.ms, reason
             self._on_change(node)
 
     def _confirm(self, node: NodeView, accuser: str) -> None:
-        accusers = self.watch(node.node_id).accusers
+        accusers = self.status_of(node.node_id).accusers
         if len(accusers) < confirmations_wanted(self.size, self._limits):
             accusers[accuser] = None
 
@@ -332,8 +332,8 @@ def _order(node: NodeView) -> tuple[int, int, int]:
     return _claim(node).order
 
 
-def _unanswered(watch: PeerStatus) -> Reason:
+def _unanswered(status: PeerStatus) -> Reason:
     """Return the reason of a suspicion after failed probes."""
-    if not watch.probes_failed:
+    if not status.probes_failed:
         return Reason(ReasonCode.UNREACHED)
-    return Reason(ReasonCode.UNANSWERED, probes=watch.probes_failed, indirect=watch.indirect_failed)
+    return Reason(ReasonCode.UNANSWERED, probes=status.probes_failed, indirect=status.indirect_failed)

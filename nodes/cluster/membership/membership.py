@@ -69,9 +69,9 @@ class Membership:
     def write(self, to: str, about: str | None) -> PingPayload:
         """Return the payload for a peer, which may be asked to ping another node."""
         members = self.members
-        watch = members.watch(to) if to in self._view.nodes else None
+        status = members.status_of(to) if to in self._view.nodes else None
         news: tuple[Claim, ...] = ()
-        if watch is None or watch.members_hash != members.digest.text:
+        if status is None or status.members_hash != members.digest.text:
             first = (to,) if about is None else (to, about)
             news = members.digest.news(first, members.claim.node, self._limits.news_max)
         points, ver, points_hash = self._state_of_points()
@@ -101,7 +101,7 @@ class Membership:
     def _process_claims(self, payload: PingPayload, now: Now) -> None:
         """Process a peer's claims about other nodes, and its points hash."""
         members, sender = self.members, payload.sender
-        members.watch(sender.node).members_hash = payload.members_hash
+        members.status_of(sender.node).members_hash = payload.members_hash
         for claim in payload.news:
             members.hear(claim, sender.node, now)
             if claim.node == members.claim.node and claim.state is NodeState.REMOVED:
@@ -123,7 +123,7 @@ class Membership:
             case Kind.BIRTH if event.epoch > node.epoch or node.state is not NodeState.ALIVE:
                 self.prober.doubt(event.node)
             case _ if event.epoch >= node.epoch:
-                self.members.watch(event.node).heard_s = self._clock.monotonic_s()
+                self.members.status_of(event.node).heard_s = self._clock.monotonic_s()
 
     def check_sender(self, node_id: str, request: Request) -> None:
         """Check the sender of a forwarded request.

@@ -74,7 +74,7 @@ class Prober:
         self._write = write
         self._read = read
         self._node_id = members.claim.node
-        self._rounds = ProbeOrder(self._node_id)
+        self._probe_order = ProbeOrder(self._node_id)
         self._timer: Timer | None = None
         self._in_flight: dict[str, asyncio.Task[None]] = {}
         self._doubted: dict[str, None] = {}
@@ -145,7 +145,9 @@ class Prober:
                 self.doubt(node.node_id)
         # 2. Ping the next node of the round, unless it has shown a sign of life within the last interval.
         silent_s = now.s - self._limits.probe_interval_ms / 1000
-        target = self._rounds.next(self._everybody, lambda node_id: self._members.watch(node_id).heard_s <= silent_s)
+        target = self._probe_order.next(
+            self._everybody, lambda node_id: self._members.status_of(node_id).heard_s <= silent_s
+        )
         if target is not None:
             self.doubt(target)
         self._arm()
@@ -174,7 +176,7 @@ class Prober:
         if self._members.state(node_id) in (NodeState.ALIVE, NodeState.SUSPECT):
             answers = await asyncio.gather(*(self._ask_through(each, node_id) for each in self._others(node_id)))
             if any(answers):
-                self._members.watch(node_id).answered(self._clock.monotonic_s())
+                self._members.status_of(node_id).answered(self._clock.monotonic_s())
                 return
             indirect = sum(1 for reached in answers if reached is False)
         # 3. Suspect it.

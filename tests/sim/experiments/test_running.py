@@ -17,9 +17,13 @@ def ignore(_task: Task | None, _result: Result | None) -> None:
     """Hear of it."""
 
 
-def played(folder: Path, engine: MadeEngine, enough: StoppingRule, rates: tuple[float, ...] = (10, 20)) -> Schedule:
+def played(
+    folder: Path, engine: MadeEngine, stopping_rule: StoppingRule, rates: tuple[float, ...] = (10, 20)
+) -> Schedule:
     results = Results(folder / "sweep")
-    schedule = Schedule(cells(folder, *rates), enough, task_for, lambda task: results.find(task.key, with_report=False))
+    schedule = Schedule(
+        cells(folder, *rates), stopping_rule, task_for, lambda task: results.find(task.key, with_report=False)
+    )
     SweepRunner(schedule, engine, results, ignore).run()
     assert engine.closed
     return schedule
@@ -92,8 +96,8 @@ def test_replications_are_added_until_the_interval_is_narrow(tmp_path: Path) -> 
     def wavering(task: Task) -> Result:
         return result_of(task, 0.5 + (0.1 * (-1) ** task.seed if task.cell == 1 else 0.0))
 
-    enough = StoppingRule(4, 0.1, 400, ("served_share",))
-    schedule = played(tmp_path, MadeEngine(wavering), enough)
+    stopping_rule = StoppingRule(4, 0.1, 400, ("served_share",))
+    schedule = played(tmp_path, MadeEngine(wavering), stopping_rule)
     quiet, noisy = (len(state.results) for state in schedule.cells)
     assert quiet == 5
     assert 16 <= noisy <= 40, "t * 0.2 / sqrt(n) <= 0.1 needs about 19"
@@ -120,8 +124,8 @@ def test_the_order_in_which_they_end_does_not_decide_how_many_there_are(tmp_path
 
 def test_a_stopping_rule_does_not_stop_at_two_that_agree(tmp_path: Path) -> None:
     """Two replications are alike by chance often enough to make a rule that believes them wrong."""
-    enough = StoppingRule(2, 0.1, 400, ("served_share",))
-    schedule = played(tmp_path, MadeEngine(result_of), enough)
+    stopping_rule = StoppingRule(2, 0.1, 400, ("served_share",))
+    schedule = played(tmp_path, MadeEngine(result_of), stopping_rule)
     assert [len(state.results) for state in schedule.cells] == [5, 5]
     few = played(tmp_path, MadeEngine(result_of), StoppingRule(2, 0.1, 3, ("served_share",)))
     assert [(len(state.results), few.is_precise(state)) for state in few.cells] == [(3, True), (3, True)]
