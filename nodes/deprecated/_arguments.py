@@ -121,6 +121,9 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "Outcome.__init__": {"is_promised": "caller_got_202", "told": "ready"},
         "TripStore.__init__": {"server": "node_actor"},
         "ActiveTrip.__init__ TripStore.room": {"waits": "timing"},
+        "TripStore.ensure_journaled TripStore.admit TripStore.record TripStore.forget TripStore.durable": {
+            "run": "active"
+        },
     },
     "nodes.trips.trips": {"Trips.__init__": {"catalogue": "point_index", "server": "node_actor"}},
     "sim.audit.export": {"elle_lines porcupine_lines": {"evidence": "audit_input"}},

@@ -99,7 +99,7 @@ MEMBERS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.store.sql_store": {"SqlStore": {"list_held": "list_bookings"}},
     "nodes.store.sqlite.file": {"SqliteFile": {"look": "check_health"}},
     "nodes.trips.trip_store": {
-        "TripStore": {"enter": "ensure_journaled"},
+        "TripStore": {"enter": "ensure_journaled", "runs": "active_trips"},
         "Outcome": {"is_promised": "caller_got_202", "told": "ready"},
         "ActiveTrip": {"waits": "timing"},
     },

@@ -96,17 +96,17 @@ class Coordinator:
 
     def __len__(self) -> int:
         """Return the number of trips in flight."""
-        return len(self._trip_store.runs)
+        return len(self._trip_store.active_trips)
 
     def start(self, recovered: Sequence[Trip]) -> None:
         """Resume the trips of the previous process: abort those without a decision, deliver the decisions of the
         others.
         """
         for trip in recovered:
-            run = self._trip_store.recover(trip)
+            active = self._trip_store.recover(trip)
             if trip.cancel_asked:
-                run.cancelling = Outcome()
-            self._start_task(run)
+                active.cancelling = Outcome()
+            self._start_task(active)
 
     async def plan(self, request: Request, timing: TripTiming) -> Answer:
         """Reserve all stops of a trip, or none. ``timing`` measures the caller's time. Raises ``RequestError`` or
@@ -121,13 +121,13 @@ class Coordinator:
             known = await self._trip_store.known(request.key, request.fingerprint)
         if isinstance(known, Answer):
             return known
-        run = known or self._begin(request, request.action, request.key)
-        if isinstance(run, Answer):
+        active = known or self._begin(request, request.action, request.key)
+        if isinstance(active, Answer):
             with timing.waiting(Part.WRITE):
                 await self._node_actor.journal.flushed()
-            return run
-        with timing.waiting_with(run.timing):
-            return await self._outcome(run, run.planning, deadline_s)
+            return active
+        with timing.waiting_with(active.timing):
+            return await self._outcome(active, active.planning, deadline_s)
 
     async def cancel(self, request: Request, timing: TripTiming) -> Answer:
         """Cancel a trip's stops, each by its own terms. Idempotent. Raises as ``plan``."""
@@ -136,10 +136,10 @@ class Coordinator:
         deadline_s = self._clock.monotonic_s() + self._limits.wait_ms(request.timeout_ms) / 1000
         with timing.waiting(Part.QUEUE):
             await self._wait_for_journal_room(deadline_s, timing)
-            run = await self._trip_store.find_to_change(action.trip_id)
-        if run is None or action.driver_id not in (None, run.trip.driver_id):
+            active = await self._trip_store.find_to_change(action.trip_id)
+        if active is None or action.driver_id not in (None, active.trip.driver_id):
             return problem(UNKNOWN_TRIP, f"there is no trip {action.trip_id}")
-        trip = run.trip
+        trip = active.trip
         if request.caller is not None:
             for stop in trip.stops:
                 request.caller.principal.check_node(owner_of(stop.point_id))
@@ -148,58 +148,58 @@ class Coordinator:
         if trip.status is TripStatus.ABORTED:
             return problem(TRIP_OVER, f"{trip.id} was not confirmed: there is nothing to cancel")
         if trip.status is TripStatus.CANCELED:
-            with timing.waiting_with(run.timing):
-                await self._trip_store.durable(run)
+            with timing.waiting_with(active.timing):
+                await self._trip_store.durable(active)
             return trip_answer(trip)
         if not trip.cancel_asked:
             self._check_draining()
             self._trip_store.check_room()
-            self._trip_store.admit(run)
-            self._trip_store.record(run, TripCancelAsked())
-            run.cancelling = Outcome()
-            if run.task is None:
-                self._start_task(run)
-        assert run.cancelling is not None
-        with timing.waiting_with(run.timing):
-            return await self._outcome(run, run.cancelling, deadline_s)
+            self._trip_store.admit(active)
+            self._trip_store.record(active, TripCancelAsked())
+            active.cancelling = Outcome()
+            if active.task is None:
+                self._start_task(active)
+        assert active.cancelling is not None
+        with timing.waiting_with(active.timing):
+            return await self._outcome(active, active.cancelling, deadline_s)
 
     async def read(self, query: ReadTrip, timing: TripTiming) -> Answer:
         """Return a trip as it is on disk. Raises ``StoreError``."""
         with timing.waiting(Part.QUEUE):
-            run = await self._trip_store.find(query.trip_id)
-        if run is None or query.driver_id not in (None, run.trip.driver_id):
+            active = await self._trip_store.find(query.trip_id)
+        if active is None or query.driver_id not in (None, active.trip.driver_id):
             return problem(UNKNOWN_TRIP, f"there is no trip {query.trip_id}")
-        with timing.waiting_with(run.timing):
-            await self._trip_store.ensure_journaled(run)
-        return trip_answer(run.trip)
+        with timing.waiting_with(active.timing):
+            await self._trip_store.ensure_journaled(active)
+        return trip_answer(active.trip)
 
     async def decide(self, query: ReadDecision) -> tuple[TripStatus, bool]:
         """Return the trip's status, and whether that reservation belongs to it. Without a record it is ``ABORTED``.
 
         Raises ``StoreError``. Every status but ``PENDING`` is final.
         """
-        run = await self._trip_store.find(query.trip_id)
-        if run is None:
+        active = await self._trip_store.find(query.trip_id)
+        if active is None:
             return TripStatus.ABORTED, False
-        status = run.trip.status
+        status = active.trip.status
         if status in (TripStatus.CONFIRMED, TripStatus.CANCELED):
-            await self._trip_store.durable(run)
-        return status, any(stop.reservation_id == query.reservation_id for stop in run.trip.stops)
+            await self._trip_store.durable(active)
+        return status, any(stop.reservation_id == query.reservation_id for stop in active.trip.stops)
 
     async def stop(self) -> None:
         """Accept no more trips and wait, for a limited time, for those in flight. Decisions not delivered yet are
         delivered after the restart.
         """
         self._draining = True
-        runs = list(self._trip_store.runs.values())
+        active_trips = list(self._trip_store.active_trips.values())
         deadline_s = self._clock.monotonic_s() + self._limits.drain_s / 2
-        for run in runs:
-            if run.trip.status is TripStatus.PENDING:
-                await self._wait(run.planning, deadline_s)
-        for run in runs:
-            if run.task is not None:
-                await end(run.task)
-            for outcome in (run.planning, run.cancelling):
+        for active in active_trips:
+            if active.trip.status is TripStatus.PENDING:
+                await self._wait(active.planning, deadline_s)
+        for active in active_trips:
+            if active.task is not None:
+                await end(active.task)
+            for outcome in (active.planning, active.cancelling):
                 if outcome is not None:
                     outcome.ready.set()  # callers get 202; the next process has the result
 
@@ -216,127 +216,129 @@ class Coordinator:
             self._trip_store.keep(key, request.fingerprint, wanted)
             return wanted
         event = TripBegun(action.driver_id, request.fingerprint, tuple(wanted), self._clock.now_ms())
-        run = self._trip_store.begin(event, key)
-        note_trip(run.trip.id)
-        self._start_task(run)
-        return run
+        active = self._trip_store.begin(event, key)
+        note_trip(active.trip.id)
+        self._start_task(active)
+        return active
 
     def _check_draining(self) -> None:
         """Raise ``Draining`` if the node is stopping: a new task would outlive it."""
         if self._draining:
             raise Draining("the node is stopping", retry_after_s=5)
 
-    def _start_task(self, run: ActiveTrip) -> None:
-        run.task = asyncio.get_running_loop().create_task(self._run_trip(run))
+    def _start_task(self, active: ActiveTrip) -> None:
+        active.task = asyncio.get_running_loop().create_task(self._run_trip(active))
 
-    async def _run_trip(self, run: ActiveTrip) -> None:
+    async def _run_trip(self, active: ActiveTrip) -> None:
         """Complete a trip: decide it, deliver the decision, cancel its stops, whatever is left to do."""
         try:
             while True:
                 # 1. Let the owners prepare their stops, and record the decision.
-                if run.trip.status is TripStatus.PENDING:
-                    await self._decide(run)
+                if active.trip.status is TripStatus.PENDING:
+                    await self._decide(active)
                 # 2. Send the decision to every owner until all have acknowledged it.
-                elif not run.trip.is_settled:
-                    await self._commit(run)
+                elif not active.trip.is_settled:
+                    await self._commit(active)
                 # 3. If the driver has cancelled the trip, cancel its stops.
-                elif run.trip.cancel_asked:
-                    await self._cancel(run)
+                elif active.trip.cancel_asked:
+                    await self._cancel(active)
                 # 4. Nothing is left to do. A cancellation may arrive while the last event is being written.
                 else:
-                    await self._trip_store.durable(run)
-                    if not run.trip.cancel_asked:
+                    await self._trip_store.durable(active)
+                    if not active.trip.cancel_asked:
                         break
         except StoreError:
             return  # the node stops; the next process resumes from what is on disk
         except Exception as error:
             # A bug: memory and journal may differ now, so the whole node stops.
-            self._node_actor.journal.fail(StoreFailed(run.trip.id, f"{type(error).__name__}: {error}"))
+            self._node_actor.journal.fail(StoreFailed(active.trip.id, f"{type(error).__name__}: {error}"))
             raise
-        self._trip_store.forget(run)
+        self._trip_store.forget(active)
 
-    async def _decide(self, run: ActiveTrip) -> None:
-        if run.is_recovered:
+    async def _decide(self, active: ActiveTrip) -> None:
+        if active.is_recovered:
             # What was prepared for the previous process is unknown here. Its owners will ask and learn of the abort.
-            await self._trip_store.room(run.timing)
-            self._trip_store.record(run, TripAborted(_RESTARTED), aborted_answer)
+            await self._trip_store.room(active.timing)
+            self._trip_store.record(active, TripAborted(_RESTARTED), aborted_answer)
             return
         deadline_s = self._clock.monotonic_s() + self._limits.trip_decide_ms / 1000
-        preparation = Preparation(run.trip, self._ask, self._clock, deadline_s, run.timing)
+        preparation = Preparation(active.trip, self._ask, self._clock, deadline_s, active.timing)
         outcome = await preparation.run()
-        await self._trip_store.room(run.timing)
+        await self._trip_store.room(active.timing)
         if isinstance(outcome, Failure):
-            await self._abort(run, outcome, list(preparation.may_hold))
+            await self._abort(active, outcome, list(preparation.may_hold))
             return
         # Points that may have prepared a stop, though another point got it: they are released after the commit.
         held = {(at, stop.point_id) for at, stop in enumerate(outcome)}
-        run.replaced = [place for place in preparation.may_hold if place not in held]
-        self._trip_store.record(run, TripConfirmed(outcome), lambda trip: trip_answer(trip, 201))
+        active.replaced = [place for place in preparation.may_hold if place not in held]
+        self._trip_store.record(active, TripConfirmed(outcome), lambda trip: trip_answer(trip, 201))
 
-    async def _abort(self, run: ActiveTrip, failure: Failure, places: Sequence[tuple[int, str]]) -> None:
+    async def _abort(self, active: ActiveTrip, failure: Failure, places: Sequence[tuple[int, str]]) -> None:
         """Decide to abort. The response is stored only if a caller relies on it and a later one would differ."""
-        answer = refused_answer(failure.answer, run.trip.id, failure.stop)
+        answer = refused_answer(failure.answer, active.trip.id, failure.stop)
         event = TripAborted(slug_of(answer), failure.stop)
         if is_final(answer):  # a retry would get the same
-            self._trip_store.record(run, event, lambda _: answer)
-        elif run.planning.caller_got_202:  # a caller got 202 and will ask for the result under this key
-            self._trip_store.record(run, event, aborted_answer)
+            self._trip_store.record(active, event, lambda _: answer)
+        elif active.planning.caller_got_202:  # a caller got 202 and will ask for the result under this key
+            self._trip_store.record(active, event, aborted_answer)
         else:  # such as an overloaded owner: nothing is cached, so that a retry begins a new trip
-            self._trip_store.record(run, event)
-            run.planning.answer = answer
-        await self._release_stops(run, places, is_replaced=False)
+            self._trip_store.record(active, event)
+            active.planning.answer = answer
+        await self._release_stops(active, places, is_replaced=False)
 
-    async def _release_stops(self, run: ActiveTrip, places: Sequence[tuple[int, str]], *, is_replaced: bool) -> None:
+    async def _release_stops(self, active: ActiveTrip, places: Sequence[tuple[int, str]], *, is_replaced: bool) -> None:
         """Tell owners to release what they may have prepared."""
-        requests = [Request(point_id, AbortStop(run.trip.id, at, is_replaced)) for at, point_id in places]
-        await asyncio.gather(*(self._delivery.send(request, run.timing, tries=_ABORT_TRIES) for request in requests))
+        requests = [Request(point_id, AbortStop(active.trip.id, at, is_replaced)) for at, point_id in places]
+        await asyncio.gather(*(self._delivery.send(request, active.timing, tries=_ABORT_TRIES) for request in requests))
 
-    async def _commit(self, run: ActiveTrip) -> None:
+    async def _commit(self, active: ActiveTrip) -> None:
         """Confirm every stop at its owner until it acknowledges. The driver's response doesn't wait for this."""
-        await self._trip_store.durable(run)  # no owner and no driver may learn of a decision that a crash could undo
-        run.planning.ready.set()
-        requests = [Request(stop.point_id, CommitStop(stop.reservation_id, run.trip.id)) for stop in run.trip.stops]
-        answers = await asyncio.gather(*(self._delivery.send(request, run.timing) for request in requests))
-        for stop, answer in zip(run.trip.stops, answers, strict=True):
+        await self._trip_store.durable(active)  # no owner and no driver may learn of a decision that a crash could undo
+        active.planning.ready.set()
+        requests = [
+            Request(stop.point_id, CommitStop(stop.reservation_id, active.trip.id)) for stop in active.trip.stops
+        ]
+        answers = await asyncio.gather(*(self._delivery.send(request, active.timing) for request in requests))
+        for stop, answer in zip(active.trip.stops, answers, strict=True):
             if answer is not None and answer.status != 200:
                 _log.critical(
                     "trip %s is confirmed, but the owner of %s rejected the commit: %s",
-                    run.trip.id,
+                    active.trip.id,
                     stop.reservation_id,
                     answer.body.decode(),
                 )
-        await self._release_stops(run, run.replaced, is_replaced=True)
-        await self._trip_store.room(run.timing)
-        self._trip_store.record(run, TripSettled())
+        await self._release_stops(active, active.replaced, is_replaced=True)
+        await self._trip_store.room(active.timing)
+        self._trip_store.record(active, TripSettled())
 
-    async def _cancel(self, run: ActiveTrip) -> None:
+    async def _cancel(self, active: ActiveTrip) -> None:
         """Cancel every stop, as its terms allow, and record the result of each."""
-        await self._trip_store.durable(run)
-        trip, cancelling = run.trip, run.cancelling
+        await self._trip_store.durable(active)
+        trip, cancelling = active.trip, active.cancelling
         assert cancelling is not None
-        outcomes = await asyncio.gather(*(self._cancel_stop(run, at, stop) for at, stop in enumerate(trip.stops)))
-        await self._trip_store.room(run.timing)
-        self._trip_store.record(run, TripCancelEnded(tuple(outcomes)))
-        await self._trip_store.durable(run)
+        outcomes = await asyncio.gather(*(self._cancel_stop(active, at, stop) for at, stop in enumerate(trip.stops)))
+        await self._trip_store.room(active.timing)
+        self._trip_store.record(active, TripCancelEnded(tuple(outcomes)))
+        await self._trip_store.durable(active)
         cancelling.answer = trip_answer(trip)
         if trip.status is not TripStatus.CANCELED:
             cancelling.answer = problem(TRIP_OVER, f"no stop of {trip.id} can be cancelled any more")
         cancelling.ready.set()
 
-    async def _cancel_stop(self, run: ActiveTrip, at: int, stop: HeldStop) -> CancelOutcome:
-        key = f"{run.trip.id}/cancel.{run.trip.seq}.{at}"  # the same after a restart, so a repeated cancellation is recognised
-        request = Request(stop.point_id, Cancel(stop.reservation_id, run.trip.driver_id), key)
-        answer = await self._delivery.send(request, run.timing)
+    async def _cancel_stop(self, active: ActiveTrip, at: int, stop: HeldStop) -> CancelOutcome:
+        key = f"{active.trip.id}/cancel.{active.trip.seq}.{at}"  # the same after a restart, so a repeated cancellation is recognised
+        request = Request(stop.point_id, Cancel(stop.reservation_id, active.trip.driver_id), key)
+        answer = await self._delivery.send(request, active.timing)
         return CancelOutcome.CANCELED if answer is not None and answer.status == 200 else CancelOutcome.KEPT
 
-    async def _outcome(self, run: ActiveTrip, outcome: Outcome, deadline_s: float) -> Answer:
+    async def _outcome(self, active: ActiveTrip, outcome: Outcome, deadline_s: float) -> Answer:
         """Return the result of a trip, or that it is pending when the deadline has passed."""
         await self._wait(outcome, deadline_s)
         if outcome.answer is None:
             outcome.caller_got_202 = True
         answer = outcome.answer
-        await self._trip_store.ensure_journaled(run)
-        return trip_answer(run.trip, 202) if answer is None else answer
+        await self._trip_store.ensure_journaled(active)
+        return trip_answer(active.trip, 202) if answer is None else answer
 
     async def _wait(self, outcome: Outcome, deadline_s: float) -> None:
         left_s = deadline_s - self._clock.monotonic_s()

@@ -54,7 +54,7 @@ class TripStore:
     """Finds trips and records their events. At most ``trips_max`` are in flight."""
 
     def __init__(self, node_actor: NodeActor, store: Store, clock: Clock) -> None:
-        self.runs: dict[str, ActiveTrip] = {}
+        self.active_trips: dict[str, ActiveTrip] = {}
         """The trips in flight, by id."""
         self._node_actor = node_actor
         self._store = store
@@ -65,10 +65,10 @@ class TripStore:
 
     def recover(self, trip: Trip) -> ActiveTrip:
         """Add a trip that the previous process left unfinished."""
-        run = self.runs[trip.id] = ActiveTrip(trip, self._timing(), is_recovered=True)
+        active = self.active_trips[trip.id] = ActiveTrip(trip, self._timing(), is_recovered=True)
         if trip.status is TripStatus.PENDING:
-            self._by_key[trip.key] = run
-        return run
+            self._by_key[trip.key] = active
+        return active
 
     def begin(self, event: TripBegun, key: str) -> ActiveTrip:
         """Begin a new trip. It is journaled together with its decision, or earlier by ``ensure_journaled``.
@@ -77,28 +77,31 @@ class TripStore:
         """
         self._count += 1
         identifier = trip_id(self._node_actor.config.node_id, self._node_actor.epoch, self._count)
-        run = ActiveTrip(begin(identifier, key, self._node_actor.epoch, event), self._timing(), begun=event)
-        self.admit(run)
-        self._by_key[key] = run
-        return run
+        active = ActiveTrip(begin(identifier, key, self._node_actor.epoch, event), self._timing(), begun=event)
+        self.admit(active)
+        self._by_key[key] = active
+        return active
 
-    async def ensure_journaled(self, run: ActiveTrip) -> None:
+    async def ensure_journaled(self, active: ActiveTrip) -> None:
         """Journal the beginning of a trip, for a caller that will ask for it by id after a crash. Raises
         ``StoreError``.
         """
-        if run.begun is not None:
-            await self.room(run.timing)
-        if run.begun is not None:
-            event, run.begun = run.begun, None
-            journal, trip = self._node_actor.journal, run.trip
-            run.segment = journal.append(trip.id, 0, self._clock.now_ms(), [event], trip.key, [trip])
-        await self.durable(run)
+        if active.begun is not None:
+            await self.room(active.timing)
+        if active.begun is not None:
+            event, active.begun = active.begun, None
+            journal, trip = self._node_actor.journal, active.trip
+            active.segment = journal.append(trip.id, 0, self._clock.now_ms(), [event], trip.key, [trip])
+        await self.durable(active)
 
-    def admit(self, run: ActiveTrip) -> None:
+    def admit(self, active: ActiveTrip) -> None:
         """Count a trip as in flight. Raises ``NodeBusy``."""
-        if run.trip.id not in self.runs and len(self.runs) >= self._node_actor.config.limits.trips_max:
-            raise NodeBusy(f"{len(self.runs)} trips are in flight")
-        self.runs[run.trip.id] = run
+        if (
+            active.trip.id not in self.active_trips
+            and len(self.active_trips) >= self._node_actor.config.limits.trips_max
+        ):
+            raise NodeBusy(f"{len(self.active_trips)} trips are in flight")
+        self.active_trips[active.trip.id] = active
 
     async def known(self, key: str, fingerprint: str) -> ActiveTrip | Answer | None:
         """Return the trip in flight or the cached response under a key; None if the key is new.
@@ -108,8 +111,8 @@ class TripStore:
         cache, now_ms = self._node_actor.idempotency_cache, self._clock.now_ms()
         evicted: int | None = None
         for _ in range(_READS_MAX):
-            if (run := self._by_key.get(key)) is not None:
-                return run if run.trip.fingerprint == fingerprint else key_reused_answer()
+            if (active := self._by_key.get(key)) is not None:
+                return active if active.trip.fingerprint == fingerprint else key_reused_answer()
             if (entry := cache.find(key, now_ms)) is not None:
                 await self._node_actor.journal.flushed(entry.segment)
                 return repeated_answer(entry.cached, fingerprint)
@@ -123,11 +126,11 @@ class TripStore:
 
     async def find(self, identifier: str) -> ActiveTrip | None:
         """Return a trip, in flight or finished."""
-        run = self.runs.get(identifier)
-        if run is not None or not is_trip_id(identifier):
-            return run
+        active = self.active_trips.get(identifier)
+        if active is not None or not is_trip_id(identifier):
+            return active
         trip = await self._store.find_trip(identifier)
-        return self.runs.get(identifier) or (None if trip is None else ActiveTrip(trip, self._timing()))
+        return self.active_trips.get(identifier) or (None if trip is None else ActiveTrip(trip, self._timing()))
 
     async def find_to_change(self, identifier: str) -> ActiveTrip | None:
         """Return the present state of a trip, such that no other task has changed it since the store was read."""
@@ -139,19 +142,19 @@ class TripStore:
         finally:
             del self._looked_up[identifier]
 
-    def record(self, run: ActiveTrip, event: TripEvent, answer: Callable[[Trip], Answer] | None = None) -> None:
+    def record(self, active: ActiveTrip, event: TripEvent, answer: Callable[[Trip], Answer] | None = None) -> None:
         """Journal an event of a trip, and cache the response that its key has from now on."""
-        journal, trip = self._node_actor.journal, run.trip
+        journal, trip = self._node_actor.journal, active.trip
         if journal.failure is not None:
             raise journal.failure
         now_ms = self._clock.now_ms()
-        begun, run.begun = run.begun, None
+        begun, active.begun = active.begun, None
         events, seq = ([event], trip.seq) if begun is None else ([begun, event], 0)
         advance(trip, event, self._node_actor.epoch, now_ms)
-        run.segment = journal.append(trip.id, seq, now_ms, events, trip.key, [trip])
+        active.segment = journal.append(trip.id, seq, now_ms, events, trip.key, [trip])
         if answer is not None:
-            run.planning.answer = answer(trip)
-            self.keep(trip.key, trip.fingerprint, run.planning.answer)
+            active.planning.answer = answer(trip)
+            self.keep(trip.key, trip.fingerprint, active.planning.answer)
 
     def keep(self, key: str, fingerprint: str, answer: Answer) -> None:
         """Cache a response in the same transaction as the event that was just recorded. Raises ``StoreError``."""
@@ -176,17 +179,17 @@ class TripStore:
         if not self._node_actor.journal.has_room:
             raise NodeBusy("the journal is behind")
 
-    def forget(self, run: ActiveTrip) -> None:
+    def forget(self, active: ActiveTrip) -> None:
         """Remove a trip that is finished and durable from memory."""
-        run.planning.ready.set()
-        if self._by_key.get(run.trip.key) is run:
-            del self._by_key[run.trip.key]
-        self.runs.pop(run.trip.id, None)
+        active.planning.ready.set()
+        if self._by_key.get(active.trip.key) is active:
+            del self._by_key[active.trip.key]
+        self.active_trips.pop(active.trip.id, None)
 
-    async def durable(self, run: ActiveTrip) -> None:
+    async def durable(self, active: ActiveTrip) -> None:
         """Wait until all recorded events of a trip are on disk. Raises ``StoreError``."""
-        with run.timing.waiting(Part.WRITE):
-            await self._node_actor.journal.flushed(run.segment)
+        with active.timing.waiting(Part.WRITE):
+            await self._node_actor.journal.flushed(active.segment)
 
     def _timing(self) -> TripTiming:
         return TripTiming(self._clock, self._node_actor.config.node_id)

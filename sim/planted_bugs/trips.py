@@ -43,15 +43,15 @@ def promise_expires_alone(original: Callable[..., Decision], point: Point, comma
     needs_trips=True,
 )
 async def commit_before_decision_is_durable(
-    original: Callable[..., Coroutine[Any, Any, None]], trip_store: TripStore, run: ActiveTrip
+    original: Callable[..., Coroutine[Any, Any, None]], trip_store: TripStore, active: ActiveTrip
 ) -> None:
     """Participants and the driver learn that a trip is confirmed before the decision is on the coordinator's disk; a
     crash loses the decision and leaves stops confirmed. Reported as ``half-a-trip`` and ``trip-lost``.
     """
     from nodes.domain.trip import TripStatus
 
-    if run.trip.status is not TripStatus.CONFIRMED or run.trip.is_settled:
-        await original(trip_store, run)
+    if active.trip.status is not TripStatus.CONFIRMED or active.trip.is_settled:
+        await original(trip_store, active)
 
 
 @planted_bug("nodes.trips.coordinator:Coordinator.decide", "P3", budget_seeds=300, needs_trips=True)

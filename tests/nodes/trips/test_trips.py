@@ -147,7 +147,7 @@ async def test_what_was_confirmed_stands_when_the_coordinator_dies(world: TripWo
     runs = coordinator.node.trips.coordinator
     await world.eventually(lambda: len(runs) == 1)
     journal = coordinator.node.actor.journal
-    while not any(run.trip.stops for run in runs._trip_store.runs.values()):
+    while not any(each.trip.stops for each in runs._trip_store.active_trips.values()):
         await asyncio.sleep(0.0005)
     await journal.flushed()
     coordinator.kill()
