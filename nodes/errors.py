@@ -170,7 +170,7 @@ class StoreFailed(StoreError):
     """Reading or writing failed."""
 
 
-class NoWord(RecargaError):
+class InvalidReplicationResponse(RecargaError):
     """A peer's replication response is invalid."""
 
 

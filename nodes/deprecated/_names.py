@@ -102,6 +102,7 @@ NAMES: dict[str, dict[str, str]] = {
     "nodes.domain.trip": {"stops_in_order": "first_overlap"},
     "nodes.ear": {"Ear": "NodeBusListener"},
     "nodes.entrance": {"Entrance": "PointsImporter"},
+    "nodes.errors": {"NoWord": "InvalidReplicationResponse"},
     "nodes.exposure": {"refuse_to_be_exposed": "check_exposure"},
     "nodes.feed": {"Feed": "EventStream", "Item": "StreamItem", "own_item": "own_event_item"},
     "nodes.gossip.correction": {
@@ -247,7 +248,9 @@ NAMES: dict[str, dict[str, str]] = {
     "sim.worlds.process_use": {"process_use": "resource_usage"},
     "sim.worlds.virtual.agreement": {"agreement": "measure_convergence"},
     "sim.worlds.virtual.breakage": {"Breakage": "FaultInjector"},
+    "sim.worlds.virtual.convergence": {"NotSettledError": "NotReadyError"},
     "sim.worlds.virtual.doors": {"ApiDoor": "ApiAdapter", "DirectDoor": "DirectAdapter", "Door": "NodeAdapter"},
+    "sim.worlds.virtual.errors": {"NotSettledError": "NotReadyError"},
     "sim.worlds.virtual.host": {"Surroundings": "SharedServices"},
     "sim.worlds.virtual.left_machine": {"LeftMachine": "FencedOffHost"},
     "sim.worlds.virtual.machine_name": {"number_of": "machine_number"},

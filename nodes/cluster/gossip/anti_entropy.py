@@ -19,7 +19,7 @@ from nodes.cluster.gossip.view_reconciliation import (
     reconcile_points,
 )
 from nodes.config import Limits
-from nodes.errors import Forked, NoWord, RequestError
+from nodes.errors import Forked, InvalidReplicationResponse, RequestError
 from nodes.ports import Clock, Peers, Timer
 from nodes.requests.request import ReadJournal, ReadSnapshot, Request
 from nodes.responses.answer import Answer
@@ -110,7 +110,7 @@ class AntiEntropy:
             await self._pull(node)
         except Forked as forked:
             mark_forked(node, str(forked), self._clock.now_ms())
-        except (RequestError, NoWord):
+        except (RequestError, InvalidReplicationResponse):
             self.failures += 1
         if self._view.needs_sync(node):
             self._failed[node_id] = self._failed.get(node_id, 0) + 1
@@ -193,7 +193,7 @@ def _body(node_id: str, answer: Answer) -> bytes:
     if is_problem(answer, FORKED):
         raise Forked(node_id, "as the node itself reports")
     if answer.status != 200:
-        raise NoWord(f"{node_id} returned status {answer.status}")
+        raise InvalidReplicationResponse(f"{node_id} returned status {answer.status}")
     return answer.body
 
 

@@ -8,7 +8,7 @@ from pydantic import Field
 
 from nodes.cluster.gossip.messages import Count, NodeId, PointId, ReplicatedPoint, Strict, read_strictly
 from nodes.domain.ids import owner_of
-from nodes.errors import NoWord
+from nodes.errors import InvalidReplicationResponse
 from nodes.responses.answer import Witness
 
 
@@ -48,21 +48,21 @@ class ConfirmedPosition(Strict):
 
 
 def read_journal_page(node_id: str, body: bytes) -> JournalPage:
-    """Parse a response. Raises ``NoWord`` if it is invalid or another node's."""
+    """Parse a response. Raises ``InvalidReplicationResponse`` if it is invalid or another node's."""
     try:
         page = read_strictly(JournalPage, body)
     except ValueError as error:
-        raise NoWord(f"{node_id} returned an invalid page of its journal") from error
+        raise InvalidReplicationResponse(f"{node_id} returned an invalid page of its journal") from error
     _check(node_id, page, page.points)
     return page
 
 
 def read_snapshot_page(node_id: str, body: bytes) -> SnapshotPage:
-    """Parse a response. Raises ``NoWord`` if it is invalid or another node's."""
+    """Parse a response. Raises ``InvalidReplicationResponse`` if it is invalid or another node's."""
     try:
         page = read_strictly(SnapshotPage, body)
     except ValueError as error:
-        raise NoWord(f"{node_id} returned an invalid page of its snapshot") from error
+        raise InvalidReplicationResponse(f"{node_id} returned an invalid page of its snapshot") from error
     _check(node_id, page, page.items)
     return page
 
@@ -70,7 +70,7 @@ def read_snapshot_page(node_id: str, body: bytes) -> SnapshotPage:
 def _check(node_id: str, response: ReplicationResponse, points: list[ReplicatedPoint]) -> None:
     """Check that a response is about its sender and the sender's points."""
     if response.node != node_id or any(owner_of(point.id) != node_id for point in points):
-        raise NoWord(f"{node_id} returned data of another node")
+        raise InvalidReplicationResponse(f"{node_id} returned data of another node")
 
 
 class PointsHash:

@@ -14,7 +14,7 @@ from sim.errors import LaboratoryError
 from sim.worlds.virtual.host import Host
 
 
-class NotSettledError(LaboratoryError):
+class NotReadyError(LaboratoryError):
     """The nodes did not learn each other's points in time, or did not restart."""
 
 

@@ -19,7 +19,7 @@ from sim.scenario.schema import Scenario
 from sim.worlds.virtual._received import ReceivedLog
 from sim.worlds.virtual.broker import VirtualBroker
 from sim.worlds.virtual.connections import Connections
-from sim.worlds.virtual.convergence import NotSettledError
+from sim.worlds.virtual.convergence import NotReadyError
 from sim.worlds.virtual.fault_injector import FaultInjector, InjectedFaults
 from sim.worlds.virtual.forger import Forger
 from sim.worlds.virtual.host import Host, SharedServices
@@ -99,14 +99,12 @@ class VirtualWorld:
             host.start()
 
     async def wait_until_ready(self, within_s: float) -> None:
-        """Wait until every node knows all points. Raises ``NotSettledError``."""
+        """Wait until every node knows all points. Raises ``NotReadyError``."""
         total = sum(len(host.entries) for host in self.hosts.values())
         deadline_s = self.loop.time() + within_s
         while behind := [host.id for host in self.hosts.values() if _points_seen(host) < total]:
             if self.loop.time() > deadline_s:
-                raise NotSettledError(
-                    f"{', '.join(behind)} did not learn of all {total} points within {within_s:.0f} s"
-                )
+                raise NotReadyError(f"{', '.join(behind)} did not learn of all {total} points within {within_s:.0f} s")
             await asyncio.sleep(_POLL_S)
 
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
@@ -123,11 +121,11 @@ class VirtualWorld:
         self.stations.heal()
 
     async def wait_until_listening(self, within_s: float = 120.0) -> None:
-        """Wait until every node listens. Raises ``NotSettledError``."""
+        """Wait until every node listens. Raises ``NotReadyError``."""
         deadline_s = self.loop.time() + within_s
         while missing := [host.id for host in self.hosts.values() if not host.is_listening]:
             if self.loop.time() > deadline_s:
-                raise NotSettledError(f"{', '.join(missing)} did not restart within {within_s:.0f} s")
+                raise NotReadyError(f"{', '.join(missing)} did not restart within {within_s:.0f} s")
             await asyncio.sleep(_POLL_S)
 
     async def members(self) -> list[tuple[str, list[dict[str, Any]]]]:

@@ -20,7 +20,7 @@ from nodes.cluster.gossip.messages import read_message
 from nodes.cluster.gossip.replication_responses import read_journal_page, read_snapshot_page
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.documents import DocumentError, parse_document
-from nodes.errors import NoWord, PeerTimeout
+from nodes.errors import InvalidReplicationResponse, PeerTimeout
 from nodes.requests.principal import Role
 from nodes.requests.request import ReadSnapshot, Request
 from sim.scenario import keys
@@ -89,7 +89,7 @@ def test_the_hosts_are_read_once_however_many_cookies_there_are(monkeypatch: pyt
 )
 def test_lists_of_other_nodes_are_checked_up_to_their_first_invalid_entry(points: list[Any]) -> None:
     for read, member in ((read_snapshot_page, "items"), (read_journal_page, "points")):
-        with pytest.raises(NoWord) as refused:
+        with pytest.raises(InvalidReplicationResponse) as refused:
             read("b", orjson.dumps({member: points}))
         assert refused.value.__cause__.error_count() < 40
 
