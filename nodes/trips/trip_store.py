@@ -21,7 +21,7 @@ class Outcome:
     answer: Answer | None = None
     """Set when the trip is decided."""
     ready: asyncio.Event = field(default_factory=asyncio.Event)
-    """Set when the result is on disk and unneeded promises have been released."""
+    """Set when the result is on disk and unneeded prepared stops have been released."""
     caller_got_202: bool = False
     """Whether a caller got 202, and so will ask for the trip by its id."""
 
@@ -43,7 +43,7 @@ class ActiveTrip:
     is_recovered: bool = False
     """Whether the previous process began it."""
     replaced: list[tuple[int, str]] = field(default_factory=list)
-    """Stops and points that may have promised a window that the trip doesn't use."""
+    """Stops and points that may have prepared a window that the trip doesn't use."""
 
 
 _READS_MAX = 4

@@ -1,4 +1,4 @@
-"""What every ``Store`` promises of what it is given: it comes back as it was, in the order that was promised."""
+"""What every ``Store`` guarantees of what it is given: it comes back as it was, in the order that is specified."""
 
 from dataclasses import replace
 from pathlib import Path

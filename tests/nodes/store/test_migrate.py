@@ -204,7 +204,7 @@ async def test_a_database_without_the_indexes_of_drivers_gets_them(tmp_path: Pat
 
 
 async def test_an_older_database_then_works_for_trips(old: Path) -> None:
-    """Promises on its points, and trips of its own, also over the next restart."""
+    """Prepared stops on its points, and trips of its own, also over the next restart."""
     store = store_in(old)
     recovered = store.open(LATER)
     author, trips = Author(store, recovered), TripAuthor(recovered)
