@@ -170,7 +170,7 @@ def extended_again(original: Callable[..., int], point: Point, reservation: Rese
 
 @planted_bug("nodes.actors.timers:PointTimers._arm", "P8", budget_seeds=20)
 def earlier_alarm_not_set(original: Callable[..., None], timers: PointTimers) -> None:
-    """While the timer runs, an alarm that is due earlier does not reset it, so that its point is woken too late.
+    """A point's timer that is due earlier does not reset the running one, so that its point is woken too late.
     Reported as ``no-show-held``, ``ended-late`` and ``no-show-leaked``.
     """
     if timers._timer is None:

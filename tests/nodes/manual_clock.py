@@ -45,7 +45,7 @@ class ManualClock:
         await done
 
     async def advance(self, seconds: float) -> None:
-        """Let time pass, and let everything settle that follows from it."""
+        """Let time pass, and run everything that follows from it."""
         target_s = self._passed_s + seconds
         start_s, start_ms = self._passed_s, self.civil_ms
         while self._timers and self._timers[0][0] <= target_s:
@@ -54,12 +54,12 @@ class ManualClock:
             self.civil_ms = start_ms + round((self._passed_s - start_s) * 1000)
             if timer.callback is not None:
                 timer.callback()
-            await settle()
+            await run_ready_tasks()
         self._passed_s, self.civil_ms = target_s, start_ms + round(seconds * 1000)
-        await settle()
+        await run_ready_tasks()
 
 
-async def settle(turns: int = 30) -> None:
+async def run_ready_tasks(turns: int = 30) -> None:
     """Let everything run that can run."""
     for _ in range(turns):
         await asyncio.sleep(0)

@@ -27,7 +27,7 @@ from nodes.ports import JournalEvent
 from nodes.requests.request import Query, ReadPoint, ReadReservation, ReadSession, Request
 from nodes.responses.answer import Answer, CachedResponse, Timing
 from tests.nodes.gated_store import Disk, GatedStore
-from tests.nodes.manual_clock import ManualClock, settle
+from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 POINT = "server1.a"
 SPEC = PointSpec("A", Location(), 22_000, None, 100)
@@ -81,7 +81,7 @@ async def test_no_answer_leaves_before_its_fact_is_on_disk(bench: Bench) -> None
     """P2: an acknowledged reservation must survive a crash one instant later."""
     bench.store.hold = True
     asked = bench.reserve(60)
-    await settle()
+    await run_ready_tasks()
     assert not asked.done()
     bench.store.release()
     assert (await asked).status == 201
@@ -91,9 +91,9 @@ async def test_a_repeated_request_waits_for_the_first_ones_fsync(bench: Bench) -
     """P2 and P4: the repeat would otherwise acknowledge what a crash can still undo."""
     bench.store.hold = True
     first = bench.reserve(60, key="k")
-    await settle()
+    await run_ready_tasks()
     repeat = bench.reserve(60, key="k")
-    await settle()
+    await run_ready_tasks()
     assert not repeat.done()
     bench.store.release()
     assert await first == await repeat
@@ -104,10 +104,10 @@ async def test_a_refusal_waits_for_the_change_that_it_saw(bench: Bench) -> None:
     """P5: to be told of a reservation that a crash then undoes is a history nobody can explain."""
     bench.store.hold = True
     first = bench.reserve(60)
-    await settle()
+    await run_ready_tasks()
     refused = bench.reserve(60, driver="rui")
     read = bench.ask(ReadPoint())
-    await settle()
+    await run_ready_tasks()
     assert not refused.done()
     assert not read.done()
     bench.store.release()
@@ -172,7 +172,7 @@ async def test_an_answer_evicted_between_lookup_and_turn_is_looked_up_again() ->
     await bench.ask(CreatePoint(SPEC))
     bench.store.hold = True
     first = bench.reserve(60, key="k")
-    await settle()
+    await run_ready_tasks()
     repeat = bench.reserve(60, key="k")  # in memory now, so it is not looked up on disk
     bench.store.release()
     others = [bench.reserve(600 + 60 * n, key=f"o{n}") for n in range(5)]
@@ -185,7 +185,7 @@ async def test_when_the_disk_fails_nothing_is_acknowledged_any_more(bench: Bench
     """The node stops; it never goes on with memory that disk does not have."""
     bench.store.hold = True
     waiting = [bench.reserve(60), bench.reserve(120)]
-    await settle()
+    await run_ready_tasks()
     bench.store.fail(StoreFailed("disk", "gone"))
     for task in waiting:
         with pytest.raises(StoreFailed):
@@ -226,7 +226,7 @@ async def test_a_disk_that_is_behind_fills_bounded_queues_and_then_refuses() -> 
     await bench.ask(CreatePoint(SPEC))
     bench.store.hold = True
     tasks = [bench.reserve(60 * n) for n in range(1, 40)]
-    await settle()
+    await run_ready_tasks()
     assert bench.actor.journal.depth <= 2 * limits.segment_records
     refused = [task for task in tasks if task.done()]
     assert refused
@@ -252,14 +252,14 @@ async def test_a_wait_that_expired_and_is_then_given_up_leaves_no_error_behind()
 
     slow.store.find_answer = find_answer  # type: ignore[method-assign]
     asked = slow.reserve(60, "used")
-    await settle()
+    await run_ready_tasks()
     await slow.clock.advance(6)
     asked.cancel()
-    await settle()
+    await run_ready_tasks()
     assert asked.cancelled()
     del asked
     gc.collect()
-    await settle()
+    await run_ready_tasks()
     assert not unread
 
 
@@ -269,14 +269,14 @@ async def test_a_command_whose_time_ran_out_in_the_mailbox_never_takes_effect() 
     await bench.ask(CreatePoint(SPEC))
     bench.store.hold = True
     first, second, third = (bench.reserve(60 * n) for n in (1, 2, 3))
-    await settle()
+    await run_ready_tasks()
     await bench.clock.advance(6)
     with pytest.raises(DeadlineExceeded) as late:
         await third
     assert not late.value.started
     bench.store.release()
     await asyncio.gather(first, second, return_exceptions=True)
-    await settle()
+    await run_ready_tasks()
     assert len(bench.actor.actors[POINT].point.reservations) <= 2
 
 
@@ -284,13 +284,13 @@ async def test_a_command_whose_time_ran_out_at_the_disk_has_an_unknown_outcome(b
     """It may take effect: the caller must ask again with the same key, and finds it."""
     bench.store.hold = True
     asked = bench.reserve(60, key="k")
-    await settle()
+    await run_ready_tasks()
     await bench.clock.advance(6)
     with pytest.raises(DeadlineExceeded) as late:
         await asked
     assert late.value.started
     bench.store.release()
-    await settle()
+    await run_ready_tasks()
     assert (await bench.reserve(60 - 0, key="k")).status in (201, 422)
 
 
@@ -299,9 +299,9 @@ async def test_to_cancel_again_is_no_mistake_even_before_the_first_is_on_disk(be
     reserved = await body(bench.reserve(60))
     bench.store.hold = True
     first = bench.ask(Cancel(str(reserved["id"])))
-    await settle()
+    await run_ready_tasks()
     second = bench.ask(Cancel(str(reserved["id"])))
-    await settle()
+    await run_ready_tasks()
     assert not second.done()
     bench.store.release()
     assert (await first).status == (await second).status == 200
@@ -378,9 +378,9 @@ async def test_a_draining_node_finishes_what_it_has_and_takes_nothing_new(bench:
     """SIGTERM: stop intake, finish, flush, leave."""
     bench.store.hold = True
     under_way = bench.reserve(60)
-    await settle()
+    await run_ready_tasks()
     draining = asyncio.create_task(bench.actor.drain())
-    await settle()
+    await run_ready_tasks()
     with pytest.raises(Draining):
         await bench.reserve(120)
     assert not draining.done()
@@ -396,7 +396,7 @@ async def test_a_restart_raises_the_epoch_and_keeps_what_was_acknowledged(bench:
     reserved = await body(bench.reserve(60))
     bench.store.hold = True
     lost = bench.reserve(120)
-    await settle()
+    await run_ready_tasks()
     again = start(bench.clock, bench.store.disk)
     assert again.actor.epoch == bench.actor.epoch + 1
     assert list(again.actor.actors[POINT].point.reservations) == [reserved["id"]]
@@ -420,9 +420,9 @@ async def test_reservations_of_one_burst_share_one_commit(bench: Bench) -> None:
     """Group commit: what queues during one fsync is the next batch."""
     bench.store.hold = True
     first = bench.reserve(60)
-    await settle()
+    await run_ready_tasks()
     rest = [bench.reserve(60 * n) for n in range(2, 12)]
-    await settle()
+    await run_ready_tasks()
     before = len(bench.store.batches)
     bench.store.release()
     await asyncio.gather(first, *rest)
@@ -434,7 +434,7 @@ async def test_a_timed_answer_says_how_long_its_fact_took_to_disk(bench: Bench) 
     bench.store.hold = True
     start_ms = bench.clock.now_ms() + 60 * MINUTE
     asked = bench.ask(Reserve("ana", start_ms, start_ms + MINUTE * 30), "k", is_timed=True)
-    await settle()
+    await run_ready_tasks()
     await bench.clock.advance(0.25)
     bench.store.release()
     answer = await asked

@@ -15,7 +15,7 @@ from nodes.errors import DeadlineExceeded, StoreFailed
 from nodes.requests.request import Query, ReadPoint, Request
 from nodes.responses.answer import Answer
 from tests.nodes.gated_store import Disk, GatedStore
-from tests.nodes.manual_clock import ManualClock, settle
+from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 SPEC = PointSpec("A", Location(), 22_000, None, 100)
 MINUTE = 60_000
@@ -84,9 +84,9 @@ async def test_another_body_under_a_key_that_is_being_written_waits_and_is_refus
     bench = await started()
     bench.store.hold = True
     first = bench.reserve(60, "k")
-    await settle()
+    await run_ready_tasks()
     other = bench.reserve(120, "k")
-    await settle()
+    await run_ready_tasks()
     assert not other.done()
     bench.store.release()
     assert slugs(await asyncio.gather(first, other)) == ["done", "idempotency-key-reused"]
@@ -98,7 +98,7 @@ async def test_a_repeat_of_what_the_crash_undid_is_done_anew() -> None:
     bench = await started()
     bench.store.hold = True
     lost = bench.reserve(60, "k")
-    await settle()
+    await run_ready_tasks()
     again = start(bench.clock, bench.store.disk)
     done = await again.reserve(60, "k")
     assert done.status == 201
@@ -132,14 +132,14 @@ async def test_a_repeat_that_gives_up_does_not_undo_the_first() -> None:
     bench = await started()
     bench.store.hold = True
     first, repeat = bench.reserve(60, "k"), bench.reserve(60, "k")
-    await settle()
+    await run_ready_tasks()
     await bench.clock.advance(6)
     for task in (first, repeat):
         with pytest.raises(DeadlineExceeded) as late:
             await task
         assert late.value.started
     bench.store.release()
-    await settle()
+    await run_ready_tasks()
     assert (await bench.reserve(60, "k")).status == 201
     assert bench.reservations == 1
 
@@ -149,7 +149,7 @@ async def test_repeats_of_a_request_that_failed_with_the_disk_are_never_acknowle
     bench = await started()
     bench.store.hold = True
     first, repeat = bench.reserve(60, "k"), bench.reserve(60, "k")
-    await settle()
+    await run_ready_tasks()
     bench.store.fail(StoreFailed("disk", "gone"))
     for task in (first, repeat, bench.reserve(60, "k")):
         with pytest.raises(StoreFailed):
@@ -201,9 +201,9 @@ async def test_a_mailbox_that_never_empties_does_not_keep_a_server_from_stopping
     mailbox = bench.actor.actors["server1.a"].mailbox
     mailbox._backpressure = Shut()
     waiting = bench.reserve(60, "k", timeout_ms=60_000)
-    await settle()
+    await run_ready_tasks()
     draining = asyncio.create_task(bench.actor.drain())
-    await settle()
+    await run_ready_tasks()
     await bench.clock.advance(9)
     assert not draining.done()
     await bench.clock.advance(2)
@@ -213,12 +213,12 @@ async def test_a_mailbox_that_never_empties_does_not_keep_a_server_from_stopping
     waiting.cancel()
 
 
-async def test_a_drained_server_sets_no_alarm_that_would_ring_into_a_closed_store() -> None:
-    """Its last commands are handled after the alarms were stopped."""
+async def test_a_drained_server_sets_no_timer_that_would_ring_into_a_closed_store() -> None:
+    """Its last commands are handled after the timers were stopped."""
     bench = await started()
     bench.store.hold = True
     waiting = bench.reserve(60, "k", timeout_ms=60_000)
-    await settle()
+    await run_ready_tasks()
     draining = asyncio.create_task(bench.actor.drain())
     await bench.clock.advance(11)
     bench.actor.actors["server1.a"].wake()

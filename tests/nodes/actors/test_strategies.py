@@ -14,7 +14,7 @@ from nodes.ports import JournalEvent
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from tests.nodes.gated_store import GatedStore
-from tests.nodes.manual_clock import ManualClock, settle
+from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 POINT = "server1.a"
 MINUTE = 60_000
@@ -67,7 +67,7 @@ async def test_nothing_is_acknowledged_before_it_is_on_disk(strategy: Strategy) 
     bench = await Bench(strategy).start()
     bench.store.hold = True
     asked = bench.reserve(60, "ana")
-    await settle()
+    await run_ready_tasks()
     assert not asked.done()
     bench.store.release()
     assert (await asked).status == 201
@@ -87,7 +87,7 @@ async def test_who_finds_the_row_locked_is_refused_though_its_window_is_free() -
     bench = await Bench(Strategy.ROW_LOCK).start()
     bench.store.hold = True
     first = bench.reserve(60, "ana")
-    await settle()
+    await run_ready_tasks()
     with pytest.raises(PointBusy, match=r"another transaction holds the row of server1\.a"):
         await bench.reserve(600, "rui")
     bench.store.release()
@@ -100,9 +100,9 @@ async def test_what_is_no_reservation_waits_for_the_lock() -> None:
     bench = await Bench(Strategy.ROW_LOCK).start()
     bench.store.hold = True
     first = bench.reserve(60, "ana")
-    await settle()
+    await run_ready_tasks()
     changed = bench.ask(ChangePoint(maintenance=True))
-    await settle()
+    await run_ready_tasks()
     assert bench.actor.points()[0].maintenance is False
     bench.store.release()
     assert (await first).status == 201
@@ -114,9 +114,9 @@ async def test_a_caller_who_leaves_leaves_no_lock_behind() -> None:
     bench = await Bench(Strategy.ROW_LOCK).start()
     bench.store.hold = True
     first = bench.reserve(60, "ana")
-    await settle()
+    await run_ready_tasks()
     first.cancel()
-    await settle()
+    await run_ready_tasks()
     bench.store.release()
     assert (await bench.reserve(600, "rui")).status == 201
 
@@ -126,9 +126,9 @@ async def test_who_was_overtaken_reads_again_and_gets_a_window_that_is_free() ->
     bench = await Bench(Strategy.OPTIMISTIC).start()
     bench.store.hold = True
     first = bench.reserve(60, "ana")
-    await settle()
+    await run_ready_tasks()
     second = bench.reserve(600, "rui")
-    await settle()
+    await run_ready_tasks()
     assert not second.done()
     assert len(bench.actor.points()[0].reservations) == 1, "it waits for the other's commit"
     bench.store.release()
@@ -140,9 +140,9 @@ async def test_who_is_overtaken_too_often_is_refused() -> None:
     bench = await Bench(Strategy.OPTIMISTIC, Limits(optimistic_tries=1)).start()
     bench.store.hold = True
     first = bench.reserve(60, "ana")
-    await settle()
+    await run_ready_tasks()
     second = bench.reserve(600, "rui")
-    await settle()
+    await run_ready_tasks()
     bench.store.release()
     with pytest.raises(PointBusy, match=r"server1\.a has changed 1 times while this request read it"):
         await second

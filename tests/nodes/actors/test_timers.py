@@ -27,7 +27,7 @@ class Bench:
 
 
 async def test_points_are_woken_in_order_of_time_whatever_order_they_were_set_in() -> None:
-    """The earliest alarm decides when the one timer rings."""
+    """The earliest due time decides when the one timer of the clock rings."""
     bench = Bench()
     for point, due_ms in (("c", 3_000), ("a", 1_000), ("d", 4_000), ("b", 2_000)):
         bench.set(point, due_ms)
@@ -47,7 +47,7 @@ async def test_at_the_same_time_points_are_woken_in_order_of_id() -> None:
     assert [point for _, point in bench.woken] == ["a", "b", "c"]
 
 
-async def test_a_replaced_alarm_rings_at_its_new_time_only() -> None:
+async def test_a_replaced_timer_rings_at_its_new_time_only() -> None:
     """A reservation was cancelled, an earlier or a later one is next."""
     bench = Bench()
     bench.set("later", 1_000)
@@ -58,7 +58,7 @@ async def test_a_replaced_alarm_rings_at_its_new_time_only() -> None:
     assert bench.woken == [(2_000, "sooner"), (5_000, "later")]
 
 
-async def test_a_cancelled_alarm_never_rings_and_can_be_set_again() -> None:
+async def test_a_cancelled_timer_never_rings_and_can_be_set_again() -> None:
     """Also when the same time is set anew while the old entry still lies in the heap."""
     bench = Bench()
     bench.set("a", 1_000)
@@ -72,7 +72,7 @@ async def test_a_cancelled_alarm_never_rings_and_can_be_set_again() -> None:
     assert bench.woken == [(1_000, "a")]
 
 
-async def test_an_alarm_in_the_past_rings_at_once_and_not_from_within_set() -> None:
+async def test_a_timer_in_the_past_rings_at_once_and_not_from_within_set() -> None:
     """After a restart much may be overdue; but an actor must not be woken in the middle of its own work."""
     bench = Bench()
     bench.set("a", -5_000)
@@ -81,7 +81,7 @@ async def test_an_alarm_in_the_past_rings_at_once_and_not_from_within_set() -> N
     assert bench.woken == [(0, "a")]
 
 
-async def test_a_flood_of_alarms_is_woken_in_bursts() -> None:
+async def test_a_flood_of_timers_is_woken_in_bursts() -> None:
     """P10: ten thousand windows that end at noon must not hold up the requests of noon."""
     bench = Bench(burst=4)
     for number in range(10):
@@ -123,8 +123,8 @@ async def test_after_stop_nobody_is_woken_any_more() -> None:
     assert len(bench.point_timers) == bench.timers == 0
 
 
-async def test_replacing_an_alarm_for_ever_does_not_grow_memory() -> None:
-    """P10: a point reserved and cancelled a million times has one alarm, and one entry or a few."""
+async def test_replacing_a_timer_for_ever_does_not_grow_memory() -> None:
+    """P10: a point reserved and cancelled a million times has one timer, and one entry or a few."""
     bench = Bench()
     for number in range(5_000):
         bench.set("a", 1_000_000 + number)

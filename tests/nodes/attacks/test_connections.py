@@ -72,7 +72,7 @@ async def test_one_header_of_a_megabyte_is_refused(net: Network) -> None:
 
 
 async def test_what_comes_behind_a_body_is_bounded_and_nobodys(net: Network) -> None:
-    """Trailers are headers that come when it was settled who asks: none may say what only a node's head says."""
+    """Trailers are headers that come when it was decided who asks: none may say what only a node's head says."""
     reader, writer = await connect(net)
     token = net.ring.token("driver", "ana").encode()
     start_ms = int(time.time() * 1000) + 3_600_000

@@ -12,7 +12,7 @@ from nodes.domain.events import ReservationReserved
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.ports import JournalEvent
 from tests.nodes.cluster.event_stream_reading import read
-from tests.nodes.manual_clock import settle
+from tests.nodes.manual_clock import run_ready_tasks
 
 
 def item(number: int) -> StreamItem:
@@ -39,14 +39,14 @@ class Reader:
 
 async def listening(event_stream: EventStream) -> Reader:
     reader = Reader(event_stream)
-    await settle(2)
+    await run_ready_tasks(2)
     return reader
 
 
 async def refused(event_stream: EventStream) -> NodeBusy:
     """Return the error that a new reader gets at once."""
     asking = asyncio.ensure_future(anext(read(event_stream)))
-    await settle(2)
+    await run_ready_tasks(2)
     if not asking.done():
         asking.cancel()
         pytest.fail("it was let in")
@@ -80,7 +80,7 @@ async def test_a_slow_reader_is_disconnected_and_others_are_not() -> None:
     reading = asyncio.ensure_future(quick.rest())
     for number in range(1, 8):
         publish(event_stream, number)
-        await settle(3)
+        await run_ready_tasks(3)
     event_stream.close()
     assert await reading == [1, 2, 3, 4, 5, 6, 7]
     assert await slow.rest() == [1, 2, 3, 4]  # one was taken up at once, three waited
@@ -91,7 +91,7 @@ async def test_the_queue_of_a_slow_reader_is_bounded() -> None:
     event_stream = EventStream(readers_max=5, backlog=3)
     slow = await listening(event_stream)
     publish(event_stream, 1)
-    await settle(2)
+    await run_ready_tasks(2)
     (queue,) = event_stream._readers.values()
     publish(event_stream, *range(2, 1_000))
     assert queue.qsize() == 4  # the backlog and the end

@@ -44,16 +44,16 @@ def check_same_status(recorded: RecordedPoint, model: NaiveState, now_ms: int) -
         assert recorded.point.status(moment_ms) == model.status(moment_ms)
 
 
-def check_same_alarm(recorded: RecordedPoint, model: NaiveState, now_ms: int) -> None:
-    """The alarm is the next time at which time alone changes something, found by the model by trying.
+def check_same_timer(recorded: RecordedPoint, model: NaiveState, now_ms: int) -> None:
+    """The timer is the next time at which time alone changes something, found by the model by trying.
 
     Out of service, a window's start changes nothing that can be seen, nor does the border between a prepared stop and the window
     next to it; being woken there is harmless.
     """
-    alarm_ms, change_ms = recorded.point.next_timer_ms(now_ms), model.next_change_ms(now_ms)
-    if alarm_ms != change_ms:
+    timer_ms, change_ms = recorded.point.next_timer_ms(now_ms), model.next_change_ms(now_ms)
+    if timer_ms != change_ms:
         assert model.out_of_service() or model.prepared()
-        assert alarm_ms is not None and change_ms is not None and now_ms < alarm_ms < change_ms
+        assert timer_ms is not None and change_ms is not None and now_ms < timer_ms < change_ms
 
 
 def _check_booking(recorded: RecordedPoint, booking: Booking) -> None:

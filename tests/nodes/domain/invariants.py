@@ -75,17 +75,17 @@ def check_witnesses(recorded: RecordedPoint) -> None:
         assert (int(epoch), int(seq)) <= (subject.epoch, subject.seq) <= (recorded.point.epoch, recorded.point.seq)
 
 
-def check_alarm(recorded: RecordedPoint, clock_ms: int) -> None:
-    """After ticking, nothing changes by time alone before the alarm; where there is none, nothing ever does."""
+def check_timer(recorded: RecordedPoint, clock_ms: int) -> None:
+    """After ticking, nothing changes by time alone before the timer; where there is none, nothing ever does."""
     point = recorded.point
     now_ms = point_time_ms(point, clock_ms)
-    alarm_ms = point.next_timer_ms(now_ms)
+    timer_ms = point.next_timer_ms(now_ms)
     if point.seq == 0:
-        assert alarm_ms is None
+        assert timer_ms is None
         assert decide(point, Tick(), now_ms) == UnknownPoint(point.id)
         return
-    assert alarm_ms is None or alarm_ms > now_ms
-    quiet_until_ms = now_ms + LONG_MS if alarm_ms is None else alarm_ms - 1
+    assert timer_ms is None or timer_ms > now_ms
+    quiet_until_ms = now_ms + LONG_MS if timer_ms is None else timer_ms - 1
     assert decide(point, Tick(), quiet_until_ms) == []
     assert point.status(quiet_until_ms) == point.status(now_ms)
 

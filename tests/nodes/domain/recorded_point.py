@@ -34,7 +34,7 @@ class RecordedPoint:
 
     def handle(self, command: Command, clock_ms: int) -> list[Event] | Refusal:
         """Do what is due, then decide, then apply: exactly what an actor does with a command."""
-        self.settle(clock_ms)
+        self.advance_to(clock_ms)
         now_ms = point_time_ms(self.point, clock_ms)
         decision = decide(self.point, command, now_ms)
         if isinstance(decision, Refusal):
@@ -43,7 +43,7 @@ class RecordedPoint:
             self._apply(event, now_ms)
         return list(decision)
 
-    def settle(self, clock_ms: int) -> list[Event]:
+    def advance_to(self, clock_ms: int) -> list[Event]:
         """Tick until no event follows, and return the events that did; it must come to an end."""
         done: list[Event] = []
         if self.point.seq == 0:

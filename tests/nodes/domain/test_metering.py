@@ -167,7 +167,7 @@ def ended_by(reason: str) -> tuple[RecordedPoint, Session]:
         accepted(point, Stop(session.id), at(60) - 1)
     elif reason == "fault":
         accepted(point, ReportFault("no voltage"), at(60) - 1)
-    point.settle(at(61))
+    point.advance_to(at(61))
     assert (session.reason, session.energy_wh) == (reason, 5_000)
     return point, session
 

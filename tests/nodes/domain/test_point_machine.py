@@ -30,7 +30,7 @@ from nodes.domain.commands import (
 )
 from nodes.domain.point import PointSpec
 from tests.nodes.domain import invariants
-from tests.nodes.domain.comparison import check_same, check_same_alarm, check_same_status, outcome_of
+from tests.nodes.domain.comparison import check_same, check_same_status, check_same_timer, outcome_of
 from tests.nodes.domain.examples import DAY_MS, MINUTE_MS, POINT_ID, SECOND_MS, at, spec
 from tests.nodes.domain.naive_energy import Charge, limit_wh
 from tests.nodes.domain.naive_model import NaiveModel
@@ -90,10 +90,10 @@ class PointMachine(RuleBasedStateMachine):
     def ask(self, command: Command) -> None:
         now_ms = self.model.time_ms(self.clock_ms)
         self.model.pass_time(now_ms)
-        self.recorded.settle(self.clock_ms)
+        self.recorded.advance_to(self.clock_ms)
         check_same(self.recorded, self.model)
-        invariants.check_alarm(self.recorded, self.clock_ms)
-        check_same_alarm(self.recorded, self.model, now_ms)
+        invariants.check_timer(self.recorded, self.clock_ms)
+        check_same_timer(self.recorded, self.model, now_ms)
         expected = self.model.handle(command, now_ms)
         assert outcome_of(self.recorded.handle(command, self.clock_ms)) == expected
         check_same(self.recorded, self.model)

@@ -140,7 +140,7 @@ def test_a_prepared_stop_never_expires() -> None:
     point = new_point(spec(no_show_s=300))
     stop = prepared(point, 10, 40)
     for minutes in (10, 15, 40, 41, 400 * 24 * 60):
-        assert point.settle(at(minutes)) == []
+        assert point.advance_to(at(minutes)) == []
         assert stop.status is PENDING
     assert point.point.in_doubt == {(TRIP, 0): stop.id}
 
@@ -151,7 +151,7 @@ def test_a_point_out_of_service_keeps_its_prepared_stops(command: Command) -> No
     point = new_point()
     stop = prepared(point, 10, 40)
     accepted(point, command, at(1))
-    assert point.settle(at(60)) == []
+    assert point.advance_to(at(60)) == []
     assert stop.status is PENDING
     assert accepted(point, CommitStop(stop.id, TRIP), at(60)) == [ReservationConfirmed(stop.id)]
 
@@ -161,8 +161,8 @@ def test_what_lies_behind_a_prepared_stop_is_still_released_in_time() -> None:
     point = new_point(spec(no_show_s=900))
     prepared(point, 10, 40)
     late = reserved(point, at(50), at(80), at(0), driver="bia")
-    assert point.settle(at(65) - 1) == []
-    assert point.settle(at(65)) == [ReservationReleased(late.id, ReservationStatus.NO_SHOW, at(65), "no-show")]
+    assert point.advance_to(at(65) - 1) == []
+    assert point.advance_to(at(65)) == [ReservationReleased(late.id, ReservationStatus.NO_SHOW, at(65), "no-show")]
 
 
 def test_a_session_is_lengthened_up_to_a_prepared_stop() -> None:
@@ -170,13 +170,13 @@ def test_a_session_is_lengthened_up_to_a_prepared_stop() -> None:
     point = new_point(spec(late_stop_s=1_200))
     session = plugged_in(point, at(0), at(30), driver="bia")
     prepared(point, 40, 60)
-    point.settle(at(30))
+    point.advance_to(at(30))
     assert point.reservations[session.reservation_id].end_ms == at(40)
-    point.settle(at(40))
+    point.advance_to(at(40))
     assert session.ended_ms == at(40)
 
 
-def test_the_alarm_of_a_prepared_stop_follows_its_window_and_then_is_still() -> None:
+def test_the_timer_of_a_prepared_stop_follows_its_window_and_then_is_still() -> None:
     """The feed tells when it begins and ends; then nothing but a decision can change the point."""
     point = new_point(spec(no_show_s=900))
     prepared(point, 10, 40)
@@ -189,7 +189,7 @@ def test_the_alarm_of_a_prepared_stop_follows_its_window_and_then_is_still() -> 
     assert point.point.next_timer_ms(at(1)) is None
 
 
-def test_the_alarm_is_the_earlier_of_a_prepared_stops_and_a_deadline() -> None:
+def test_the_timer_is_the_earlier_of_a_prepared_stops_and_a_deadline() -> None:
     """One must not hide the other."""
     point = new_point(spec(no_show_s=900))
     prepared(point, 10, 40)
@@ -239,7 +239,7 @@ def test_a_decision_that_comes_late_gives_no_time_behind_the_window(command: Com
     accepted(point, PlugIn("bia"), at(40))
     accepted(point, ChangePoint(price_per_kwh_minor=7), at(45))
     accepted(point, command, at(50))
-    point.settle(at(50))
+    point.advance_to(at(50))
     assert stop.status in (REJECTED, ReservationStatus.NO_SHOW)
     assert stop.released_ms is not None
     assert stop.released_ms <= stop.end_ms == others.start_ms
@@ -249,7 +249,7 @@ def test_a_prepared_stop_survives_a_restart_with_all_that_finds_it() -> None:
     """The journal alone gives it back, with whom to ask; the decision then meets it."""
     point = new_point()
     stop = prepared(point, 10, 40)
-    point.settle(at(0) + DAY_MS)
+    point.advance_to(at(0) + DAY_MS)
     point.restart()
     found = point.point.reservations[stop.id]
     assert (found.status, found.trip_points, point.point.in_doubt) == (PENDING, ("server2.a",), {(TRIP, 0): stop.id})

@@ -1,4 +1,4 @@
-"""What time alone does: no-shows, sessions that run over, alarms, and clocks that go back."""
+"""What time alone does: no-shows, sessions that run over, timers, and clocks that go back."""
 
 import pytest
 
@@ -26,8 +26,8 @@ def test_a_no_show_frees_the_point_at_the_deadline_and_not_before() -> None:
     """No-shows free the point by their terms (P8); a driver in the last millisecond still has the right to it."""
     point = new_point(spec(no_show_s=900))
     reservation = reserved(point, at(10), at(60), at(0))
-    assert point.settle(at(25) - 1) == []
-    assert point.settle(at(25)) == [
+    assert point.advance_to(at(25) - 1) == []
+    assert point.advance_to(at(25)) == [
         ReservationReleased(reservation.id, ReservationStatus.NO_SHOW, at(25), "no-show"),
     ]
     assert (reservation.status, reservation.released_ms) == (ReservationStatus.NO_SHOW, at(25))
@@ -39,7 +39,7 @@ def test_a_no_show_never_outlives_its_window() -> None:
     point = new_point(spec(no_show_s=7_200))
     reservation = reserved(point, at(10), at(20), at(0))
     reserved(point, at(20), at(30), at(0), driver="bia")
-    point.settle(at(20))
+    point.advance_to(at(20))
     assert (reservation.status, reservation.released_ms) == (ReservationStatus.NO_SHOW, at(20))
     assert point.point.status(at(20)) is PointStatus.RESERVED
 
@@ -49,7 +49,7 @@ def test_a_point_that_wakes_up_late_releases_each_no_show_as_of_its_deadline() -
     point = new_point(spec(no_show_s=300))
     for start in (10, 20, 30):
         reserved(point, at(start), at(start + 10), at(0))
-    point.settle(at(0) + 40 * DAY_MS)
+    point.advance_to(at(0) + 40 * DAY_MS)
     assert [r.released_ms for r in point.reservations.values()] == [at(15), at(25), at(35)]
     assert point.point.updated_ms == at(0) + 40 * DAY_MS
 
@@ -60,7 +60,7 @@ def test_nobody_is_a_no_show_at_a_point_they_could_not_use() -> None:
         point = new_point(spec(no_show_s=900))
         reservation = reserved(point, at(10), at(60), at(0))
         accepted(point, command, at(12))
-        point.settle(at(25))
+        point.advance_to(at(25))
         assert (reservation.status, reservation.reason) == (ReservationStatus.CANCELED, "point-unavailable")
         assert reservation.released_ms == at(25)
 
@@ -74,7 +74,7 @@ def test_nobody_is_a_no_show_at_a_point_that_was_restored_too_late() -> None:
         accepted(point, ChangePoint(maintenance=True), at(6))
         accepted(point, ClearFault(), at(7))
         accepted(point, ChangePoint(maintenance=False), at(restored_at))
-        point.settle(at(25))
+        point.advance_to(at(25))
         assert reservation.status is status
 
 
@@ -91,10 +91,10 @@ def test_a_session_that_runs_over_is_lengthened_once_and_then_stopped() -> None:
     point = new_point(spec(late_stop_s=600, price_per_kwh_minor=150))
     session = plugged_in(point, at(0), at(30))
     accepted(point, Meter(session.id, 10_000), at(20))
-    assert point.settle(at(30) - 1) == []
-    assert point.settle(at(30)) == [ReservationExtended(session.reservation_id, at(40))]
-    assert point.settle(at(40) - 1) == []
-    (stopped,) = point.settle(at(40))
+    assert point.advance_to(at(30) - 1) == []
+    assert point.advance_to(at(30)) == [ReservationExtended(session.reservation_id, at(40))]
+    assert point.advance_to(at(40) - 1) == []
+    (stopped,) = point.advance_to(at(40))
     assert isinstance(stopped, SessionStopped)
     assert (stopped.end_ms, stopped.reason, stopped.energy_wh, stopped.cost_minor) == (
         at(40),
@@ -114,12 +114,12 @@ def test_a_charge_without_an_end_goes_on_until_somebody_else_has_reserved() -> N
     reservation = point.reservations[session.reservation_id]
     assert (reservation.open_ended, reservation.end_ms) == (True, at(120))
     for end in range(130, 310, 10):
-        assert point.settle(at(end - 10)) == [ReservationExtended(reservation.id, at(end))]
+        assert point.advance_to(at(end - 10)) == [ReservationExtended(reservation.id, at(end))]
     taken = refused(point, Reserve("bia", at(299), at(330)), at(299))
     assert taken == WindowTaken(at(0), at(300), at(300), at(331), open_ended=True)
     reserved(point, at(304), at(330), at(299), driver="bia")
-    assert point.settle(at(300)) == [ReservationExtended(reservation.id, at(304))]
-    point.settle(at(304))
+    assert point.advance_to(at(300)) == [ReservationExtended(reservation.id, at(304))]
+    point.advance_to(at(304))
     assert (session.ended_ms, session.reason) == (at(304), "window-over")
 
 
@@ -129,9 +129,9 @@ def test_a_charge_without_an_end_ends_with_the_longest_window(late_stop_s: int, 
     point = new_point(spec(late_stop_s=late_stop_s, max_window_s=3_600 * longest_h))
     session = plugged_in(point, at(0))
     if longest_h > 2:
-        (extended,) = point.settle(at(171))
+        (extended,) = point.advance_to(at(171))
         assert extended == ReservationExtended(session.reservation_id, at(180 if late_stop_s else 175))
-    point.settle(at(0) + 2 * DAY_MS)
+    point.advance_to(at(0) + 2 * DAY_MS)
     assert session.ended_ms == at(60 * longest_h)
 
 
@@ -149,8 +149,8 @@ def test_a_session_is_lengthened_only_as_far_as_the_next_reservation(gap_minutes
     point = new_point(spec(late_stop_s=600))
     session = plugged_in(point, at(0), at(30))
     reserved(point, at(30 + gap_minutes), at(60), at(1), driver="bia")
-    assert point.settle(at(30)) == [ReservationExtended(session.reservation_id, at(30 + gap_minutes))]
-    point.settle(at(30 + gap_minutes))
+    assert point.advance_to(at(30)) == [ReservationExtended(session.reservation_id, at(30 + gap_minutes))]
+    point.advance_to(at(30 + gap_minutes))
     assert (session.status, session.ended_ms) == (SessionStatus.COMPLETED, at(30 + gap_minutes))
 
 
@@ -159,7 +159,7 @@ def test_a_session_with_a_neighbour_right_behind_stops_with_its_window() -> None
     point = new_point(spec(late_stop_s=600))
     session = plugged_in(point, at(0), at(30))
     theirs = reserved(point, at(30), at(60), at(1), driver="bia")
-    (stopped,) = point.settle(at(30))
+    (stopped,) = point.advance_to(at(30))
     assert isinstance(stopped, SessionStopped)
     assert (session.ended_ms, session.reason) == (at(30), "window-over")
     accepted(point, StartReservation(theirs.id), at(30))
@@ -169,7 +169,7 @@ def test_without_late_stop_a_session_stops_with_its_window() -> None:
     """Zero means what it says."""
     point = new_point(spec(late_stop_s=0))
     session = plugged_in(point, at(0), at(30))
-    point.settle(at(30))
+    point.advance_to(at(30))
     assert session.ended_ms == at(30)
 
 
@@ -177,7 +177,7 @@ def test_a_point_that_wakes_up_late_stops_the_session_when_it_was_due() -> None:
     """Nobody pays for, and no window is blocked by, the hours in which the node was down."""
     point = new_point(spec(late_stop_s=600))
     session = plugged_in(point, at(0), at(30))
-    events = point.settle(at(0) + DAY_MS)
+    events = point.advance_to(at(0) + DAY_MS)
     assert [type(event) for event in events] == [ReservationExtended, SessionStopped]
     assert (session.ended_ms, point.reservations[session.reservation_id].released_ms) == (at(40), at(40))
 
@@ -194,36 +194,36 @@ def test_at_the_end_of_the_lengthened_time_it_is_too_late_to_stop() -> None:
     """The window is half-open: at its end the session is over, whoever asks first."""
     point = new_point(spec(late_stop_s=600))
     session = plugged_in(point, at(0), at(30))
-    point.settle(at(30))
+    point.advance_to(at(30))
     assert refused(point, Stop(session.id), at(40)) == UnknownSession(session.id)
     assert session.reason == "window-over"
 
 
-def test_the_alarm_follows_a_reservation_from_its_start_to_its_deadline() -> None:
-    """The actor sleeps until the alarm: one that is late leaves the feed wrong and the point blocked."""
+def test_the_timer_follows_a_reservation_from_its_start_to_its_deadline() -> None:
+    """The actor sleeps until the timer: one that is late leaves the feed wrong and the point blocked."""
     point = new_point(spec(no_show_s=900))
     assert point.point.next_timer_ms(at(0)) is None
     reserved(point, at(10), at(60), at(0))
     assert point.point.next_timer_ms(at(0)) == at(10)
     assert point.point.next_timer_ms(at(10) - 1) == at(10)
     assert point.point.next_timer_ms(at(10)) == at(25)
-    point.settle(at(25))
+    point.advance_to(at(25))
     assert point.point.next_timer_ms(at(25)) is None
 
 
-def test_the_alarm_follows_a_session_to_its_end_and_through_the_lengthening() -> None:
-    """A session whose alarm is lost would block the point for ever."""
+def test_the_timer_follows_a_session_to_its_end_and_through_the_lengthening() -> None:
+    """A session whose timer is lost would block the point for ever."""
     point = new_point(spec(late_stop_s=600))
     plugged_in(point, at(0), at(30))
     assert point.point.next_timer_ms(at(0)) == at(30)
-    point.settle(at(30))
+    point.advance_to(at(30))
     assert point.point.next_timer_ms(at(30)) == at(40)
-    point.settle(at(40))
+    point.advance_to(at(40))
     assert point.point.next_timer_ms(at(40)) is None
 
 
 @pytest.mark.parametrize("command", [ChangePoint(maintenance=True), ReportFault("no voltage")])
-def test_the_alarm_of_a_point_out_of_service_waits_for_what_will_change(command: ChangePoint | ReportFault) -> None:
+def test_the_timer_of_a_point_out_of_service_waits_for_what_will_change(command: ChangePoint | ReportFault) -> None:
     """Out of service before and after a window's start, the point changes only when the window is released."""
     point = new_point(spec(no_show_s=900))
     reserved(point, at(10), at(60), at(0))
@@ -260,7 +260,7 @@ def test_the_domain_refuses_to_decide_in_its_own_past() -> None:
 
 
 def test_time_passing_before_a_command_makes_room_for_it() -> None:
-    """A walk-up at the deadline of a no-show gets the point, though no alarm rang in between."""
+    """A walk-up at the deadline of a no-show gets the point, though no timer rang in between."""
     point = new_point(spec(no_show_s=900))
     reservation = reserved(point, at(0), at(60), at(0), driver="bia")
     accepted(point, PlugIn("ana", at(50)), at(15))
@@ -273,5 +273,5 @@ def test_shorter_terms_release_what_they_find_and_rewrite_nothing() -> None:
     point = new_point(spec(no_show_s=1800))
     reservation = reserved(point, at(0), at(60), at(0))
     accepted(point, ChangePoint(terms=(("no_show_s", 60),)), at(14))
-    point.settle(at(14))
+    point.advance_to(at(14))
     assert point.reservations[reservation.id].released_ms == at(14)

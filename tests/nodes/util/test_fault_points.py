@@ -21,7 +21,7 @@ from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.util.fault_points import FAULT_POINTS
 from tests.nodes.gated_store import GatedStore
-from tests.nodes.manual_clock import ManualClock, settle
+from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 POINT = "server1.a"
 SPEC = PointSpec("A", Location(), 22_000, None, 100)
@@ -168,7 +168,7 @@ async def test_a_hesitant_gate_keeps_order_and_opens_by_itself() -> None:
 
 
 @pytest.mark.parametrize(("place", "off_s"), [("alarms.early", 0.0), ("alarms.late", 1.0)])
-async def test_an_alarm_that_is_off_still_wakes(place: str, off_s: float) -> None:
+async def test_a_timer_that_is_off_still_wakes(place: str, off_s: float) -> None:
     """Early: it looks at the clock and sleeps again; late: by a second and no more."""
     clock, woken = ManualClock(), []
     due_ms = clock.now_ms() + 5_000
@@ -250,7 +250,7 @@ async def test_a_points_file_is_entered_however_busy_the_node_seems(place: str) 
     entering = asyncio.create_task(node.import_points([(f"p{number}", SPEC) for number in range(7)]))
     while not entering.done():
         await clock.advance(0.05)
-        await settle()
+        await run_ready_tasks()
     assert entering.result() == (7, 0)
 
 

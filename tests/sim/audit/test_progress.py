@@ -8,10 +8,10 @@ from tests.sim.audit.run_folder import RunFolder
 from tests.sim.audit.scripted_run import A, at, scripted_run
 
 _STATUS = {"window-taken": 409, "node-busy": 503, "owner-timeout": 504}
-HEALED_NS, SETTLED_NS, END_NS = int(107 * 60e9), int(108 * 60e9), int(109 * 60e9)
+HEALED_NS, RECOVERED_NS, END_NS = int(107 * 60e9), int(108 * 60e9), int(109 * 60e9)
 
 
-def healed(*asked: tuple[str, str | None, str | None], at_ns: int = SETTLED_NS) -> RunFolder:
+def healed(*asked: tuple[str, str | None, str | None], at_ns: int = RECOVERED_NS) -> RunFolder:
     """End all faults of the scripted run, then send requests to server2 for a point of server1, with these outcomes,
     errors and keys.
     """
@@ -65,6 +65,6 @@ def test_a_few_requests_without_a_decision_pass(tmp_path: Path) -> None:
 def test_requests_soon_after_the_last_fault_are_not_checked(tmp_path: Path) -> None:
     """Nodes may still be starting."""
     asked = [("info", "timeout", "k50")] * 5
-    assert checks(healed(*asked, at_ns=SETTLED_NS - 1), tmp_path / "before") == set()
+    assert checks(healed(*asked, at_ns=RECOVERED_NS - 1), tmp_path / "before") == set()
     promise = healed(*asked).audit_in(tmp_path / "after").promises["P8"]
     assert promise.verdict is Verdict.FAIL

@@ -60,16 +60,16 @@ class MadeEngine:
         future: Future[Result] = Future()
         self._waiting.append((task, future))
         if len(self._waiting) == self.slots or task.key in self._deadly:
-            self._settle()
+            self._complete()
         else:
-            self._settle_all_but_deadly(task, future)
+            self._complete_all_but_deadly(task, future)
         return future
 
-    def _settle_all_but_deadly(self, task: Task, future: "Future[Result]") -> None:
+    def _complete_all_but_deadly(self, task: Task, future: "Future[Result]") -> None:
         self._waiting.remove((task, future))
         self._finish(task, future)
 
-    def _settle(self) -> None:
+    def _complete(self) -> None:
         waiting, self._waiting = self._waiting, []
         broken = any(task.key in self._deadly for task, _ in waiting)
         for task, future in waiting:

@@ -87,14 +87,14 @@ PLAYED = CASES if VEHICLES > 400 else [case for case in CASES if case.name in ("
 
 def measured(case: Case, folder: Path, seeds: range) -> dict[Figure, Estimate]:
     """Play the replications; return what they say."""
-    settled: list[list[Visit]] = []
+    steady: list[list[Visit]] = []
     for seed in seeds:
         visits = play(scenario(case.site, seed, VEHICLES), folder / str(seed))
         assert len(visits) > VEHICLES / 2
-        settled.append(visits[int(len(visits) * WARM_UP) :])
+        steady.append(visits[int(len(visits) * WARM_UP) :])
     found: dict[Figure, Estimate] = {}
     for figure in case.theory:
-        made = estimate([figure(visits) for visits in settled])
+        made = estimate([figure(visits) for visits in steady])
         assert made is not None
         found[figure] = made
     return found

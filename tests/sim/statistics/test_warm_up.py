@@ -23,8 +23,8 @@ def test_a_transient_is_cut_off_and_little_more() -> None:
     assert all(cut % 5 == 0 for cut in cuts)
 
 
-def test_of_a_settled_series_little_is_lost() -> None:
-    """Nothing has to be cut off a series that is settled from its first value."""
+def test_of_a_steady_series_little_is_lost() -> None:
+    """Nothing has to be cut off a series that is steady from its first value."""
     cuts = [mser5(noise(500, seed)) for seed in range(40)]
     assert sum(cut is not None and cut <= 100 for cut in cuts) >= 32
 
@@ -43,7 +43,7 @@ def test_the_criterion_is_the_published_one() -> None:
     assert mser5(series) == 5 * best >= 25
 
 
-def test_what_never_settles_is_said_so() -> None:
+def test_what_is_never_steady_is_said_so() -> None:
     """A queue that grows without end has no steady state to be measured."""
     assert mser5([float(at) for at in range(500)]) is None
 
@@ -53,7 +53,7 @@ def test_a_short_series_says_nothing() -> None:
     assert mser5(noise(49, 1)) is None
 
 
-def test_a_constant_series_is_settled_from_the_beginning() -> None:
+def test_a_constant_series_is_steady_from_the_beginning() -> None:
     """Nothing is cut off for nothing."""
     assert mser5([3.0] * 200) == 0
     assert mser5([1e9 + 0.1] * 200) == 0

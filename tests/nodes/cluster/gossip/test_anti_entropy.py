@@ -18,7 +18,7 @@ from nodes.requests.request import NodeState, ReadJournal, ReadSnapshot, Request
 from nodes.responses.answer import Answer, Witness
 from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, problem
 from tests.nodes.cluster.gossip.test_view import NOW, OWN, availability, birth, death, event, met
-from tests.nodes.manual_clock import ManualClock, settle
+from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 ROUND_S = 8.0
 """More than ``anti_entropy_ms`` and a quarter."""
@@ -93,7 +93,7 @@ class Reader:
 
     async def __aenter__(self) -> Self:
         self.task.start()
-        await settle()
+        await run_ready_tasks()
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -215,7 +215,7 @@ async def test_forged_data_is_corrected_by_the_owner() -> None:
         assert not reader.view.is_stale("server2")
 
 
-async def test_a_version_with_two_contents_is_settled_by_the_owner() -> None:
+async def test_a_version_with_two_contents_is_decided_by_the_owner() -> None:
     """The points hash doesn't cover contents. One of the two is forged, whichever came first."""
     owner = Owner({"server2.a": (1, 3)})
     async with Reader(owner) as reader:

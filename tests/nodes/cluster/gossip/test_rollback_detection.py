@@ -12,7 +12,7 @@ from nodes.errors import PeerUnreachable
 from nodes.requests.request import ReadConfirmedPosition, Request
 from nodes.responses.answer import Answer, Witness
 from tests.nodes.cluster.gossip.test_view import NOW, birth
-from tests.nodes.manual_clock import ManualClock, settle
+from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 OWN = (3, 100)
 
@@ -108,6 +108,6 @@ async def test_claims_in_gossip_cause_one_check_per_interval() -> None:
     asker.peers.words["server2"] = MORE
     asker.past.suspect()
     await asker.clock.advance(31)
-    await settle()
+    await run_ready_tasks()
     assert len(asker.reasons) == 1
     await asker.past.stop()

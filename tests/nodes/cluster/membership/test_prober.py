@@ -9,7 +9,7 @@ from nodes.config import Limits
 from nodes.requests.request import PING_PAYLOAD, NodeState, Ping, PingPayload, Request
 from nodes.responses.answer import Answer
 from tests.nodes.cluster.membership.nodes_meeting import Believer, claim
-from tests.nodes.manual_clock import ManualClock, settle
+from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 LIMITS = Limits(probes_at_once=3, indirect_probes=2)
 
@@ -67,7 +67,7 @@ async def test_all_known_nodes_are_pinged_at_the_start_a_few_at_a_time(bench: Be
     bench.know(*"bcdefg")
     bench.silent = dict.fromkeys("bcdefg")
     bench.prober.start()
-    await settle()
+    await run_ready_tasks()
     assert (bench.under_way, len(bench.asked)) == (3, 3)
     await bench.prober.stop()
     assert bench.under_way == 0
@@ -77,7 +77,7 @@ async def test_pings_over_the_limit_follow_when_others_have_ended(bench: Bench) 
     """If one were forgotten, a dead node might go unnoticed."""
     bench.know(*"bcdefg")
     bench.prober.start()
-    await settle()
+    await run_ready_tasks()
     assert sorted(node_id for node_id, _ in bench.asked) == list("bcdefg")
     assert all(bench.believer.state(node_id) is NodeState.ALIVE for node_id in "bcdefg")
     await bench.prober.stop()
@@ -87,7 +87,7 @@ async def test_others_are_asked_to_ping_a_node_that_does_not_respond(bench: Benc
     """Two of them at most. If one reaches it, it is not suspected."""
     bench.know("b", "c", "d", "e")
     bench.prober.start()
-    await settle()
+    await run_ready_tasks()
     bench.asked.clear()
     refuse = bench.ask
 
@@ -97,13 +97,13 @@ async def test_others_are_asked_to_ping_a_node_that_does_not_respond(bench: Benc
 
     bench.ask = not_b  # type: ignore[method-assign]
     bench.prober.doubt("b")
-    await settle()
+    await run_ready_tasks()
     assert [node_id for node_id, reach in bench.asked if reach is None] == ["b"]
     assert len([node_id for node_id, reach in bench.asked if reach == "b"]) == 2
     assert bench.believer.state("b") is NodeState.ALIVE
     bench.helpful = False
     bench.prober.doubt("b")
-    await settle()
+    await run_ready_tasks()
     assert bench.believer.state("b") is NodeState.SUSPECT
     assert str(bench.believer.nodes["b"].reason) == "no answer to a probe, 2 indirect"
     await bench.prober.stop()
