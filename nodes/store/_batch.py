@@ -127,7 +127,7 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     for kind, values in states:
         rows[_SAVE[kind]].append(row_format(kind).row(values))
     if batch.events:
-        rows[_ADD_EVENT] = [_journal_row(stamped, node_id) for stamped in batch.events]
+        rows[_ADD_EVENT] = [_journal_row(journal_event, node_id) for journal_event in batch.events]
         rows[_SET_POINT_VERSION] = _point_versions(batch.events)
         rows[_SET_NODE_VERSION] = [(batch.events[-1].ver, node_id)]
     if batch.answers:
@@ -140,19 +140,37 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
 
 def _last_states(events: Iterable[JournalEvent]) -> list[Snapshot]:
     """Return the last state of each record that the events have changed."""
-    last = {(kind, values[0]): (kind, values) for stamped in events for kind, values in stamped.changed or ()}
+    last = {
+        (kind, values[0]): (kind, values) for journal_event in events for kind, values in journal_event.changed or ()
+    }
     return list(last.values())
 
 
 def _point_versions(events: Iterable[JournalEvent]) -> list[Sequence[Any]]:
     """Return the version of each point, which is that of its last event. Most events change nothing else in its row."""
-    last = {stamped.point_id: stamped for stamped in events if not isinstance(stamped.event, TRIP_EVENTS)}
-    return [(stamped.epoch, stamped.point_seq, stamped.at_ms, point_id) for point_id, stamped in last.items()]
+    last = {
+        journal_event.point_id: journal_event
+        for journal_event in events
+        if not isinstance(journal_event.event, TRIP_EVENTS)
+    }
+    return [
+        (journal_event.epoch, journal_event.point_seq, journal_event.at_ms, point_id)
+        for point_id, journal_event in last.items()
+    ]
 
 
-def _journal_row(stamped: JournalEvent, node_id: str) -> Sequence[Any]:
-    kind, data = stamped.event.type, encode_event(stamped.event)
-    return stamped.ver, node_id, stamped.epoch, stamped.point_id, stamped.point_seq, kind, stamped.at_ms, data
+def _journal_row(journal_event: JournalEvent, node_id: str) -> Sequence[Any]:
+    kind, data = journal_event.event.type, encode_event(journal_event.event)
+    return (
+        journal_event.ver,
+        node_id,
+        journal_event.epoch,
+        journal_event.point_id,
+        journal_event.point_seq,
+        kind,
+        journal_event.at_ms,
+        data,
+    )
 
 
 def _answer_row(cached: CachedResponse) -> Sequence[Any]:

@@ -106,8 +106,8 @@ class Journal:
         for event in events:
             self.ver += 1
             point_seq += 1
-            stamped = JournalEvent(self.ver, self.epoch, point_id, point_seq, at_ms, event, key, states)
-            segment.batch.events.append(stamped)
+            journal_event = JournalEvent(self.ver, self.epoch, point_id, point_seq, at_ms, event, key, states)
+            segment.batch.events.append(journal_event)
             segment.size += 1
         self._wake()
         return segment.number

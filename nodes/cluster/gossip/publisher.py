@@ -270,13 +270,13 @@ class GossipPublisher:
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Add durable events."""
-        for stamped in events:
-            if isinstance(stamped.event, TRIP_EVENTS):
+        for journal_event in events:
+            if isinstance(journal_event.event, TRIP_EVENTS):
                 continue  # trips are not published
-            changes = self._dirty.get(stamped.point_id)
+            changes = self._dirty.get(journal_event.point_id)
             if changes is None:
-                changes = self._dirty[stamped.point_id] = PendingPointChanges()
-            changes.add(stamped, self._limits.gossip_items_max)
+                changes = self._dirty[journal_event.point_id] = PendingPointChanges()
+            changes.add(journal_event, self._limits.gossip_items_max)
         self._wake.set()
 
     def on_time(self, point_id: str) -> None:
