@@ -127,7 +127,7 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     for kind, values in states:
         rows[_SAVE[kind]].append(row_format(kind).row(values))
     if batch.events:
-        rows[_ADD_EVENT] = [_journal_row(journal_event, node_id) for journal_event in batch.events]
+        rows[_ADD_EVENT] = [_journal_row(each, node_id) for each in batch.events]
         rows[_SET_POINT_VERSION] = _point_versions(batch.events)
         rows[_SET_NODE_VERSION] = [(batch.events[-1].ver, node_id)]
     if batch.answers:
@@ -140,37 +140,19 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
 
 def _last_states(events: Iterable[JournalEvent]) -> list[Snapshot]:
     """Return the last state of each record that the events have changed."""
-    last = {
-        (kind, values[0]): (kind, values) for journal_event in events for kind, values in journal_event.changed or ()
-    }
+    last = {(kind, values[0]): (kind, values) for each in events for kind, values in each.changed or ()}
     return list(last.values())
 
 
 def _point_versions(events: Iterable[JournalEvent]) -> list[Sequence[Any]]:
     """Return the version of each point, which is that of its last event. Most events change nothing else in its row."""
-    last = {
-        journal_event.point_id: journal_event
-        for journal_event in events
-        if not isinstance(journal_event.event, TRIP_EVENTS)
-    }
-    return [
-        (journal_event.epoch, journal_event.point_seq, journal_event.at_ms, point_id)
-        for point_id, journal_event in last.items()
-    ]
+    last = {each.point_id: each for each in events if not isinstance(each.event, TRIP_EVENTS)}
+    return [(each.epoch, each.point_seq, each.at_ms, point_id) for point_id, each in last.items()]
 
 
-def _journal_row(journal_event: JournalEvent, node_id: str) -> Sequence[Any]:
-    kind, data = journal_event.event.type, encode_event(journal_event.event)
-    return (
-        journal_event.ver,
-        node_id,
-        journal_event.epoch,
-        journal_event.point_id,
-        journal_event.point_seq,
-        kind,
-        journal_event.at_ms,
-        data,
-    )
+def _journal_row(entry: JournalEvent, node_id: str) -> Sequence[Any]:
+    kind, data = entry.event.type, encode_event(entry.event)
+    return entry.ver, node_id, entry.epoch, entry.point_id, entry.point_seq, kind, entry.at_ms, data
 
 
 def _answer_row(cached: CachedResponse) -> Sequence[Any]:
