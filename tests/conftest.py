@@ -7,10 +7,11 @@ import signal
 from collections.abc import Callable, Generator, Iterator
 from typing import TypeVar
 
-import hypothesis
+import hypothesis.strategies
 import pytest
 
 from bench.postgres import Postgres, Unavailable, postgres
+from tests import speedups
 
 _MAY_SKIP = ("does not apply", "not allowed here", "no Docker engine", "names no folder of ACN-Data")
 """What a test may be skipped for even in CI: the reason has one of these texts. ``.ci/run`` fails without an engine where it
@@ -24,19 +25,47 @@ hypothesis.settings.register_profile("recarga", derandomize=True, deadline=None)
 hypothesis.settings.load_profile("recarga")
 
 # With Python's own thresholds a worker spends a quarter of its time on searching modules and test items for garbage.
-# Not gc.freeze(): older versions of Hypothesis then miss the references to their random generator.
 gc.set_threshold(50_000, 20, 20)
+speedups.install()
 
 
-def pytest_configure() -> None:
+def pytest_configure(config: pytest.Config) -> None:
     """Let Ctrl-C reach the processes that tests start. A shell makes programs in the background (``make test &``) ignore it."""
+    config.addinivalue_line("markers", "long_for(*ids): the cases with one of these parameter ids are long")
+    config.addinivalue_line("markers", "long_except(*ids): the cases without any of these parameter ids are long")
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Mark the cases that repeat others with a further seed or adapter."""
+    ids = f"-{item.name.partition('[')[2].removesuffix(']')}-"
+    for name, is_long_if_named in (("long_for", True), ("long_except", False)):
+        for marker in item.iter_markers(name):
+            if any(f"-{each}-" in ids for each in marker.args) == is_long_if_named:
+                item.add_marker(pytest.mark.long)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Begin with the simulation: its files take longest, and at the end other workers would wait for them."""
     items.sort(key=lambda item: "/tests/sim/" not in item.path.as_posix())
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _frozen_modules() -> None:
+    """Exclude modules and test items from garbage collection."""
+    # Older versions of Hypothesis look for the references to their random generator on its first use, and miss frozen ones.
+    hypothesis.given(hypothesis.strategies.none())(lambda _: None)()
+    gc.freeze()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _collected_garbage() -> Iterator[None]:
+    """Collect each file's garbage. It would add up to a pause of seconds in some later test, and leaks would be reported there."""
+    yield
+    speedups.forget_endpoints()
+    gc.collect()
+    gc.freeze()
 
 
 def _fail_if_skipped(report: Report) -> Report:
@@ -58,6 +87,15 @@ def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.Tes
 def pytest_make_collect_report() -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
     """Look at each module: ``pytest.importorskip`` may skip all of its tests."""
     return _fail_if_skipped((yield))
+
+
+@pytest.fixture
+def sweeps_in_process(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Play replications in this process. For tests of what sweeps report: starting a worker takes longer than their runs."""
+    from sim.experiments import sweeping, worker
+    from tests.sim.experiments.made import MadeEngine
+
+    monkeypatch.setattr(sweeping, "engine_of", lambda _name, workers: MadeEngine(worker.play, workers))
 
 
 @pytest.fixture(scope="session")
