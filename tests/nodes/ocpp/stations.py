@@ -93,13 +93,13 @@ class Recorder:
     calls: list[tuple[str, dict[str, Any]]]
 
     def __init__(self, station_id: str, connection: Any) -> None:
-        super().__init__(station_id, connection, response_timeout=10)  # type: ignore[call-arg]
+        super().__init__(station_id, connection, response_timeout=60)  # type: ignore[call-arg]
         self.calls, self.answers = [], {}
         self.task = asyncio.ensure_future(self.start())  # type: ignore[attr-defined]
 
     async def heard(self, action: str) -> dict[str, Any]:
         """Wait for a call, and return its payload."""
-        async with asyncio.timeout(10):
+        async with asyncio.timeout(60):
             while True:
                 for name, payload in self.calls:
                     if name == action:

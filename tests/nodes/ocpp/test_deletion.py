@@ -196,6 +196,7 @@ async def test_a_card_stays_from_a_start_by_app_to_the_end_of_the_charge(place: 
 
 
 @pytest.mark.parametrize("database", ["sqlite", "postgresql"])
+@pytest.mark.long_for("postgresql")
 async def test_late_charges_are_billed_to_who_had_the_card_also_after_restarts(
     tmp_path: Path, kind: Any, database: str, request: pytest.FixtureRequest
 ) -> None:

@@ -50,6 +50,7 @@ async def test_a_silent_station_is_asked_for_each_connector(place: Site, kind: A
 
 
 @pytest.mark.parametrize("answer", ["Accepted", "Rejected", None])
+@pytest.mark.long_except("Accepted-Station16", "Rejected-Station201", "None-Station16")
 async def test_only_what_is_missing_is_asked_for_and_only_once(place: Site, kind: Any, answer: str | None) -> None:
     async with strict(place, kind) as station:
         station.answers["TriggerMessage"] = answer

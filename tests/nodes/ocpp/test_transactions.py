@@ -84,6 +84,7 @@ async def test_a_refused_card_pays_for_what_it_gets_nevertheless(place: Site) ->
 
 @pytest.mark.parametrize("restart_after", [1, 2, 3])
 @pytest.mark.parametrize("order", ["cable first", "card first", "no card"])
+@pytest.mark.long_except("cable first-1", "card first-2", "no card-3")
 async def test_a_restart_of_the_node_loses_nothing(tmp_path: Path, order: str, restart_after: int) -> None:
     event = Transaction()
     steps = [("CablePluggedIn", 2, "", 1_000), ("Authorized", 0, "" if order == "no card" else "TAG1")]

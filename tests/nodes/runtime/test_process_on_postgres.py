@@ -97,6 +97,7 @@ def test_a_wrong_url_is_said_in_one_line_without_the_password(url: str, words: s
     assert words in said
 
 
+@pytest.mark.long
 async def test_a_node_that_was_set_back_to_an_old_dump_is_found_out(
     postgres_server: Postgres, new_database: Callable[[], str], tmp_path: Path
 ) -> None:

@@ -88,6 +88,7 @@ def test_open_event_streams_do_not_delay_the_shutdown(network: Network) -> None:
 
 
 @pytest.mark.parametrize("node", ["localhost:9001", "ftp://x", "http://", "http://host/path"])
+@pytest.mark.long_except("localhost:9001")
 def test_an_invalid_node_address_gives_a_one_line_error(node: str) -> None:
     command = [sys.executable, "-m", "nodes", "web", "--port", "0", "--node", node]
     refused = subprocess.run(command, capture_output=True, text=True, timeout=120)

@@ -45,6 +45,7 @@ def test_seeds_that_keep_their_promises(tiny: Path, tmp_path: Path) -> None:
     assert [path.name for path in tmp_path.iterdir()] == ["tiny.yaml"]
 
 
+@pytest.mark.long
 def test_the_same_in_json(tiny: Path) -> None:
     """An object per seed, then the sums; nothing else."""
     said = recarga("explore", tiny, "--seeds", "4..5", "--json")

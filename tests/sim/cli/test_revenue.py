@@ -10,6 +10,7 @@ import pytest
 import recarga as package
 from tests.sim.cli.commands import Said, recarga
 
+pytestmark = pytest.mark.usefixtures("sweeps_in_process")
 REVENUE = "revenue_minor_per_h"
 PRICE = "network.sites.0.chargers.price_per_kwh_minor"
 PLAZA = """\

@@ -160,6 +160,7 @@ def test_files_of_somebody_else_are_not_overwritten(tmp_path: Path, file: str) -
     assert sorted(out.rglob("*")) == before
 
 
+@pytest.mark.usefixtures("sweeps_in_process")
 def test_the_folder_of_another_sweep_is_not_overwritten(tmp_path: Path) -> None:
     """Neither by another scenario nor by another mode; but the sweep itself may go on, with more values and replications."""
     path, out = scenario_file(tmp_path), tmp_path / "out"
@@ -229,6 +230,7 @@ def test_two_runs_of_different_scenarios_are_said_to_differ(tmp_path: Path) -> N
     assert recarga("compare", tmp_path / "other", tmp_path / "other", "--fail-on-regression").code == 0
 
 
+@pytest.mark.usefixtures("sweeps_in_process")
 def test_a_comparison_says_which_side_ran_without_nodes(tmp_path: Path) -> None:
     """Its latencies and faults are missing for that reason, not by a change."""
     path = scenario_file(tmp_path)
@@ -243,6 +245,7 @@ def test_a_comparison_says_which_side_ran_without_nodes(tmp_path: Path) -> None:
         assert recarga("compare", model, virtual, "--json").events[-1]["without_nodes"] == ["before"]
 
 
+@pytest.mark.usefixtures("sweeps_in_process")
 def test_what_has_no_effect_without_nodes_is_said(tmp_path: Path) -> None:
     """Faults of the scenario do not happen then, which is no reason to leave them out of it."""
     faults = QUICK + "faults: [{kind: crash, node: server1, at_s: 60, for_s: 60}]\nvirtual: {latency_ms: 100}\n"
@@ -258,6 +261,7 @@ def test_what_has_no_effect_without_nodes_is_said(tmp_path: Path) -> None:
     assert "no effect" not in recarga("run", path, "--out", tmp_path / "virtual").err
 
 
+@pytest.mark.usefixtures("sweeps_in_process")
 def test_a_setting_that_is_given_twice_is_a_warning(tmp_path: Path) -> None:
     """The last value counts, as ever."""
     words = ("--set", "network.points_per_node=3", "--set", "network.points_per_node=4", "--mode", "model")
@@ -295,6 +299,7 @@ def test_a_sweep_over_points_that_a_replay_ignores_is_an_error(tmp_path: Path, f
     assert not (tmp_path / "out").exists()
 
 
+@pytest.mark.usefixtures("sweeps_in_process")
 def test_a_released_sweep_without_effect_runs_with_a_warning_and_no_answer(tmp_path: Path) -> None:
     said = recarga("sweep", _replay(tmp_path, "acn"), "--set", "network.points_per_node=4,8", *ONCE)
     warning = "network.points_per_node: has no effect in this scenario"
@@ -305,6 +310,7 @@ def test_a_released_sweep_without_effect_runs_with_a_warning_and_no_answer(tmp_p
     assert (report["answer"], len(report["warnings"])) == ("", 1)
 
 
+@pytest.mark.usefixtures("sweeps_in_process")
 def test_a_setting_with_an_effect_in_some_cells_is_swept(tmp_path: Path) -> None:
     grid = ("--set", "fleet.rate_per_h=60,null", "--set", "fleet.vehicles=2,4")
     assert recarga("sweep", scenario_file(tmp_path), "--mode", "model", *grid, *ONCE).code == 0

@@ -70,6 +70,7 @@ def test_it_prints_where_the_nodes_are_and_ctrl_c_stops_everything(tmp_path: Pat
     assert not (tmp_path / "data" / "server2.db-wal").exists()
 
 
+@pytest.mark.long
 def test_drivers_charge_in_the_background_until_ctrl_c(tmp_path: Path) -> None:
     """Energy rises at once. In the end their charges are over and billed, and the next start begins new ones."""
     port = free_ports(1)

@@ -9,6 +9,7 @@ import pytest
 from sim.cli import progress
 from tests.sim.cli.commands import Said, recarga
 
+pytestmark = pytest.mark.usefixtures("sweeps_in_process")
 CRASH = """\
 name: crash
 time: {duration_s: 14400}

@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+import pytest
+
 from sim.experiments.page import write_sweep
 from tests.sim.cli.commands import recarga
 from tests.sim.experiments.test_summary import rising, summed
@@ -18,6 +20,7 @@ def test_a_sweeps_page_opens_anywhere(tmp_path: Path) -> None:
         assert "From one setting to the next" in seen.text
 
 
+@pytest.mark.usefixtures("sweeps_in_process")
 def test_a_planner_sees_the_whole_table_on_a_desktop(tmp_path: Path) -> None:
     """Energy and revenue are its last columns."""
     options = ("--mode", "model", "--replications", "2", "--workers", "1", "--keep-reports", "none")

@@ -10,6 +10,7 @@ from sim.experiments.model import SweepReport
 from sim.experiments.page import read_sweep
 from tests.sim.runs.test_defaults import DAY_S, yard
 
+pytestmark = pytest.mark.usefixtures("sweeps_in_process")
 COUNT = "network.sites.0.chargers.count"
 
 
@@ -28,7 +29,6 @@ def swept(folder: Path, scenario: dict[str, Any]) -> SweepReport:
         ({"stay_s": 1_800}, DAY_S, "mser5"),
     ],
 )
-@pytest.mark.long
 def test_only_runs_with_a_steady_state_have_a_warm_up(
     tmp_path: Path, kind: dict[str, Any], duration_s: int, warm_up: str
 ) -> None:

@@ -140,6 +140,7 @@ async def test_a_run_after_an_interrupted_one_measures_only_itself(network: Loca
             assert bool(connection.execute(held, (f"%-{report.run.run_id}",)).fetchone()[0]) == is_held
 
 
+@pytest.mark.long
 async def test_a_lost_reservation_is_found_in_the_exported_database(network: LocalWorld, tmp_path: Path) -> None:
     await remote_run(tmp_path / "run", list(network.urls.values())).play()
     lines = map(orjson.loads, (tmp_path / "run" / "history.jsonl").read_bytes().splitlines())

@@ -129,6 +129,7 @@ async def test_the_nodes_pane_shows_the_selected_nodes_details(nodes: Nodes) -> 
 
 
 @pytest.mark.parametrize(("role", "is_operator"), [(Role.OPERATOR, True), (Role.DRIVER, False), (Role.READER, False)])
+@pytest.mark.long_for("reader")
 async def test_the_operators_pane_needs_an_operators_token(
     protected: ProtectedNode, role: Role, is_operator: bool
 ) -> None:

@@ -17,6 +17,8 @@ from tests.nodes.brokers import TestBroker, new_broker
 from tests.nodes.ocpp.stations import connected
 from tests.nodes.running import Client, running_node
 
+pytestmark = pytest.mark.long_for("mosquitto")
+
 LIMITS = Limits(broker_retry_ms=(20, 200), broker_timeout_s=1.0, digest_ms=100)
 
 

@@ -70,6 +70,7 @@ def test_points_of_stations_are_read_from_every_node_in_the_end(tmp_path: Path) 
         (1, "samples-from-zero, stale-id, second-stop, stop-times-out, broken-json", '"sampledValue":[,'),
     ],
 )
+@pytest.mark.long_except("0")
 def test_everything_is_billed_with_quirks(tmp_path: Path, share: int, quirks: str, trace: str) -> None:
     """``trace`` shows in the stations' log that they were played."""
     settings = f"quirks=[{quirks}]", f"ocpp201_share={share}", "idle_share=0"
