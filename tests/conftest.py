@@ -47,8 +47,9 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Begin with the simulation: its files take longest, and at the end other workers would wait for them."""
-    items.sort(key=lambda item: "/tests/sim/" not in item.path.as_posix())
+    """Begin with the folders whose files take longest: at the end, other workers would wait for them."""
+    slow = ("/tests/sim/", "/tests/nodes/web/", "/tests/nodes/clients/", "/tests/nodes/runtime/", "/tests/test_")
+    items.sort(key=lambda item: [folder not in item.path.as_posix() for folder in slow])
 
 
 @pytest.fixture(scope="session", autouse=True)
