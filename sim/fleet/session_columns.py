@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import islice
-from typing import Literal, TypeAlias
+from typing import Literal, TypeAlias, get_args
 
 from nodes.documents import DocumentError
 from nodes.documents.columns import ColumnRule, named_column
@@ -27,17 +27,6 @@ Meaning: TypeAlias = Literal[
     "arrival_zone",
     "departure_zone",
 ]
-_GIVEN: tuple[Meaning, ...] = (
-    "arrival",
-    "departure",
-    "duration",
-    "energy_kwh",
-    "energy_wh",
-    "station",
-    "connector",
-    "site",
-)
-"""What ``fleet.replay.columns`` may name."""
 _NECESSARY: tuple[tuple[Meaning, ...], ...] = (
     ("arrival",),
     ("departure", "duration"),
@@ -305,8 +294,8 @@ def take_columns(table: Table, given: ReplayColumns, formats: tuple[SessionForma
     Raises ``DocumentError`` if there is no column for something that is necessary, or none with a given name.
     """
     named: dict[Meaning, tuple[int, ...]] = {}
-    for each in _GIVEN:
-        if (names := getattr(given, each)) is not None:
+    for each in get_args(Meaning):
+        if (names := getattr(given, each, None)) is not None:
             listed = [names] if isinstance(names, str) else names
             named[each] = tuple(named_column(table, name, f"fleet.replay.columns.{each}") for name in listed)
     if not _missing(named):

@@ -22,7 +22,6 @@ from sim.worlds.model.tables import ModelTables
 
 _UNPLUG_S = 300.0
 """Time that vehicles have to unplug after the end, as in a virtual run."""
-_PROGRESS_STEPS = 200
 _BUFFER_BYTES = 1 << 17
 
 
@@ -117,13 +116,7 @@ class ModelRun:
         for outage in self._fleet.outages:
             environment.process(operator.take_out(outage))
         self._limits.start()
-        environment.process(self._report_progress(record))
+        environment.process(record.report_progress(self._on_progress))
         yield driving | self._limits.or_aborted(environment.timeout(self._fleet.end_s))
         client.closing.succeed()
         yield driving | environment.timeout(_UNPLUG_S)
-
-    def _report_progress(self, record: RunRecord) -> Generator[Event, Any, None]:
-        while self._environment.now < self._fleet.end_s:
-            progress = record.progress("driving")
-            self._on_progress(progress)
-            yield self._environment.timeout(progress.total_s / _PROGRESS_STEPS)

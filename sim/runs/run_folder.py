@@ -15,6 +15,7 @@
 
 import platform
 import time
+from collections.abc import Generator
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from hashlib import sha256
@@ -24,12 +25,13 @@ from typing import Any, TextIO
 
 from ruamel.yaml import YAML
 from ruamel.yaml.representer import RoundTripRepresenter
+from simpy import Event
 
 from nodes.documents import Plain
 from nodes.version import VERSION
 from sim.fleet.client import FleetClient
 from sim.fleet.fleet import Fleet
-from sim.runs.progress import Progress
+from sim.runs.progress import OnProgress, Progress
 from sim.scenario.faults import Fault, plain_fault
 from sim.scenario.load import LoadedScenario
 
@@ -152,6 +154,7 @@ def _unused_path(folder: Path, name: str) -> Path:
 
 _VERSIONS = {"recarga": VERSION, "python": platform.python_version(), "machine": platform.platform()}
 """Read at import, because ``platform`` starts a process, which is forbidden in virtual time."""
+_PROGRESS_STEPS = 200
 
 
 class RunRecord:
@@ -232,6 +235,14 @@ class RunRecord:
             "late_ms_p99_max": self._scenario.generator.late_ms_p99_max,
         }
         self._write("run", "end", value=value | more)
+
+    def report_progress(self, on_progress: OnProgress) -> Generator[Event, Any, None]:
+        """SimPy process that reports the progress at even steps of simulated time, while vehicles drive."""
+        environment = self._client.environment
+        while environment.now < self._fleet.end_s:
+            progress = self.progress("driving")
+            on_progress(progress)
+            yield environment.timeout(progress.total_s / _PROGRESS_STEPS)
 
     def progress(self, phase: str) -> Progress:
         """Return the progress of the run."""

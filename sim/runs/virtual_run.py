@@ -71,7 +71,6 @@ _WARM_UP_S = 60.0
 """Virtual time before the scenario begins, in which the nodes start and learn each other's points."""
 _UNPLUG_S = 300.0
 """Virtual time that vehicles have to unplug after ``closing``."""
-_PROGRESS_STEPS = 200
 _CONCURRENT_READS = 50
 _RECOVERY_S = 60.0
 """Virtual time that nodes have to recover after the last fault. Afterwards every request must be answered
@@ -213,7 +212,7 @@ class VirtualRun:
         end = self._limits.or_aborted(environment.timeout(self._fleet.end_s))
         self._limits.start()
         faults = [environment.process(self._nemesis(world, record, fault)) for fault in self._faults]
-        environment.process(self._report_progress(record))
+        environment.process(record.report_progress(self._on_progress))
         self._start_readers(client)
         environment.process(Crowds.of_scenario(client).run())
         operator = self._operator(client)
@@ -284,12 +283,6 @@ class VirtualRun:
             watcher.watch_points(self._randomness.stream("point_reads"), virtual.point_reads_per_hour),
         ):
             self._environment.process(watching)
-
-    def _report_progress(self, record: RunRecord) -> Generator[Event, Any, None]:
-        while self._environment.now < self._fleet.end_s:
-            progress = record.progress("driving")
-            self._on_progress(progress)
-            yield self._environment.timeout(progress.total_s / _PROGRESS_STEPS)
 
     async def _final_view_reads(self, client: FleetClient) -> None:
         """Read every node's view of every other node's points. The audit compares them with the owners."""
