@@ -25,10 +25,11 @@ class Refusal:
         return type(self).__name__
 
 
+@lru_cache(maxsize=1_024)
 def _utc(ms: int) -> str:
     """Return a time as RFC 3339. The domain does without ``datetime``, because its clock must not be read here.
 
-    Refusals name times of a few hours, so their minutes are cached.
+    Many refusals name the same reservation, and times of a few hours, so texts and minutes are cached.
     """
     fraction = f".{ms % 1_000:03}" if ms % 1_000 else ""
     return f"{_minute(ms // 60_000)}:{ms // 1_000 % 60:02}{fraction}Z"

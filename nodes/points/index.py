@@ -107,15 +107,15 @@ class PointIndex:
         is_soon = start_ms < now_ms + _STATION_STATE_HOLDS_MS
         for point_id in point_ids:
             known = self._known[point_id]
-            if is_soon and (known.data if isinstance(known, PointView) else known).station_state is not None:
-                continue
             if isinstance(known, PointView):
-                if known.busy is not None:
+                if known.busy is not None and not (is_soon and known.data.station_state is not None):
                     for busy_from_ms, busy_until_ms in known.busy:
                         if busy_from_ms < end_ms and start_ms < busy_until_ms:
                             break
                     else:
                         yield point_id
+            elif is_soon and known.station_state is not None:
+                continue
             elif not known.maintenance and known.fault is None and known.calendar.conflict(start_ms, end_ms) is None:
                 yield point_id
 
