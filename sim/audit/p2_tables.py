@@ -139,9 +139,14 @@ def _difference(kept: AnyRow, replayed: AnyRow) -> str:
     differences = [
         f"{name} is {in_table!r} and should be {in_journal!r}"
         for name, in_table, in_journal in zip(names, kept, replayed, strict=True)
-        if in_table != in_journal and name not in _NOT_IN_JOURNAL
+        if in_table != in_journal and name not in _NOT_IN_JOURNAL and not _is_default(name, in_table, in_journal)
     ]
     return ", ".join(differences)
+
+
+def _is_default(column: str, in_table: object, in_journal: object) -> bool:
+    """Whether a row says "not open-ended" of a reservation whose event doesn't say: a node writes rows whole."""
+    return column == "open_ended" and in_journal is None and not in_table
 
 
 def _point_of(row: AnyRow) -> str:

@@ -76,7 +76,7 @@ class ReservationRow(NamedTuple):
     epoch: int
     seq: int
     open_ended: bool | None = None
-    """None: an older version made it, or it is a trip's stop."""
+    """None in the journal: an older version made it, or it is a trip's stop."""
 
     @property
     def used_until_ms(self) -> int:
