@@ -47,3 +47,12 @@ def test_a_copy_with_other_values_is_that_of_dataclasses() -> None:
     assert (reading.energy_wh, reading.source) == (7, "meter")
     with pytest.raises(AttributeError):
         replaced(reading, unknown=1)
+
+
+def test_a_copy_keeps_fields_that_are_passed_by_name() -> None:
+    @dataclass(slots=True, kw_only=True)
+    class Named:
+        first: int
+        second: int
+
+    assert replaced(Named(first=1, second=2), second=3) == Named(first=1, second=3)
