@@ -88,11 +88,14 @@ def _prune(table: Table) -> Statement:
     return Statement({"checked": BigInteger(), "expired_ms": BigInteger()}, delete("?", "?"), for_all)
 
 
-_SAVE = {
-    model.record: _upsert(model.__table__, row_format(model.record).columns)
-    for model in Row.__subclasses__()
-    if model.record is not None
-}
+def _save(record: type, model: type[Row]) -> Statement:
+    columns = row_format(record).columns
+    if missing := [name for name in columns if name not in model.model_fields]:
+        raise TypeError(f"{record.__name__}.{missing[0]} has no column in {model.__name__} (nodes/store/models.py)")
+    return _upsert(model.__table__, columns)
+
+
+_SAVE = {model.record: _save(model.record, model) for model in Row.__subclasses__() if model.record is not None}
 """The statement that writes a record, by its class."""
 _ADD_EVENT = _insert(JournalRow.__table__, ("ver", "node", "epoch", "point_id", "point_seq", "type", "at_ms", "data"))
 _SET_POINT_VERSION = _update(PointRow.__table__, "epoch", "seq", "updated_ms")
@@ -125,6 +128,7 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
         else:
             states.append(snapshot(record))
     for kind, values in states:
+        assert kind in _SAVE, f"{kind.__name__} has no model in nodes/store/models.py"
         rows[_SAVE[kind]].append(row_format(kind).row(values))
     if batch.events:
         rows[_ADD_EVENT] = [_journal_row(each, node_id) for each in batch.events]

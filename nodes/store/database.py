@@ -164,6 +164,9 @@ class Database:
                     raise StoreForeign(self.medium.name, detail)
                 self._create(connection, now_ms)
             epoch, ver = self._raise_epoch(connection, now_ms)
+            for name in sorted(Row.metadata.tables.keys() - known) if known else ():
+                # Unless a migration has just added it, fail now and not at the first write.
+                connection.execute(Row.metadata.tables[name].select().limit(0))
         with connection.begin():
             points = queries.load_points(connection, epoch, now_ms)
             keys = queries.load_keys(connection, now_ms - self._retention_ms)

@@ -44,9 +44,10 @@ def marked(kind: Any) -> JournalEvent:
 @KINDS
 def test_every_field_is_either_listed_or_known_to_be_hidden(kind: Any) -> None:
     """A new class or field isn't shown. Add it to ``nodes/cluster/_event_members.py``, or hide it above."""
-    assert (kind in PUBLIC) != (kind.type in HIDDEN_TYPES)
+    advice = "list it in nodes/cluster/_event_members.py, or hide it in HIDDEN or HIDDEN_TYPES of this file"
+    assert (kind in PUBLIC) != (kind.type in HIDDEN_TYPES), advice
     listed, names = [*PUBLIC.get(kind, ()), *RESTRICTED.get(kind, ())], {each.name for each in fields(kind)}
-    assert sorted(listed) == ([] if kind.type in HIDDEN_TYPES else sorted(names - HIDDEN))
+    assert sorted(listed) == ([] if kind.type in HIDDEN_TYPES else sorted(names - HIDDEN)), advice
 
 
 @KINDS

@@ -3,12 +3,13 @@
 from pathlib import Path
 
 import pytest
-from sqlalchemy import BigInteger, String
+from sqlalchemy import BigInteger, Column, String, Table
 from sqlalchemy.dialects import postgresql
 from sqlmodel import Session, create_engine, func, select
 
 from nodes.domain.commands import CreatePoint, Reserve
 from nodes.domain.reservation import ReservationStatus
+from nodes.errors import StoreError
 from nodes.ports import Batch
 from nodes.store._rows import _stored_fields
 from nodes.store.database import SqliteDatabase
@@ -61,3 +62,15 @@ def test_a_nodes_database_is_read_through_the_models(tmp_path: Path) -> None:
         assert session.exec(reserved).one() == 3
         assert [(row.name, row.seq) for row in session.exec(select(PointRow))] == [(SPEC.name, 4)]
     engine.dispose()
+
+
+def test_a_database_that_lacks_a_table_is_refused_at_the_start(tmp_path: Path) -> None:
+    database = SqliteDatabase(tmp_path, "server1", answer_retention_s=60)
+    database.open(NOW)
+    database.close()
+    later = Table("bill", Row.metadata, Column("id", String, primary_key=True))
+    try:
+        with pytest.raises(StoreError, match="no such table: bill"):
+            database.open(NOW)
+    finally:
+        Row.metadata.remove(later)
