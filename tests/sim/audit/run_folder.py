@@ -226,6 +226,7 @@ class RunFolder:
 
 def write_database(path: Path, rows: dict[str, list[Row]]) -> None:
     with closing(sqlite3.connect(path)) as connection:
+        connection.execute("BEGIN")  # or each table is committed and synced by itself
         for statement in schema():
             connection.execute(statement)
         for table, found in rows.items():

@@ -239,8 +239,9 @@ class MadeRun:
 
     def _write_database(self, folder: RunFolder, node: str) -> None:
         engine = sqlalchemy.create_engine(f"sqlite:///{folder.nodes / node}.db")
-        models.Row.metadata.create_all(engine)
         with engine.begin() as connection:
+            connection.exec_driver_sql("BEGIN")  # or each table is committed and synced by itself
+            models.Row.metadata.create_all(connection)
             row = {"id": node, "schema_version": SCHEMA_VERSION, "epoch": 1, "ver": 42}
             connection.execute(models.NodeRow.__table__.insert(), _whole(models.NodeRow.__table__, row))
             for point in self.points:
