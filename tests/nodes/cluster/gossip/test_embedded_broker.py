@@ -4,10 +4,25 @@ import asyncio
 from collections.abc import AsyncIterator
 
 import pytest
-from tests.nodes.cluster.gossip.test_mqtt_connection import length, publish
 
 from nodes.cluster.gossip.embedded_broker import EmbeddedBroker
 from sim.worlds.process import free_port
+
+
+def length(number: int) -> bytes:
+    """Return a remaining length as in the standard's pseudocode (2.2.3)."""
+    encoded = b""
+    while True:
+        number, digit = divmod(number, 128)
+        encoded += bytes((digit | 128 * bool(number),))
+        if not number:
+            return encoded
+
+
+def retained(topic: bytes, payload: bytes) -> bytes:
+    """Return a PUBLISH packet with QoS 0 and the retain flag."""
+    body = len(topic).to_bytes(2) + topic + payload
+    return b"\x31" + length(len(body)) + body
 
 
 def text(words: str) -> bytes:
@@ -58,7 +73,7 @@ async def port() -> AsyncIterator[int]:
     await broker.start()
     other = await Client().connect(port, "other")
     await other.subscribe("#")
-    other.writer.write(publish(b"a", b"1", flags=1) + publish(b"b", b"2", flags=1))
+    other.writer.write(retained(b"a", b"1") + retained(b"b", b"2"))
     heard: list[str] = []
     while len(heard) < 2:
         heard += await other.heard()
