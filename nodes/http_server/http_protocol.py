@@ -56,8 +56,10 @@ class CoalescingTransport(asyncio.Transport):
     def write(self, data: bytes | bytearray | memoryview) -> None:
         """See ``asyncio.WriteTransport.write``."""
         if self._held is None:
-            self._held = bytes(data)
-            self._call_soon(self._send)
+            held = self._held = bytes(data)
+            # Such a head needs no callback: its body follows, or else the protocol sends it when the response is complete.
+            if not (held.startswith(b"HTTP/1.1 ") and b"\r\ncontent-length: " in held):
+                self._call_soon(self._send)
         else:
             held, self._held = self._held, b""
             self._transport.write(held + data)
@@ -146,7 +148,9 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
         """See ``asyncio.BaseProtocol``. Over the limit, the connection gets a 503 and is closed."""
-        super().connection_made(CoalescingTransport(transport, self.loop))
+        coalescing = CoalescingTransport(transport, self.loop)
+        self._send_held = coalescing._send  # noqa: SLF001 - this module's own
+        super().connection_made(coalescing)
         self._awaited_s = self.loop.time()
         if self.address is None:
             self.address, fits = self.connection_counter.add(transport.get_extra_info("peername"))
@@ -280,6 +284,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
 
     def on_response_complete(self) -> None:
         """See ``HttpToolsProtocol``. In the usual case that only sets a timer for keep-alive, which ``check_timeouts`` replaces."""
+        self._send_held()  # the head alone, after HEAD; and the next response is joined again
         if self.pipeline or self.flow.read_paused:
             super().on_response_complete()
         else:

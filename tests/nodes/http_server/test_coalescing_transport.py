@@ -57,6 +57,15 @@ async def test_a_single_write_is_sent_in_the_next_turn() -> None:
     assert wire.sent == [b"head"]
 
 
+async def test_a_head_that_states_a_length_waits_for_its_body() -> None:
+    wire, joined = both()
+    head = b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n"
+    joined.write(head)
+    await asyncio.sleep(0)
+    joined.write(b"{}")
+    assert wire.sent == [head + b"{}"]
+
+
 async def test_closing_sends_the_rest_and_aborting_drops_it() -> None:
     for end, sent in (("close", [b"head"]), ("abort", [])):
         wire, joined = both()
