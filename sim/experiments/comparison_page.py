@@ -26,6 +26,8 @@ _HEADLINES_MAX = 5
 _BY_SETTING_MAX = 4
 """The same with several settings: columns of a table."""
 _NAMED_MAX = 4
+_SHOWN = 12
+"""Differences that are visible without a click, unless more are worse."""
 _WIDTH, _HEIGHT, _MARGIN = 200, 18, 6.0
 
 
@@ -86,6 +88,7 @@ def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapp
         "by_setting": _by_setting(found, settings) if len(settings) > 1 else [],
         "result": result_words,
         "changed": [change for change in changes if change.verdict != SAME],
+        "shown": max(_SHOWN, sum(change.verdict == WORSE for change in changes)),
         "same": [change for change in changes if change.verdict == SAME],
         "is_single": all(change.difference.half_width is None for change in found.changes),
         "format_value": format_value,

@@ -4,6 +4,7 @@ The HTML page is a single file without network access, in the style of a run's r
 """
 
 import io
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from importlib.resources import files
@@ -17,31 +18,34 @@ from pydantic import TypeAdapter
 
 from sim._wording import flow_text, percent
 from sim.errors import ExperimentError
-from sim.experiments.figures import Series, format_difference, format_estimate, format_range, key, sweep_figure
+from sim.experiments.figures import (
+    Series,
+    format_difference,
+    format_estimate,
+    format_range,
+    format_value,
+    key,
+    sweep_figure,
+)
 from sim.experiments.grid import yaml_text
 from sim.experiments.measuring import MEASURES, MILLISECONDS, OF_BOOKINGS, OF_NODES, REVENUE, SECONDS, Measure
 from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
+from sim.measure.run_metadata import PASS, VIRTUAL
 from sim.report import wording
 from sim.report.tables import write_csv
+from sim.scenario.limits import parse_limit
 
 SERIES_MAX = 6
 """Curves in a chart. More can't be told apart; the table has them."""
-_TIMES = ("waiting_mean_s", "waiting_p90_s", "reserve_p99_ms")
-_CURVES = (
-    "served_share",
-    "satisfied_share",
-    "energy_share",
-    "granted_per_h",
-    "refused_share",
-    "unanswered_share",
-    "busy_share",
-    "charging_share",
-    "idle_share",
-    "served_per_h",
-)
-_SALES = ("energy_kwh_per_h", REVENUE)
+_FIRST_MAX = 4
+"""Charts that are visible without a click."""
+_OF_DRIVERS = ("served_share", "waiting_mean_s", "waiting_p90_s", "busy_share", "satisfied_share", "energy_share")
+_OF_SERVERS = ("reserve_p99_ms", "granted_per_h", "unanswered_share", "refused_share")
+_OF_POINTS = ("charging_share", "idle_share", "served_per_h", "energy_kwh_per_h", REVENUE)
+_SERVER_SETTINGS = ("virtual.", "client.", "faults", "random_faults.", "network.strategy")
+"""Beginnings of the settings that are varied to learn about the servers."""
 _TABLE = (
     "offered_per_h",
     "served_share",
@@ -89,16 +93,21 @@ def render(report: SweepReport) -> str:
 
 def _context(report: SweepReport) -> Mapping[str, object]:
     series = _series(report)
-    times = _panels(report, series, _TIMES)
+    panels = _panels(report, series, _by_interest(report))
+    main = next(iter(report.measured(_by_interest(report))), None)
+    verdicts = sum((Counter(cell.verdicts) for cell in report.cells), Counter[str]())
     return {
         "report": report,
         "style": style_of_pages(),
         "script": _text(_STYLE_OF_RUNS / "report.js"),
-        "times": times,
-        "has_waiting": any(measure.unit == SECONDS for measure, _ in times),
-        "has_latency": any(measure.unit == MILLISECONDS for measure, _ in times),
-        "curves": _panels(report, series, _CURVES),
-        "sales": _panels(report, series, _SALES),
+        "first": panels[:_FIRST_MAX],
+        "more": panels[_FIRST_MAX:],
+        "has_waiting": any(measure.unit == SECONDS for measure, _ in panels),
+        "has_latency": any(measure.unit == MILLISECONDS for measure, _ in panels),
+        "not_passed": [cell for cell in report.cells if cell.verdicts.keys() - {PASS}],
+        "key_figure": "no data" if main is None else _key_figure(report, main),
+        "key_difference": "no data" if main is None else _key_difference(report, main),
+        "key_verdicts": ", ".join(f"{number:,} {verdict}" for verdict, number in verdicts.items()) or "none",
         "series": [(key(at), one.name) for at, one in enumerate(series) if one.name],
         "series_left_out": max(0, _series_count(report) - SERIES_MAX),
         "tables": [
@@ -115,6 +124,35 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "imprecise": [cell for cell in report.cells if cell.precise is False],
         "replications": _replications(report),
     }
+
+
+def _by_interest(report: SweepReport) -> list[str]:
+    """Return the measures that have a chart: first those that limits name, then by what the sweep is about."""
+    limits = [parse_limit(limit) for limit in dict.fromkeys(limit for cell in report.cells for limit in cell.margins)]
+    varies_servers = any(axis.path.startswith(_SERVER_SETTINGS) for axis in report.axes)
+    limits_servers = any(limit.needs_nodes for limit in limits)
+    is_about_servers = report.has_nodes and (report.mode != VIRTUAL or varies_servers or limits_servers)
+    names = [*_OF_SERVERS, *_OF_DRIVERS] if is_about_servers else [*_OF_DRIVERS, *_OF_SERVERS]
+    asked = {figure.name for limit in limits for figure in limit.figures}
+    asked |= {REVENUE} if any("price" in axis.path for axis in report.axes) else set()
+    return sorted([*names, *_OF_POINTS], key=lambda name: name not in asked)
+
+
+def _key_figure(report: SweepReport, measure: Measure) -> str:
+    """Return the range of a measure over all settings."""
+    cells = [cell for cell in report.cells if measure.name in cell.estimates]
+    cells.sort(key=lambda cell: cell.estimates[measure.name].value)
+    ends = (
+        format_value(measure.in_currency(cell.currency), cell.estimates[measure.name].value)
+        for cell in (cells[0], cells[-1])
+    )
+    return f"{measure.title}: {' to '.join(dict.fromkeys(ends))}"
+
+
+def _key_difference(report: SweepReport, measure: Measure) -> str:
+    """Return how many differences of a measure are more than chance."""
+    clear = [_difference(cell, measure)[1] for cell in report.cells if cell.against is not None]
+    return f"{measure.title}: {sum(clear)} of {wording.count(len(clear), 'difference')} beyond chance"
 
 
 def _text(path: Traversable) -> Markup:
@@ -155,7 +193,7 @@ def _panels(report: SweepReport, series: Sequence[Series], names: Sequence[str])
         measure = MEASURES[name].in_currency(next(iter(currencies), None))
         if any(name in cell.estimates for one in series for cell in one.cells) and not _is_nothing(series, name):
             axis = report.axes[0]
-            label = f"{measure.title} over {axis.title or axis.path}, with 95 % confidence intervals; the table below has the figures"
+            label = f"{measure.title} over {axis.title or axis.path}, with 95 % confidence intervals; the section All settings has the figures"
             panels.append((measure, sweep_figure(measure, axis.path, series, label, axis.title)))
     return panels
 

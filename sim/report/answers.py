@@ -233,6 +233,8 @@ class Reason:
 
     verdict: str
     words: str
+    is_partial: bool = False
+    """Whether it only counts what failed, so that the page has to show the rest."""
 
 
 def reasons(report: Report) -> list[Reason]:
@@ -274,7 +276,7 @@ def _about_limits(report: Report) -> Iterator[Reason]:
     for limit in failed[:_FAILED_SHOWN]:
         yield Reason(FAIL, f"The limit {failed_words(limit)}.")
     if len(failed) > _FAILED_SHOWN:
-        yield Reason(FAIL, f"{len(failed) - _FAILED_SHOWN} more limits failed.")
+        yield Reason(FAIL, f"{len(failed) - _FAILED_SHOWN} more limits failed.", is_partial=True)
     for limit in report.slo:
         if limit.verdict == FAIL and not limit.strict:
             value = limit_value(limit, limit.figure)

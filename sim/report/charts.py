@@ -120,7 +120,7 @@ def _histogram(report: Report) -> Markup:
     found = report.drivers.waiting
     if found is None:
         return Markup("")
-    label = f"{captions.waiting_caption(report)}. The table below has the figures by class."
+    label = f"{captions.waiting_caption(report)}. The section Drivers has the figures by class."
     return joined(waiting_histogram(found, size, label) for size in (WIDE, NARROW))
 
 
@@ -128,7 +128,7 @@ def _heatmap(report: Report) -> Markup:
     shown = report.heatmap
     if shown is None:
         return Markup("")
-    label = f"{captions.heatmap_caption(report)}. The table above has the percentiles."
+    label = f"{captions.heatmap_caption(report)}. The section Latency has the percentiles."
     return joined(heatmap_figure(report, shown, size, label) for size in (WIDE, NARROW))
 
 

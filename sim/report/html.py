@@ -21,7 +21,8 @@ from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import ClassOutcomes
-from sim.report import answers, captions, wording
+from sim.report import _key_figures, answers, captions, wording
+from sim.report._first_charts import first_charts
 from sim.report.captions import WAY_PARTS
 from sim.report.charts import chart_data, drawings
 from sim.report.model import Report
@@ -176,7 +177,12 @@ def _environment() -> Environment:
         "way_bar": _way_bar,
         "paid": lambda currency, minor: wording.money({currency: minor}) if currency else wording.NOTHING,
     }
-    environment.globals |= {"share": wording.share, "captions": captions, "outcomes": list(Outcome)}
+    environment.globals |= {
+        "share": wording.share,
+        "captions": captions,
+        "key_figures": _key_figures,
+        "outcomes": list(Outcome),
+    }
     return environment
 
 
@@ -199,6 +205,7 @@ def _context(report: Report) -> Mapping[str, object]:
         "at_clock": lambda at_s: report.run.clock(_civil_ms(report, at_s), seconds=True),
         "sections": _sections(report),
         "section_titles": _TITLES,
+        "first_charts": first_charts(report),
         "states": _states(report),
         **_answers(report),
         "promise_texts": PROMISES,

@@ -34,7 +34,45 @@
   document.addEventListener("scroll", () => { tip.hidden = true; }, { passive: true });
 })();
 
-// Second part: replaces the static time series by interactive ones (uPlot), whose time axes are zoomed together.
+// Second part: opens folded sections for links, for printing and on request. Only recent browsers do the first two themselves.
+(() => {
+  const reveal = (hash) => {
+    const target = document.getElementById(hash.slice(1));
+    for (let part = target?.closest("details"); part; part = part.parentElement.closest("details")) part.open = true;
+    return target;
+  };
+  const follow = () => reveal(location.hash)?.scrollIntoView();
+  window.addEventListener("hashchange", follow);
+  document.addEventListener("click", (event) => reveal(event.target.closest?.('a[href^="#"]')?.hash ?? ""));
+  if (location.hash) window.addEventListener("load", follow);
+
+  let closed = [];
+  window.addEventListener("beforeprint", () => {
+    closed.push(...document.querySelectorAll("details:not([open])"));
+    for (const part of closed) part.open = true;
+  });
+  window.addEventListener("afterprint", () => {
+    for (const part of closed) part.open = false;
+    closed = [];
+  });
+
+  const folds = [...document.querySelectorAll(".fold")];
+  if (!folds.length) return;
+  const button = document.createElement("button");
+  const allOpen = () => folds.every((fold) => fold.open);
+  const name = () => { button.textContent = allOpen() ? "Close all sections" : "Open all sections"; };
+  button.className = "open-all";
+  button.addEventListener("click", () => {
+    const open = !allOpen();
+    for (const fold of folds) fold.open = open;
+    folds[0].scrollIntoView();
+  });
+  document.addEventListener("toggle", name, true);
+  name();
+  folds.at(-1).after(button);
+})();
+
+// Third part: replaces the static time series by interactive ones (uPlot), whose time axes are zoomed together.
 (() => {
   const series = document.getElementById("series");
   if (!series) return; // a sweep's page has none
@@ -90,6 +128,9 @@
     columns.slice(0, at + 1).reduce((sum, column) => sum + column[bucket], 0)));
   const dash = (series, at) => (series.findIndex(({ ink }) => ink === series[at].ink) < at ? [4, 3] : undefined);
 
+  // In a closed section there is no width yet.
+  const widthOf = (place) => place.parentElement.clientWidth || document.querySelector("header").clientWidth;
+
   const draw = (place) => {
     const { unit, series } = data.charts[place.dataset.chart];
     const style = place.dataset.style;
@@ -99,7 +140,7 @@
     const order = style === "stacked" ? series.map((_, at) => series.length - 1 - at) : series.map((_, at) => at);
     const columns = style === "stacked" ? stacked(raw) : raw;
     const options = {
-      width: place.parentElement.clientWidth,
+      width: widthOf(place),
       height: style === "stacked" ? 280 : 190,
       tzDate: (seconds) => uPlot.tzDate(new Date(seconds * 1000), "Etc/UTC"),
       cursor: { sync: { key: linked.key }, drag: { x: true, y: false } },
@@ -142,11 +183,12 @@
   }
   drawAll();
   dark.addEventListener("change", drawAll);
-  let width = document.documentElement.clientWidth;
-  window.addEventListener("resize", () => {
-    if (document.documentElement.clientWidth !== width) {
-      width = document.documentElement.clientWidth;
-      for (const chart of drawn) chart.setSize({ width: chart.root.parentElement.parentElement.clientWidth, height: chart.height });
+  const fit = () => {
+    for (const chart of drawn) {
+      const width = widthOf(chart.root.parentElement);
+      if (width !== chart.width) chart.setSize({ width, height: chart.height });
     }
-  });
+  };
+  window.addEventListener("resize", fit);
+  document.addEventListener("toggle", fit, true);
 })();

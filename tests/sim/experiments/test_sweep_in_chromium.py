@@ -7,7 +7,7 @@ import pytest
 from sim.experiments.page import write_sweep
 from tests.sim.cli.commands import recarga
 from tests.sim.experiments.test_summary import rising, summed
-from tests.sim.report.chromium import Window, opened, visit
+from tests.sim.report.chromium import Window, open_sections, opened, visit
 
 
 def test_a_sweeps_page_opens_anywhere(tmp_path: Path) -> None:
@@ -26,4 +26,18 @@ def test_a_planner_sees_the_whole_table_on_a_desktop(tmp_path: Path) -> None:
     options = ("--mode", "model", "--replications", "2", "--workers", "1", "--keep-reports", "none")
     recarga("sweep", "supermarket", "--set", "network.sites.0.chargers.count=4,8", *options, "--out", tmp_path)
     with opened(tmp_path / "sweep.html", Window(1280)) as page:
+        assert page.evaluate("document.documentElement.scrollHeight") < 3500
+        open_sections(page)
         assert page.locator(".scroll").evaluate_all("all => all.map(e => e.scrollWidth - e.clientWidth)") == [0, 0]
+
+
+@pytest.mark.long
+@pytest.mark.system
+def test_axe_finds_nothing_on_a_sweeps_page(tmp_path: Path) -> None:
+    axe = pytest.importorskip("axe_playwright_python.sync_playwright", reason="axe is not installed")
+    write_sweep(summed(tmp_path, rising), tmp_path)
+    with opened(tmp_path / "sweep.html", Window(390)) as page:
+        assert page.evaluate("document.documentElement.scrollHeight") < 5000
+        open_sections(page)
+        found = axe.Axe().run(page).response["violations"]
+        assert [(rule["id"], rule["nodes"][0]["html"][:200]) for rule in found] == []

@@ -45,7 +45,7 @@ class Visit:
     overflow_px: int = 0
     """By how much the page is wider than the window."""
     text: str = ""
-    """What can be read on it."""
+    """What can be read on it, with all sections open."""
     tip: str = ""
     """What appears when the pointer is on the first figure."""
     charts: int = 0
@@ -83,6 +83,11 @@ def browser() -> Iterator[Any]:
             chromium.close()
 
 
+def open_sections(page: Any) -> None:
+    """Open all folded sections. It works in a window without JavaScript, too."""
+    page.locator("details.fold").evaluate_all("all => all.forEach((fold) => { fold.open = true; })")
+
+
 def _how(window: Window) -> dict[str, Any]:
     size = {"width": window.width, "height": 900}
     return {"viewport": size, "color_scheme": window.scheme, "java_script_enabled": window.javascript}
@@ -97,6 +102,7 @@ def _look(chromium: Any, path: Path, window: Window) -> Visit:
     page.on("request", lambda request: found.requests.append(request.url))
     page.goto(path.as_uri())
     found.requests.remove(path.as_uri())
+    open_sections(page)
     found.text = page.inner_text("main")
     size = context.new_cdp_session(page).send("Page.getLayoutMetrics")["cssContentSize"]
     found.overflow_px = round(size["width"]) - window.width

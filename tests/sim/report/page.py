@@ -35,6 +35,17 @@ def read_page(html: str) -> Element:
     return parser.open[0]
 
 
+def visible_text(element: Element) -> str:
+    """Return an element's text without what is folded away."""
+    if element.tag == "details" and "open" not in element.attributes:
+        return element.all("summary")[0].text
+    text = element.text
+    for child in element.children:
+        if child.tag == "details" or child.all("details"):
+            text = text.replace(child.text, visible_text(child), 1)
+    return text
+
+
 class _Parser(HTMLParser):
     def __init__(self) -> None:
         super().__init__()

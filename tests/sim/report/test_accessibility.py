@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.sim.report.chromium import Window, opened
+from tests.sim.report.chromium import Window, open_sections, opened
 from tests.sim.report.conftest import Reported
 
 pytestmark = [pytest.mark.system, pytest.mark.long]
@@ -14,5 +14,6 @@ def test_axe_finds_nothing(reported: Reported, name: str, window: Window) -> Non
     """Whoever cannot see the figures, or not well, has the same report."""
     axe = pytest.importorskip("axe_playwright_python.sync_playwright", reason="axe is not installed")
     with opened(reported(name)[1] / "report.html", window) as page:
+        open_sections(page)
         found = axe.Axe().run(page).response["violations"]
         assert [(rule["id"], rule["nodes"][0]["html"][:200]) for rule in found] == []

@@ -56,3 +56,43 @@ def test_zooming_one_time_series_zooms_the_others(reported: Reported) -> None:
         after = page.evaluate(ZOOMS)
         assert len(set(after)) == 1
         assert after[0] != before[0]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("window", "height_max"), [(Window(1280), 3500), (Window(390), 5000)], ids=["desk", "phone"])
+def test_a_page_is_short_and_its_sections_open_by_keyboard(reported: Reported, window: Window, height_max: int) -> None:
+    """A chart that was drawn in a closed section gets its size when that opens."""
+    with opened(reported("ordinary")[1] / "report.html", window) as page:
+        assert page.evaluate("document.documentElement.scrollHeight") < height_max
+        page.set_viewport_size({"width": window.width - 30, "height": 900})
+        page.locator("summary:has(#contention-title)").press("Enter")
+        page.locator("#contention .live canvas").first.wait_for()
+        page.wait_for_function(
+            "() => [...document.querySelectorAll('#contention .uplot')]"
+            ".every((chart) => chart.querySelector('.u-wrap').clientWidth === chart.closest('figure').clientWidth)"
+        )
+        page.get_by_role("button", name="Open all sections").press("Enter")
+        assert page.locator(".fold:not([open])").count() == 0
+
+
+@pytest.mark.long
+def test_a_link_opens_its_section_also_a_second_time(reported: Reported) -> None:
+    path = reported("ordinary")[1] / "report.html"
+    with opened(path, Window(1280)) as page:
+        page.goto(f"{path.as_uri()}#latency")
+        page.locator("#latency table").first.wait_for()
+        page.locator("#latency-title").click()
+        page.locator("#latency table").first.wait_for(state="hidden")
+        page.locator("nav").get_by_text("Latency").click()
+        page.locator("#latency table").first.wait_for()
+
+
+@pytest.mark.long
+def test_printing_opens_everything_and_closes_it_again(reported: Reported) -> None:
+    with opened(reported("ordinary")[1] / "report.html", Window(1280)) as page:
+        closed = page.locator("details:not([open])")
+        before = closed.count()
+        page.evaluate("dispatchEvent(new Event('beforeprint'))")
+        assert closed.count() == 0 < before
+        page.evaluate("dispatchEvent(new Event('afterprint'))")
+        assert closed.count() == before

@@ -1,0 +1,33 @@
+"""Chooses the charts at the top of a report, by what the scenario asks. Each is a template in ``assets/figures``."""
+
+from sim.report.answers import is_about_servers
+from sim.report.model import Report
+from sim.scenario.limits import parse_limit
+
+_CHARTS_MAX = 4
+_SITES_MAX = 12
+"""Rows up to which the bars by site are no taller than a chart."""
+_OF_DRIVERS = ("vehicles", "waiting", "sites", "hours", "demand", "heatmap")
+_OF_SERVERS = ("demand", "heatmap", "ways", "vehicles", "waiting")
+_OF_BOTH = ("vehicles", "demand", "heatmap", "ways", "waiting", "hours")
+
+
+def first_charts(report: Report) -> list[str]:
+    """Return the names of the first charts, among those that have data."""
+    has_data = {
+        "vehicles": any(report.drivers.under_way),
+        "waiting": report.drivers.waiting is not None and report.drivers.waiting.max_s > 0,
+        "sites": 1 < len(report.drivers.sites) <= _SITES_MAX,
+        "hours": len(report.service_by_hour) > 1,
+        "demand": report.bookings.offered > 0,
+        "heatmap": report.heatmap is not None,
+        "ways": bool(report.ways),
+    }
+    return [name for name in _by_interest(report) if has_data[name]][:_CHARTS_MAX]
+
+
+def _by_interest(report: Report) -> tuple[str, ...]:
+    if is_about_servers(report):
+        return _OF_SERVERS
+    tests_servers = report.faults or any(parse_limit(limit.limit).needs_nodes for limit in report.slo)
+    return _OF_BOTH if report.run.has_nodes and tests_servers else _OF_DRIVERS

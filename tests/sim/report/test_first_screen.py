@@ -1,0 +1,58 @@
+"""What a report shows without a click."""
+
+from dataclasses import replace
+
+import pytest
+
+from sim.report._first_charts import first_charts
+from sim.report.html import render
+from tests.sim.report.conftest import Reported
+from tests.sim.report.page import read_page, visible_text
+
+
+@pytest.mark.parametrize(
+    ("mode", "has_faults", "first"),
+    [
+        ("local", False, ["demand", "heatmap", "ways"]),
+        ("virtual", True, ["vehicles", "demand", "heatmap"]),
+        ("virtual", False, ["vehicles", "waiting"]),
+    ],
+)
+def test_the_first_charts_follow_the_question(
+    reported: Reported, mode: str, has_faults: bool, first: list[str]
+) -> None:
+    report = reported("ordinary")[0]
+    run = report.run.model_copy(update={"mode": mode})
+    drivers = replace(report.drivers, under_way=[1.0])
+    faults = report.faults if has_faults else []
+    charts = first_charts(report.model_copy(update={"run": run, "drivers": drivers, "slo": [], "faults": faults}))
+    assert charts[: len(first)] == first
+    assert 3 <= len(charts) <= 4
+
+
+def test_every_chart_is_shown_once_and_every_section_has_a_key_figure(reported: Reported) -> None:
+    report = reported("ordinary")[0]
+    page = read_page(render(report))
+    titles = [figure.all("h3")[0].text for figure in page.all("figure")]
+    assert len(titles) == len(set(titles))
+    assert sum(title in visible_text(page) for title in titles) == 4
+    text = " ".join(visible_text(page).split())
+    assert f"Drivers {report.drivers.outcomes['served']:,} of {report.drivers.vehicles:,} charged" in text
+    assert f"Reservations {report.bookings.offered:,} requests" in text
+    assert "Peak memory" not in text
+
+
+def test_a_violation_is_told_without_a_click(reported: Reported) -> None:
+    text = visible_text(read_page(render(reported("double_booked")[0])))
+    assert "driver-3 was told: 201 RESERVED" in text
+
+
+def test_every_failed_limit_is_named_without_a_click(reported: Reported) -> None:
+    """The verdict names only the first three."""
+    report = reported("ordinary")[0]
+    failed = replace(report.slo[0], verdict="FAIL", strict=True, tested=True)
+    for number in (3, 5):
+        limits = [replace(failed, limit=f"offered < {bound}") for bound in range(number)]
+        text = " ".join(visible_text(read_page(render(report.model_copy(update={"slo": limits})))).split())
+        assert all(limit.limit in text for limit in limits)
+        assert ("Limits of the scenario" in text) == (number > 3)
