@@ -22,8 +22,15 @@ from nodes.ocpp.gateway import StationGateway
 from nodes.points.index import PointIndex
 from nodes.ports import Clock, Refused
 from nodes.trips.trips import Trips
+from nodes.util.process import cpu_times
 
 _SECONDS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
+CPU_METRICS = {
+    "process_cpu_seconds_total": "CPU time of the node's process, without its writer process",
+    "recarga_cpu_wait_seconds_total": "Time in which the event loop was ready to run, but had no core",
+    "recarga_uptime_seconds_total": "Time since the process began",
+}
+"""The metrics of ``CpuTimes``, in its order."""
 
 
 class _Components(Protocol):
@@ -116,6 +123,8 @@ class _State(Collector):
     def collect(self) -> Iterable[Metric]:
         node, node_actor, journal = self._node, self._node.actor, self._node.actor.journal
         yield _gauge("recarga_epoch", "Epoch of the running process; each start raises it", node_actor.epoch)
+        for (name, text), seconds in zip(CPU_METRICS.items(), cpu_times(), strict=True):
+            yield _counter(name, text, seconds)
         yield _gauge("recarga_requests_in_flight", "Requests in flight", node_actor.in_flight)
         yield _gauge("recarga_journal_pending_records", "Events and cached responses not yet on disk", journal.depth)
         yield _gauge(

@@ -16,6 +16,8 @@ from importlib import import_module
 
 TYPE_CHECKING = False  # typing's, whose import would take longer than everything else here
 if TYPE_CHECKING:
+    from recarga._capacity import Capacity as Capacity
+    from recarga._capacity import capacity as capacity
     from recarga._comparison import Comparison as Comparison
     from recarga._comparison import compare as compare
     from recarga._errors import Error as Error
@@ -30,12 +32,14 @@ if TYPE_CHECKING:
     from recarga._sweeps import sweep as sweep
 
 _PLACES = {
+    "Capacity": "_capacity",
     "Comparison": "_comparison",
     "Error": "_errors",
     "Run": "_runs",
     "Scenario": "_scenarios",
     "ScenarioError": "_errors",
     "Sweep": "_sweeps",
+    "capacity": "_capacity",
     "compare": "_comparison",
     "open": "_runs",
     "run": "_runs",
@@ -46,12 +50,14 @@ _PLACES = {
 """The module of every name. They are imported when they are first used, because the simulation takes half a second."""
 
 __all__ = [
+    "Capacity",
     "Comparison",
     "Error",
     "Run",
     "Scenario",
     "ScenarioError",
     "Sweep",
+    "capacity",
     "compare",
     "open",
     "run",

@@ -1,4 +1,4 @@
-"""Helpers for processes: stop signals, the limit of open files, and a check of who can reach an address."""
+"""Helpers for processes: stop signals, the limit of open files, CPU time, and a check of who can reach an address."""
 
 import asyncio
 import contextlib
@@ -7,9 +7,32 @@ import logging
 import os
 import resource
 import signal
+import time
 from collections.abc import Generator
+from pathlib import Path
+from typing import NamedTuple
 
 from nodes.errors import ConfigError
+
+_STARTED_S = time.monotonic()
+
+
+class CpuTimes(NamedTuple):
+    """Seconds since a process began. Two readings tell how busy it was in between."""
+
+    cpu_s: float
+    waiting_s: float
+    """Its main thread was ready to run, but had no core. 0 where the system doesn't tell."""
+    uptime_s: float
+
+
+def cpu_times() -> CpuTimes:
+    """Return those of this process."""
+    try:
+        waiting_s = int(Path("/proc/self/schedstat").read_bytes().split()[1]) / 1e9
+    except (OSError, IndexError, ValueError):
+        waiting_s = 0.0
+    return CpuTimes(time.process_time(), waiting_s, time.monotonic() - _STARTED_S)
 
 
 def is_loopback(host: str) -> bool:

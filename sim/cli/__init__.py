@@ -20,6 +20,10 @@ _COMMANDS = {
     ),
     "scenarios": ("sim.cli.scenarios:scenarios", "List the scenarios that come with Recarga."),
     "run": ("sim.cli.run:run", "Run a scenario, audit every response, and write a report."),
+    "capacity": (
+        "sim.cli.capacity:capacity",
+        "Raise the arrival rate until a limit fails, audit every step, and say how much the nodes take and what runs out.",
+    ),
     "up": (
         "sim.cli.up:up",
         "Start a broker and nodes on this machine, print their addresses, and keep them running until Ctrl-C.",

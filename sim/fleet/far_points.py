@@ -6,6 +6,9 @@ from sim._wording import count
 from sim.fleet.generated_points import Place
 from sim.scenario.schema import Area
 
+_LAT_MAX, _RADIUS_M_MAX = 85, 200_000
+"""The bounds of ``Area``."""
+
 
 def far_points_warnings(area: Area, look_radius_m: float, places: Sequence[Place]) -> Iterator[str]:
     """Yield a warning if most points are farther from the area than its drivers search.
@@ -16,11 +19,17 @@ def far_points_warnings(area: Area, look_radius_m: float, places: Sequence[Place
     far = sum(centre.distance_m(place) > area.radius_m + look_radius_m for place in places)
     if far * 2 <= len(places):
         return
+    own = area_of(places)
+    yield (
+        f"{far:,} of {count(len(places), 'point')} {'is' if far == 1 else 'are'} out of reach of the drivers, who come to network.area; for the points' own "
+        f"area, write area: {{lat: {own.lat}, lon: {own.lon}, radius_m: {own.radius_m:.0f}}}"
+    )
+
+
+def area_of(places: Sequence[Place]) -> Area:
+    """Return the area around the median of the places that holds nine in ten of them, as far as an area can."""
     lats, lons = sorted(place.lat for place in places), sorted(place.lon for place in places)
     middle = Place(round(lats[len(lats) // 2], 4), round(lons[len(lons) // 2], 4))
     distances = sorted(middle.distance_m(place) for place in places)
-    radius_m = max(100, round(distances[len(distances) * 9 // 10], -2))
-    yield (
-        f"{far:,} of {count(len(places), 'point')} {'is' if far == 1 else 'are'} out of reach of the drivers, who come to network.area; for the points' own "
-        f"area, write area: {{lat: {middle.lat}, lon: {middle.lon}, radius_m: {radius_m:.0f}}}"
-    )
+    radius_m = min(_RADIUS_M_MAX, max(100, round(distances[len(distances) * 9 // 10], -2)))
+    return Area(lat=max(-_LAT_MAX, min(_LAT_MAX, middle.lat)), lon=middle.lon, radius_m=radius_m)

@@ -1,6 +1,7 @@
 """Gives back what a run's drivers still hold on remote nodes, so that it blocks neither real drivers nor the next run."""
 
 import asyncio
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -14,6 +15,9 @@ from sim.worlds.remote import RemoteWorld
 
 _AT_ONCE = 8
 _TIMEOUT_MS = 5_000
+_BUSY = (429, 503)
+_RETRIES_S = 60.0
+"""For how long requests that a busy node turns away are repeated."""
 
 
 async def give_back(world: RemoteWorld, folder: Path, driver_suffix: str) -> int:
@@ -23,7 +27,7 @@ async def give_back(world: RemoteWorld, folder: Path, driver_suffix: str) -> int
     """
     target = HttpTarget(world.urls, _AT_ONCE, world.credentials)
     requests = list(_releases(folder, driver_suffix))
-    held = len(requests)
+    held, deadline_s = len(requests), time.monotonic() + _RETRIES_S
 
     async def send() -> None:
         nonlocal held
@@ -33,6 +37,9 @@ async def give_back(world: RemoteWorld, folder: Path, driver_suffix: str) -> int
                 answer = await target.ask(owner_of(request.point_id), request, _TIMEOUT_MS)
             except (NotSentError, NoAnswerError):
                 return  # each further request would take as long to fail
+            if answer.status in _BUSY and time.monotonic() < deadline_s:  # the run may have used up a rate limit
+                requests.append(request)
+                await asyncio.sleep(answer.retry_after_s or 1)
             held -= answer.status < 300
 
     try:

@@ -20,6 +20,7 @@ from sim.fleet.client import FleetClient, Identity
 from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
 from sim.history import HistoryWriter
+from sim.runs._event_loop import uninterrupted
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import RunFolder, RunRecord
@@ -105,6 +106,11 @@ class LocalRun:
         """What is probably a mistake in the scenario's points files."""
         return self._fleet.city.warnings
 
+    @property
+    def urls(self) -> dict[str, str]:
+        """The nodes' addresses by id, once they have started."""
+        return self._world.urls
+
     async def play(self) -> None:
         """Play the scenario. Raises ``ChildError`` if a process does not start or ends unexpectedly; all others are
         stopped.
@@ -138,7 +144,7 @@ class LocalRun:
         finally:
             await target.close()
             self._on_progress(Progress("stopping the network", departed=self._fleet.departed, vehicles=vehicles))
-            await self._world.stop()
+            await uninterrupted(self._world.stop())  # remote nodes' exports say what to give back
 
     async def _run_vehicles(self, target: HttpTarget, file: BinaryIO, start_ms: int) -> None:
         """Play the scenario on nodes that are ready, and write the history."""

@@ -9,6 +9,7 @@ import orjson
 
 from nodes.documents import DocumentError
 from nodes.points import read_points_file
+from sim.runs._event_loop import uninterrupted
 from sim.runs._leftovers import give_back
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress
@@ -26,6 +27,7 @@ class RemoteRun:
     """Plays a scenario on the nodes at ``targets``. Leaves the same files as a local run.
 
     ``changes`` are overrides of the scenario, as ``load_scenario`` takes them. ``warn`` is called with warnings.
+    ``head_start_s`` replaces the time for planning the fleet, which suffices for the largest.
     """
 
     def __init__(
@@ -38,6 +40,7 @@ class RemoteRun:
         on_progress: OnProgress,
         credentials: Credentials | None = None,
         warn: Callable[[Iterable[str]], None] = lambda _: None,
+        head_start_s: float | None = None,
     ) -> None:
         """Load the scenario. Raises ``DocumentError`` if it cannot be played on remote nodes."""
         self._path = path
@@ -48,6 +51,7 @@ class RemoteRun:
         self._command = command
         self._on_progress = on_progress
         self._warn = warn
+        self._head_start_s = head_start_s or _HEAD_START_S
         self._world = RemoteWorld(targets, folder.nodes, credentials or Credentials())
 
     async def play(self) -> None:
@@ -59,7 +63,7 @@ class RemoteRun:
         self._folder.write_scenario(self._loaded.resolved)
         changes = [*self._changes, *await self._points()]
         scale = self._loaded.scenario.time.scale
-        start = datetime.fromtimestamp(world.time.now_ms() / 1000 + _HEAD_START_S * scale, UTC)
+        start = datetime.fromtimestamp(world.time.now_ms() / 1000 + self._head_start_s * scale, UTC)
         changes.append(f"time.start={start.isoformat(timespec='milliseconds')}")
         loaded = await asyncio.to_thread(load_scenario, self._path, changes)
         ignored = ignored_keys(self._loaded.scenario, "remote")
@@ -76,7 +80,7 @@ class RemoteRun:
         try:
             await run.play()
         finally:  # also when interrupted; after the export, so that the audit sees what the history has
-            if held := await give_back(world, self._folder.nodes, run.driver_suffix):
+            if held := await uninterrupted(give_back(world, self._folder.nodes, run.driver_suffix)):
                 what = f"{held:,} of this run's reservations and sessions"
                 self._warn([f"the nodes did not release {what}; they end by the points' terms"])
 

@@ -36,6 +36,11 @@ class Credentials:
             token = mint(Role.OPERATOR, _OPERATOR)
         self.operator = {} if token is None else {"Authorization": f"Bearer {token}"}
 
+    @property
+    def has_one_token(self) -> bool:
+        """Whether all requests carry the same token, and so share its rate limit."""
+        return self._mint is None and bool(self.operator)
+
     def of(self, request: Request) -> dict[str, str]:
         """Return the authorization header for a request."""
         driver = None if self._mint is None else self._driver_of(request)

@@ -1,0 +1,149 @@
+"""The capacity of nodes."""
+
+import os
+import warnings
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict
+from functools import cached_property
+from pathlib import Path
+from typing import Any, Literal
+
+from recarga._errors import ScenarioError, readable_errors
+from recarga._frames import frame_of_rows
+from recarga._page import Page, page_at
+from recarga._progress import ProgressLine
+from recarga._runs import _ONE_AT_A_TIME, TemporaryFolder
+from recarga._scenarios import ScenarioLike, overrides, scenario_file
+from sim._wording import figure
+from sim.capacity import HTML_FILE, CapacityPlan, CapacityReport, Listener, find_capacity
+from sim.runs.progress import Progress
+from sim.worlds.credentials import Credentials, token_issuer
+
+
+class Capacity:
+    """How much nodes take, and what runs out beyond. ``capacity`` returns it.
+
+    ::
+
+        found = recarga.capacity(mode="local")
+        print(found.sentence)
+    """
+
+    def __init__(self, report: CapacityReport, temporary: TemporaryFolder | None = None) -> None:
+        self.folder = Path(report.folder)
+        """The folder with the page and a run folder per step. Without ``out=`` it disappears with this object."""
+        self.verdict = report.verdict
+        """``PASS``; ``FAIL``: a promise was broken, or the limits hold at no rate; ``INVALID``: the generator failed."""
+        self.requests_per_s = report.capacity.requests_per_s
+        """Requests a second that got a decision, at the highest rate that held; None unless the verdict is ``PASS``."""
+        self.vehicles_per_s = report.capacity.vehicles_per_s
+        """That rate."""
+        self.limited_by = None if report.limited_by is None else report.limited_by.value
+        """What ran out, such as ``node_cpu``; ``docs/capacity.md`` lists the values."""
+        self.is_lower_bound = report.is_lower_bound
+        """Whether the nodes may take more."""
+        self.sentence = report.sentence
+        self.explanation = report.explanation
+        self.warnings = list(report.warnings)
+        self._report = report
+        self._temporary = temporary
+
+    @cached_property
+    def steps(self) -> Any:
+        """A row per step, in the order in which they were played.
+
+        ::
+
+            found.steps.plot(x="offered_per_s", y="p99_ms", kind="scatter")
+        """
+        return frame_of_rows(
+            {name: value for name, value in asdict(step).items() if not isinstance(value, list | dict)}
+            | {"limited_by": step.limited_by and step.limited_by.value}
+            | {"node_busy_share": step.busy.node, "generator_busy_share": step.busy.generator}
+            for step in self._report.steps
+        )
+
+    def report(self) -> Page:
+        """Return the path of the page. As the last line of a notebook's cell, it shows the page.
+
+        ::
+
+            found.report()
+        """
+        return page_at(self.folder / HTML_FILE, self._temporary)
+
+    def __repr__(self) -> str:
+        return f"<Capacity {self._report.name}: {self.sentence}>"
+
+
+class _Line(Listener):
+    def __init__(self, line: ProgressLine) -> None:
+        self._line = line
+
+    def progress(self, rate: float, progress: Progress) -> None:
+        self._line.show(f"{figure(rate)} vehicles a second: {progress.phase}")
+
+
+def capacity(
+    scenario: ScenarioLike = "short_visits",
+    *,
+    mode: Literal["virtual", "local", "remote"] = "virtual",
+    target: str | Sequence[str] = (),
+    set: Mapping[str, Any] | None = None,  # noqa: A002 - the name of the command line's option
+    out: str | os.PathLike[str] | None = None,
+    step_s: float = 5.0,
+    start_rate: float | None = None,
+    max_rate: float | None = None,
+    precision: float | None = None,
+    token: str | None = None,
+    auth_keys: str | os.PathLike[str] | None = None,
+    cluster: str = "recarga",
+    progress: bool = True,
+) -> Capacity:
+    """Raise the arrival rate until a limit of ``slo`` fails, narrow it down, and audit every step.
+
+    ``mode``: ``virtual`` predicts the capacity; ``local`` measures it on processes of this machine.
+    ``target``: the URL of a running node, or several; implies ``remote``. ``token``: an operator's (the variable
+    ``RECARGA_TOKEN``). ``auth_keys``, ``cluster``: the nodes' key file and their network's name, for a token per driver.
+    ``scenario``, ``set``, ``out``: as in ``run``.
+    ``step_s``: seconds for which each rate is measured. ``start_rate``, ``max_rate``: vehicles a second (25 and 10,000 per
+    node). ``precision``: share by which the rates that held and failed may differ (0.1).
+
+    Raises ``ScenarioError``, ``Error`` and ``OSError``. After a broken promise the verdict is ``FAIL``, and the figures are None.
+
+    ::
+
+        found = recarga.capacity(target="http://127.0.0.1:9001")
+        found.requests_per_s, found.limited_by
+    """
+    targets = [target] if isinstance(target, str) else list(target)
+    if mode not in ("virtual", "local", "remote"):
+        raise ScenarioError(f"mode: expected virtual, local or remote, found {mode!r}")
+    if mode == ("local" if targets else "remote"):
+        raise ScenarioError(f"target: expected {'none' if targets else 'a URL'} with mode {mode!r}")
+    if not all(url.startswith(("http://", "https://")) and "@" not in url for url in targets):
+        raise ScenarioError("target: expected http://host:port or https://host:port")
+    temporary = TemporaryFolder() if out is None else None
+    with scenario_file(scenario) as path, readable_errors(str(path) if isinstance(scenario, Mapping) else ""):
+        mint = None if auth_keys is None else token_issuer(Path(auth_keys), cluster)
+        plan = CapacityPlan(
+            scenario=path,
+            changes=overrides(set, None),
+            mode="remote" if targets else mode,
+            targets=targets,
+            credentials=Credentials(token or os.environ.get("RECARGA_TOKEN") or None, mint)
+            if targets
+            else Credentials(),
+            where_words=[word for url in targets for word in ("--target", url)],
+            out=temporary.path / "capacity" if temporary is not None else Path(out or ""),
+            step_s=step_s,
+            start_rate=start_rate,
+            max_rate=max_rate,
+            precision=precision,
+        )
+        with _ONE_AT_A_TIME, ProgressLine(is_shown=progress) as line:
+            report = find_capacity(plan, _Line(line))
+            line.end(report.sentence)
+    for message in [*report.warnings, *([] if report.verdict == "PASS" else [report.sentence])]:
+        warnings.warn(message, stacklevel=2)
+    return Capacity(report, temporary)

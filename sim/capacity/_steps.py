@@ -1,0 +1,52 @@
+"""Plays one step of a search: in virtual time, on processes of this machine, or on nodes that already run."""
+
+from collections.abc import Callable, Iterable
+from typing import Protocol
+
+from sim.capacity._model import Busy
+from sim.capacity._plan import CapacityPlan
+from sim.measure.recording import Recording
+from sim.runs.progress import OnProgress
+from sim.runs.run_folder import RunFolder
+from sim.scenario.load import load_scenario
+from sim.scenario.schema import Scenario
+
+Warn = Callable[[Iterable[str]], None]
+
+
+class Player(Protocol):
+    """Plays steps. Creating one raises what is wrong with the scenario or the nodes, and sends no load."""
+
+    nodes: list[str]
+
+    def play(self, rate: float, folder: RunFolder, on_progress: OnProgress) -> None:
+        """Play a step of so many vehicles a second into a run folder."""
+
+    def busy(self, recording: Recording) -> Busy:
+        """Return how busy the processes were in the last step, whose history this is."""
+
+
+class VirtualPlayer:
+    """Plays steps in virtual time."""
+
+    def __init__(self, plan: CapacityPlan, scenario: Scenario, warn: Warn) -> None:
+        self.nodes = scenario.network.node_ids
+        self._plan = plan
+        self._scenario = scenario
+        self._warn = warn
+
+    def play(self, rate: float, folder: RunFolder, on_progress: OnProgress) -> None:
+        """See ``Player.play``."""
+        from sim.runs.virtual_run import VirtualRun
+
+        loaded = load_scenario(self._plan.scenario, self._plan.changes_at(self._scenario, rate))
+        run = VirtualRun(loaded, folder, self._plan.command, on_progress)
+        self._warn(run.warnings)
+        run.play()
+
+    def busy(self, recording: Recording) -> Busy:
+        """See ``Player.busy``."""
+        shares = {each.name: getattr(each, "busy_share", None) for each in recording.resources}
+        known = {name: share for name, share in shares.items() if share is not None}
+        busiest = max(known, key=known.__getitem__, default=None)
+        return Busy() if busiest is None else Busy(known[busiest], busiest)

@@ -1,0 +1,85 @@
+"""The command ``recarga capacity``."""
+
+from pathlib import Path
+from typing import Annotated, Literal
+
+import typer
+
+from sim.cli.run import CLUSTER, Mode, RemoteOptions, _mode
+from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, stopping_in_order, warn
+
+
+def capacity(
+    scenario: Annotated[
+        Path, typer.Argument(help="A scenario file or name: what vehicles do, and the limits (`slo`).")
+    ] = Path("short_visits"),
+    mode: Annotated[
+        Literal["virtual", "local", "remote"],
+        typer.Option(
+            help="virtual: predict it in virtual time; local: node processes on this machine; "
+            "remote: nodes that already run (--target)."
+        ),
+    ] = "virtual",
+    target: Annotated[
+        list[str] | None, typer.Option(metavar="URL", help="A running node; may be repeated. Implies --mode remote.")
+    ] = None,
+    change: Annotated[
+        list[str] | None, typer.Option("--set", metavar="PATH=VALUE", help="Change the scenario; may be repeated.")
+    ] = None,
+    out: Annotated[
+        Path | None, typer.Option(help="The folder, new or empty. Default: runs/<name>-capacity-<utc>.")
+    ] = None,
+    step_s: Annotated[float, typer.Option(help="Seconds for which each rate is measured.")] = 5.0,
+    start_rate: Annotated[
+        float | None, typer.Option(help="Vehicles a second in the first step. Default: 25 per node.")
+    ] = None,
+    max_rate: Annotated[float | None, typer.Option(help="Most vehicles a second. Default: 10,000 per node.")] = None,
+    precision: Annotated[
+        float | None,
+        typer.Option(help="Share by which the rates that held and failed may differ. Default: 0.1, within 3 minutes."),
+    ] = None,
+    token_file: Annotated[
+        Path | None, typer.Option(help="Targets: file with an operator's token. Default: the variable RECARGA_TOKEN.")
+    ] = None,
+    auth_keys: Annotated[
+        Path | None, typer.Option(help="Targets: the nodes' key file, to create a token for each driver.")
+    ] = None,
+    cluster: Annotated[str, typer.Option(help="Targets: name of the network, for these tokens.")] = CLUSTER,
+    json: JsonOption = False,
+) -> None:
+    """Raise the arrival rate until a limit fails, audit every step, and say how much the nodes take and what runs out.
+
+    Exit code: 0 a capacity was found, 1 error, 2 bad scenario or option, 3 the load generator failed at the lowest rate,
+    99 a promise was broken, or the limits hold at no rate.
+    """
+    from sim.capacity import CapacityPlan, find_capacity
+    from sim.cli._capacity_display import CapacityDisplay, print_result
+    from sim.errors import BadSweep
+    from sim.worlds.credentials import Credentials
+
+    with foreseen(json=json):
+        remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster)
+        where = _mode(Mode(mode), remote.targets)
+        if where is not Mode.REMOTE and remote != RemoteOptions():
+            warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
+        try:
+            plan = CapacityPlan(
+                scenario=scenario,
+                changes=change or (),
+                mode=where.value,
+                targets=remote.targets,
+                credentials=remote.credentials() if remote.targets else Credentials(),
+                where_words=list(remote.words()),
+                out=out,
+                step_s=step_s,
+                start_rate=start_rate,
+                max_rate=max_rate,
+                precision=precision,
+            )
+            with stopping_in_order(), CapacityDisplay(json=json) as display:
+                report = find_capacity(plan, display)
+        except BadSweep as error:
+            raise BadOption(str(error)) from error
+        except KeyboardInterrupt:
+            raise CommandError("interrupted before the capacity was found") from None
+        raise typer.Exit(int(print_result(report, json=json)))

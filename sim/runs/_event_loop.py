@@ -1,0 +1,54 @@
+"""The event loop of runs on real nodes, and what must finish on it in spite of Ctrl-C."""
+
+import asyncio
+from collections.abc import Coroutine
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from typing import Any, TypeVar
+
+T = TypeVar("T")
+
+
+def run_loop(playing: Coroutine[Any, Any, None]) -> None:
+    """Run a coroutine on a new event loop; in a thread if this one has a loop already, as in a notebook."""
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        pass
+    else:
+        _run_in_thread(playing)
+        return
+    try:
+        import uvloop
+    except ImportError:
+        asyncio.run(playing)
+    else:
+        uvloop.run(playing)
+
+
+def _run_in_thread(playing: Coroutine[Any, Any, None]) -> None:
+    tasks: list[asyncio.Task[None]] = []
+
+    async def play() -> None:
+        tasks.append(asyncio.create_task(playing))
+        await tasks[0]
+
+    with ThreadPoolExecutor(1) as thread:
+        done = thread.submit(run_loop, play())
+        try:
+            done.result()
+        except KeyboardInterrupt:
+            for task in tasks:
+                with suppress(RuntimeError):  # the loop has just closed
+                    task.get_loop().call_soon_threadsafe(task.cancel)
+            raise
+
+
+async def uninterrupted(work: Coroutine[Any, Any, T]) -> T:
+    """Await the work to its end, also if the caller is cancelled meanwhile, once; then pass the cancellation on."""
+    task = asyncio.create_task(work)
+    try:
+        return await asyncio.shield(task)
+    except asyncio.CancelledError:
+        await task
+        raise
