@@ -2,6 +2,7 @@
 
 import sys
 import time
+from dataclasses import asdict
 from time import monotonic
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Self
@@ -17,7 +18,7 @@ from rich.progress import (
     TimeRemainingColumn,
 )
 
-from sim._wording import count
+from sim._wording import count, milliseconds
 from sim.cli.terminal import console, say
 
 if TYPE_CHECKING:
@@ -67,7 +68,7 @@ class ProgressDisplay(Display):
         columns = (
             SpinnerColumn(),
             TextColumn("{task.description}"),
-            BarColumn(bar_width=30),
+            BarColumn(bar_width=30 if time_lapse else None),  # leaves room for the figures of a live run
             TextColumn("{task.fields[text]}"),
             TimeElapsedColumn(),
         )
@@ -90,7 +91,8 @@ class ProgressDisplay(Display):
         self._phase = progress.phase
         self._no_line_for_a_while()
         if self._json:
-            more = {} if speed is None else {"speed": round(speed)}
+            more: dict[str, Any] = {} if speed is None else {"speed": round(speed)}
+            more |= {} if progress.recent is None else asdict(progress.recent)
             civil_s = round(progress.civil_s)
             say(event="progress", phase=progress.phase, civil_s=civil_s, requests=progress.requests, **more)
         else:
@@ -116,6 +118,10 @@ class TimeLapse:
 def _text(progress: "RunProgress", speed: float | None) -> str:
     if not progress.total_s:
         return ""
+    if (recent := progress.recent) is not None:
+        p99 = f"p99 {milliseconds(recent.p99_ms)} ms"
+        done = f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done"
+        return f"{recent.requests_per_s:,.0f} requests/s, {p99}, {count(recent.errors, 'error')}, {done}"
     hours, minutes = divmod(int(progress.civil_s) // 60, 60)
     parts = [
         f"{hours}:{minutes:02d} h",

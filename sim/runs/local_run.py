@@ -21,6 +21,7 @@ from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
 from sim.history import HistoryWriter
 from sim.runs._event_loop import uninterrupted
+from sim.runs._recent_requests import RecentRequests
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import RunFolder, RunRecord
@@ -80,6 +81,7 @@ class LocalRun:
         self._command = command
         self._on_progress = on_progress
         self._fleet = Fleet(loaded.scenario)
+        self._recent = RecentRequests()
         self._namespaces = _namespaces(loaded)
         self._credentials = None if remote is None else remote.credentials
         self._run_id = f"{SystemRandom().getrandbits(32):08x}"
@@ -163,7 +165,7 @@ class LocalRun:
             environment=environment,
             bridge=pacer,
             target=target,
-            history=HistoryWriter(file, on_record=limits.record),
+            history=HistoryWriter(file, on_record=self._recent.observer(limits.on_record)),
             randomness=Randomness(scenario.seed),
             city=self._fleet.city,
             run_id=self._run_id,
@@ -232,7 +234,9 @@ class LocalRun:
         try:
             while not running.done():
                 await asyncio.wait((running, failing), timeout=_PROGRESS_S, return_when=asyncio.FIRST_COMPLETED)
-                self._on_progress(record.progress("driving"))
+                progress = record.progress("driving")
+                progress.recent = self._recent.figures(pacer.elapsed_ns())
+                self._on_progress(progress)
                 if failing.done():
                     failing.result()
             running.result()

@@ -4,6 +4,17 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 
+@dataclass(frozen=True, slots=True)
+class Recent:
+    """What real nodes have answered lately."""
+
+    requests_per_s: float
+    p99_ms: float | None
+    """From when a request was due."""
+    errors: int
+    """Requests without a decision since the run began: 429, 5xx, no response."""
+
+
 @dataclass(slots=True)
 class Progress:
     """A snapshot of a run in progress."""
@@ -17,6 +28,8 @@ class Progress:
     reserved: int = 0
     refused: int = 0
     unknown: int = 0
+    recent: Recent | None = None
+    """None in virtual time."""
 
 
 OnProgress = Callable[[Progress], None]

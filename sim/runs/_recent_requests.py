@@ -1,0 +1,53 @@
+"""Rate, latency and errors of the last seconds of a run on real nodes, for the terminal."""
+
+from collections import deque
+from collections.abc import Callable
+
+from sim.history import Json
+from sim.measure.columns import Outcome, outcome_of
+from sim.runs.progress import Recent
+from sim.statistics.samples import percentile
+
+_WINDOW_NS = 2_000_000_000
+_UNDECIDED = (Outcome.UNAVAILABLE, Outcome.UNKNOWN)
+
+
+class RecentRequests:
+    """Takes the lines of a history while they are written."""
+
+    def __init__(self) -> None:
+        self._due_ns: dict[int, int] = {}
+        """Of the open requests, by process: each has one at most."""
+        self._ended_ns: deque[int] = deque()
+        self._latencies_ns: deque[int] = deque()
+        self._errors = 0
+
+    def observer(self, other: Callable[[Json], None] | None) -> Callable[[Json], None]:
+        """Return what passes each line to this, and to another reader if there is one."""
+        if other is None:
+            return self.record
+
+        def both(line: Json) -> None:
+            self.record(line)
+            other(line)
+
+        return both
+
+    def record(self, line: Json) -> None:
+        """Take a line."""
+        kind = line["type"]
+        if kind == "invoke":
+            self._due_ns[line["process"]] = line["intended_ns"]
+        elif (due_ns := self._due_ns.pop(line["process"], None)) is not None:
+            self._ended_ns.append(line["time_ns"])
+            self._latencies_ns.append(line["time_ns"] - due_ns)
+            if kind != "ok" and outcome_of(kind, line.get("status")) in _UNDECIDED:
+                self._errors += 1
+
+    def figures(self, now_ns: int) -> Recent:
+        """Return the figures at a time of the history, and forget older requests."""
+        while self._ended_ns and self._ended_ns[0] < now_ns - _WINDOW_NS:
+            self._ended_ns.popleft()
+            self._latencies_ns.popleft()
+        p99_ms = percentile(sorted(self._latencies_ns), 0.99) / 1e6 if self._latencies_ns else None
+        return Recent(len(self._ended_ns) * 1e9 / max(1, min(now_ns, _WINDOW_NS)), p99_ms, self._errors)
