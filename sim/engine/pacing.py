@@ -11,6 +11,7 @@ import asyncio
 import time
 from collections import Counter
 from collections.abc import Coroutine
+from math import ceil, inf
 from typing import Any
 
 from simpy import Environment
@@ -111,8 +112,12 @@ class Pacer:
         self.environment = environment
         self.scale = scale
         self.start_ns = start_ns
-        self._wake = asyncio.Event()
-        self._tasks: set[asyncio.Task[Any]] = set()
+        self._tasks: dict[asyncio.Task[Any], Event] = {}
+        self._running: tuple[Event, asyncio.Future[None]] | None = None
+        """While ``run`` waits: its event and its future."""
+        self._timer: asyncio.Handle | None = None
+        self._timer_ns = 0
+        """When the timer's SimPy event is due; 0: at once."""
 
     def now_s(self) -> float:
         """Return the simulated time that corresponds to the wall clock now."""
@@ -130,62 +135,83 @@ class Pacer:
         """Run a coroutine as a task; return a SimPy event that gets its result or exception."""
         event = self.environment.event()
         task = asyncio.get_running_loop().create_task(coroutine)
-        self._tasks.add(task)
-        task.add_done_callback(lambda done: self._on_task_done(done, event))
+        self._tasks[task] = event
+        task.add_done_callback(self._on_task_done)
         return event
 
     async def run(self, until: Event) -> None:
         """Process SimPy events when they are due, until ``until`` has been processed. Raises what a SimPy process
         raised.
         """
-        environment = self.environment
-        while not until.processed:
-            wait_ns = self._next_event_in_ns()
-            if wait_ns is None and not self._tasks:
-                raise RuntimeError("deadlock: no SimPy event is scheduled and no coroutine is running")
-            if wait_ns is None or wait_ns > 0:
-                await self._sleep(wait_ns)
-                continue
-            for _ in range(_STEPS_PER_TURN):
-                environment.step()
-                wait_ns = self._next_event_in_ns()
-                if wait_ns is None or wait_ns > 0 or until.processed:
-                    break
-            await asyncio.sleep(0)
+        ended = asyncio.get_running_loop().create_future()
+        self._running = until, ended
+        try:
+            self._turn()
+            await ended
+        finally:
+            self._running = None
+            if self._timer is not None:
+                self._timer.cancel()
+                self._timer = None
 
     def close(self) -> None:
         """Cancel the coroutines that are still running."""
         for task in list(self._tasks):
             task.cancel()
 
-    def _next_event_in_ns(self) -> int | None:
-        """Return the wall-clock time until the next SimPy event is due, 0 or less if it is; None without an event."""
-        next_s = self.environment.peek()
-        return None if next_s == float("inf") else self.due_ns(next_s) - self.elapsed_ns()
+    def _turn(self) -> None:
+        """Process the events that are due, and set the timer for the next one.
 
-    async def _sleep(self, wait_ns: int | None) -> None:
-        """Sleep until the next event is due or a coroutine has finished, which schedules a new event."""
-        self._wake.clear()
+        It is a callback of the timer and of finished coroutines: waking a task would cost each request two more turns of
+        the loop.
+        """
+        if self._running is None or self._running[1].done():
+            return
+        until, ended = self._running
+        environment, now_s = self.environment, self.now_s()
         try:
-            async with asyncio.timeout(None if wait_ns is None else wait_ns / 1e9):
-                await self._wake.wait()
-        except TimeoutError:
-            pass
+            for _ in range(_STEPS_PER_TURN):
+                if until.callbacks is None or environment.peek() > now_s:
+                    break
+                environment.step()
+        except Exception as error:  # noqa: BLE001 - ``run`` raises it
+            ended.set_exception(error)
+            return
+        next_s = environment.peek()
+        if until.callbacks is None:
+            ended.set_result(None)
+        elif next_s != inf:
+            self._set_timer(self.due_ns(next_s))
+        elif not self._tasks:
+            ended.set_exception(RuntimeError("deadlock: no SimPy event is scheduled and no coroutine is running"))
 
-    def _on_task_done(self, task: asyncio.Task[Any], event: Event) -> None:
-        """Trigger the event at the simulated time that corresponds to now."""
-        self._tasks.discard(task)
+    def _set_timer(self, due_ns: int) -> None:
+        """Have ``_turn`` called at that time, unless it will be earlier."""
+        if self._timer is not None:
+            if self._timer_ns <= due_ns:
+                return
+            self._timer.cancel()
+        loop, wait_ns = asyncio.get_running_loop(), due_ns - self.elapsed_ns()
+        if wait_ns <= 0:
+            self._timer, self._timer_ns = loop.call_soon(self._on_timer), 0
+        else:  # whole milliseconds, rounded up: uvloop takes less than half of one for 0, and would spin until then
+            self._timer, self._timer_ns = loop.call_later(ceil(wait_ns / 1e6) / 1e3, self._on_timer), due_ns
+
+    def _on_timer(self) -> None:
+        self._timer = None
+        self._turn()
+
+    def _on_task_done(self, task: asyncio.Task[Any]) -> None:
+        """Trigger the task's event at the simulated time that corresponds to now."""
+        event = self._tasks.pop(task)
         if task.cancelled():
             return
-        delay_s = max(0.0, self.now_s() - self.environment.now)
-        due = self.environment.timeout(delay_s)
         error = task.exception()
-
-        def set_result(_: Event) -> None:
-            if error is None:
-                event.succeed(task.result())
-            else:
-                event.fail(error if isinstance(error, Exception) else RuntimeError(repr(error)))
-
-        due.callbacks.append(set_result)
-        self._wake.set()
+        event._ok = error is None
+        if error is None:
+            event._value = task.result()
+        else:
+            event._value = error if isinstance(error, Exception) else RuntimeError(repr(error))
+        self.environment.schedule(event, delay=max(0.0, self.now_s() - self.environment._now))
+        if self._timer is None or self._timer_ns:  # else events are overdue, and the loop's next turn continues
+            self._turn()

@@ -1,0 +1,219 @@
+"""A small HTTP/1.1 client for the load generator, on asyncio's protocols and httptools' parser.
+
+It sends every request once, follows no redirect, and tells a request that was not sent from one whose outcome is unknown.
+aiohttp needs as much CPU time for a request as a node does.
+"""
+
+import asyncio
+import re
+import ssl
+import time
+from collections.abc import Collection, Mapping
+from functools import cache, partial
+from typing import cast
+from urllib.parse import quote
+
+from httptools import HttpParserError, HttpParserUpgrade, HttpResponseParser
+from yarl import URL
+
+from sim.fleet.target import NoAnswerError, NotSentError
+
+Response = tuple[int, dict[str, str], bytes]
+"""Status, the wanted headers, body."""
+
+_IDLE_S = 15.0
+"""A connection that was idle for longer is not used again: servers and proxies close theirs after about a minute, and a
+request that crosses the close has an unknown outcome."""
+_RESPONSE_BYTES_MAX = 64 << 20
+"""A node's largest response, a search for 1,000 points, has about 1 MB."""
+_escape = partial(re.compile(r"[^!-~]").sub, lambda found: quote(found[0]))
+
+
+class HttpClient:
+    """Up to ``connections_max`` connections (0: any number) to the server at ``url``, which may have a path.
+
+    Of the responses' headers it keeps ``header_names``, spelled as there.
+    """
+
+    def __init__(self, url: str, connections_max: int, header_names: Collection[str]) -> None:
+        self._url = URL(url)
+        self._prefix = self._url.raw_path.rstrip("/")
+        self._host = self._url.host_port_subcomponent
+        self._header_names = {name.lower().encode(): name for name in header_names}
+        self._slots = asyncio.Semaphore(connections_max or 1 << 30)
+        self._idle: list[_Connection] = []
+        """The last one is used first, so that those that are too many expire."""
+        self._open: set[_Connection] = set()
+
+    async def request(
+        self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout_s: float
+    ) -> Response:
+        """Send a request and return its response. Raises ``NotSentError`` or ``NoAnswerError``.
+
+        ``timeout_s`` includes the wait for a connection. It awaits only futures, so it needs no task of its own.
+        """
+        message = self._encode(method, path, headers, body)
+        now_s = time.monotonic()
+        connection = None if self._slots.locked() else self._take_idle(now_s)
+        if connection is None:
+            connection = await asyncio.ensure_future(self._wait_for_connection(timeout_s))
+            timeout_s -= time.monotonic() - now_s
+        else:
+            await self._slots.acquire()
+        try:
+            return await connection.send(message, timeout_s)
+        finally:
+            if connection.is_reusable:
+                self._idle.append(connection)
+            else:
+                connection.abort()
+            self._slots.release()
+
+    async def close(self) -> None:
+        """Close all connections. Requests under way raise ``NoAnswerError``."""
+        for connection in list(self._open):
+            connection.abort()
+        await asyncio.sleep(0)  # transports close their sockets in the loop's next turn
+
+    def _encode(self, method: str, path: str, headers: Mapping[str, str], body: bytes) -> bytes:
+        if not "".join(headers.values()).isprintable():
+            raise NotSentError("a header has a control character")
+        lines = "".join([f"{name}: {value}\r\n" for name, value in headers.items()])
+        length = f"Content-Length: {len(body)}\r\n" if body else ""
+        return (
+            f"{method} {self._prefix}{_escape(path)} HTTP/1.1\r\nHost: {self._host}\r\n{lines}{length}\r\n".encode()
+            + body
+        )
+
+    def _take_idle(self, now_s: float) -> "_Connection | None":
+        while self._idle:
+            connection = self._idle.pop()
+            if connection.is_reusable and now_s - connection.answered_s < _IDLE_S:
+                return connection
+            connection.abort()
+        return None
+
+    async def _wait_for_connection(self, timeout_s: float) -> "_Connection":
+        """Take a slot, and return an idle connection or a new one. Raises ``NotSentError``."""
+        try:
+            async with asyncio.timeout(timeout_s):
+                await self._slots.acquire()
+                try:
+                    return self._take_idle(time.monotonic()) or await self._connect()
+                except BaseException:
+                    self._slots.release()
+                    raise
+        except OSError as error:  # also timeouts and errors of TLS
+            raise NotSentError(f"cannot connect to {self._host}: {str(error) or 'timeout'}") from error
+
+    async def _connect(self) -> "_Connection":
+        url = self._url
+        assert url.raw_host is not None and url.port is not None
+        new = partial(_Connection, self._header_names, self._open)
+        context = _tls_context() if url.scheme == "https" else None
+        _, connection = await asyncio.get_running_loop().create_connection(new, url.raw_host, url.port, ssl=context)
+        return connection
+
+
+@cache
+def _tls_context() -> ssl.SSLContext:
+    """Return the context that verifies servers by the system's authorities, or those of ``SSL_CERT_FILE``."""
+    context = ssl.create_default_context()
+    context.set_alpn_protocols(["http/1.1"])
+    return context
+
+
+class _Connection(asyncio.Protocol):
+    """A connection with one request at a time. httptools calls the methods ``on_…``."""
+
+    _transport: asyncio.Transport
+    _timer: asyncio.TimerHandle
+
+    def __init__(self, header_names: Mapping[bytes, str], open_connections: set["_Connection"]) -> None:
+        self.is_reusable = True
+        self.answered_s = 0.0
+        self._loop = asyncio.get_running_loop()
+        self._header_names = header_names
+        self._open_connections = open_connections
+        self._parser = HttpResponseParser(self)
+        self._response: asyncio.Future[Response] | None = None
+        self._status = 0
+        """0 until the head of the final response is complete."""
+        self._headers: dict[str, str] = {}
+        self._chunks: list[bytes] = []
+        self._received = 0
+        self._ends_by_close = True
+        """Whether the body has neither a length nor chunks."""
+
+    def send(self, message: bytes, timeout_s: float) -> "asyncio.Future[Response]":
+        """Send a request; return the future of its response."""
+        if not self.is_reusable or timeout_s <= 0:
+            raise NotSentError("the new connection was closed, or came too late")
+        self._transport.write(message)
+        self.is_reusable = False
+        self._received = self._status = 0
+        self._response = self._loop.create_future()
+        self._timer = self._loop.call_later(timeout_s, self.abort, "timeout")
+        return self._response
+
+    def abort(self, reason: str = "disconnected") -> None:
+        """Close the connection. A request under way gets ``NoAnswerError``."""
+        self.is_reusable = False
+        self._transport.abort()
+        if (response := self._take_future()) is not None:
+            response.set_exception(NoAnswerError(reason))
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast("asyncio.Transport", transport)
+        self._open_connections.add(self)
+
+    def data_received(self, data: bytes) -> None:
+        self._received += len(data)
+        if self._response is None or self._received > _RESPONSE_BYTES_MAX:  # the first: a server's 408 before it closes
+            self.abort()
+            return
+        try:
+            self._parser.feed_data(data)
+        except (HttpParserError, HttpParserUpgrade):
+            self.abort()
+
+    def eof_received(self) -> None:
+        if self._status and self._ends_by_close:
+            self.on_message_complete()
+        self.abort()
+
+    def connection_lost(self, _: Exception | None) -> None:
+        self._open_connections.discard(self)
+        self.abort()
+
+    def on_message_begin(self) -> None:
+        self.is_reusable = False  # again, if a second response follows that nobody has asked for
+        self._headers, self._chunks, self._ends_by_close = {}, [], True
+
+    def on_header(self, name: bytes, value: bytes) -> None:
+        name = name.lower()
+        if name in self._header_names:
+            self._headers[self._header_names[name]] = value.decode("latin-1").rstrip()
+        elif name == b"content-length" or (name == b"transfer-encoding" and b"chunked" in value.lower()):
+            self._ends_by_close = False
+
+    def on_headers_complete(self) -> None:
+        status = self._parser.get_status_code()
+        self._status = status if status >= 200 else 0
+
+    def on_body(self, chunk: bytes) -> None:
+        self._chunks.append(chunk)
+
+    def on_message_complete(self) -> None:
+        if self._status and (response := self._take_future()) is not None:
+            self.is_reusable = self._parser.should_keep_alive()
+            self.answered_s = time.monotonic()
+            response.set_result((self._status, self._headers, b"".join(self._chunks)))
+
+    def _take_future(self) -> "asyncio.Future[Response] | None":
+        """End the request under way; return its future unless it was cancelled."""
+        response, self._response = self._response, None
+        if response is None:
+            return None
+        self._timer.cancel()
+        return None if response.done() else response
