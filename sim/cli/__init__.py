@@ -32,6 +32,10 @@ _COMMANDS = {
         "sim.cli.sweep:sweep",
         "Run a scenario in virtual time with all combinations of settings and several seeds; report confidence intervals.",
     ),
+    "calibrate": (
+        "sim.cli._calibrate:calibrate",
+        "Measure what a node's work costs on this machine, and write a CPU profile for virtual runs. Takes a minute.",
+    ),
     "compare": (
         "sim.cli.compare:compare",
         "Compare two runs, or two sweeps setting by setting, find regressions, and write a page.",

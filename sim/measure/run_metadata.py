@@ -51,6 +51,8 @@ class RunBegin:
     """Remote runs: keys of the scenario that had no effect."""
     warnings: list[str] = field(default_factory=list)
     """Probable mistakes in the files that the scenario names, and in its demand."""
+    cpu: str | None = None
+    """Virtual runs: the name of the CPU profile; None: computing took no time."""
 
     @property
     def has_nodes(self) -> bool:
@@ -142,12 +144,15 @@ class Gauges:
 
 @dataclass(frozen=True, slots=True)
 class ProcessUse:
-    """Resources that a process of a local run used."""
+    """Resources that a process used: a real one, or a simulated one while vehicles arrived."""
 
     name: str
     """A node's id, ``broker``, or ``vehicles``: the load generator."""
     cpu_s: float
     rss_peak_bytes: int
+    """0 in virtual runs."""
+    busy_share: float | None = None
+    """Virtual runs, which also list each node's writer: the share of ``time.duration_s`` in which it computed."""
 
 
 @dataclass(frozen=True, slots=True)

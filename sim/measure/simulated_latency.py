@@ -29,10 +29,12 @@ _DRAWS = 1_000
 def has_fixed_latency(scenario: Scenario) -> bool:
     """Whether a request in virtual time takes no longer than the default network and disk, whatever the load.
 
-    Computing takes no virtual time, so requests don't wait for each other, except under the strategies with locks
-    and retries. Only what makes requests slower tests a limit: a faster disk or network leaves it as untested as before.
+    Without a CPU profile requests don't wait for each other, except under the strategies with locks and retries.
+    Only what makes requests slower tests a limit then: a faster disk or network leaves it as untested as before.
     """
     virtual = scenario.virtual
+    if virtual.cpu != "none":
+        return False
     kinds: set[str] = {fault.kind for fault in scenario.faults}
     kinds |= {kind for kind, rate in scenario.random_faults.rates() if rate.per_hour}
     kinds |= {"crash"} if virtual.crash_at_commit_share else set()

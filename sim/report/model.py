@@ -68,6 +68,8 @@ class Run(BaseModel):
     sweep_command: str | None = None
     """Command that shows how much runs with other seeds differ. None: the vehicles aren't drawn, or the run is about
     servers."""
+    cpu: str | None = None
+    """Virtual runs: the name of the CPU profile; None: computing took no time."""
 
     @property
     def has_nodes(self) -> bool:

@@ -91,6 +91,12 @@ class VirtualResult:
     """How long each view took to agree with its owner once there were no faults and no requests, ascending."""
 
 
+def _cpu_use(cpu_s: float, duration_s: float) -> dict[str, Any]:
+    """Return the resources of a simulated process. A turn counts whole when it begins, so it may end after the period."""
+    busy_share = cpu_s / max(cpu_s, duration_s) if cpu_s else 0.0
+    return {"cpu_s": round(cpu_s, 6), "rss_peak_bytes": 0, "busy_share": round(busy_share, 6)}
+
+
 class VirtualRun:
     """Plays a scenario and leaves its history and the nodes' databases in the run folder.
 
@@ -164,7 +170,9 @@ class VirtualRun:
             client = self._fleet_client(history, world)
             record = RunRecord(self._loaded, self._fleet, client)
             through_api = self._scenario.virtual.through_api
-            record.begin("virtual", self._command, 1.0, through_api=through_api, planted=planted)
+            profile = self._scenario.virtual.cpu_profile()
+            cpu = {} if profile is None else {"cpu": profile.name}
+            record.begin("virtual", self._command, 1.0, through_api=through_api, planted=planted, **cpu)
             liveness_phase = LivenessPhase(client, self._randomness.stream("aftermath"))
             await self._loop.future_of(self._environment.process(self._phases(world, client, record, liveness_phase)))
             for node_id, listed in await world.members():
@@ -251,9 +259,13 @@ class VirtualRun:
 
     def _heal(self, world: VirtualWorld, record: RunRecord, faults: list[Any]) -> Generator[Event, Any, None]:
         """End the safety phase once no vehicle arrives any more and all faults have ended; wait until all nodes are
-        up.
+        up. Record the CPU time of the period in which vehicles arrived.
         """
+        before_s = world.machines.cpu_seconds()
         yield self._limits.or_aborted(self._environment.timeout(self._scenario.time.duration_s))
+        if before_s:
+            used_s = {name: cpu_s - before_s[name] for name, cpu_s in world.machines.cpu_seconds().items()}
+            record.resources({name: _cpu_use(cpu_s, self._environment.now) for name, cpu_s in used_s.items()})
         yield self._environment.all_of(faults)
         world.heal()
         record.heal()

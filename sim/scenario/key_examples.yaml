@@ -61,6 +61,8 @@
     gossip_repeat: {per_hour: 1}
     gossip_forge: {per_hour: 1, per_s: 0.5}
   virtual:
+    cpu: machine.yaml
+    cores: 2
     latency_ms: {lognormal: [20, 0.5], at_most: 500}
     links: [{from: [north], to: [south], latency_ms: 80, loss_share: 0.01, duplicate_share: 0.01}]
     fsync_ms: 5
@@ -115,3 +117,13 @@
       - {name: customer, elsewhere_share: 0.3, wanted_wh: 20000}
       - {name: van, connectors: [CCS2, Type 2], ready_by: 06:00}
       - {name: taxi, wanted_soc: 0.8}
+- virtual:
+    cpu:
+      version: 1
+      name: A small server
+      loop_us:
+        {wake: 30, read: 100, reserve: 120, change: 120, search: 200, search_point: 0.5, trip: 500, trip_stop: 100, response_kb: 10,
+        forward: 300, query: 400, row: 20, gossip_sent: 80, gossip_sent_kb: 10, gossip_received: 30, gossip_received_kb: 30,
+        ocpp: 200, batch: 150, record: 25}
+      writer_us: {batch: 200, record: 50}
+      fsync_ms: {lognormal: [0.3, 0.2]}

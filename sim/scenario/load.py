@@ -24,6 +24,7 @@ from nodes.documents import (
 from nodes.documents import Path as DataPath
 from nodes.documents.parsing import START
 from nodes.documents.problems import WHOLE_DOCUMENT, dotted, one_line
+from sim.scenario.cpu import NAMED_PROFILES, read_profile
 from sim.scenario.plausibility import probable_mistakes
 from sim.scenario.quantities import ScenarioModel
 from sim.scenario.schema import Scenario
@@ -76,7 +77,7 @@ def scenario_from_data(data: dict[str, Any], name: str) -> LoadedScenario:
     scenario = check(Scenario, data)
     if isinstance(scenario, list):
         raise DocumentError(Problem(name, 1, 1, dotted(each.path), one_line(each.message)) for each in scenario)
-    return LoadedScenario(scenario, Path(name), data)
+    return _with_profile(LoadedScenario(scenario, Path(name), data))
 
 
 def load_scenario(path: Path, overrides: Sequence[str] = ()) -> LoadedScenario:
@@ -96,7 +97,22 @@ def load_scenario(path: Path, overrides: Sequence[str] = ()) -> LoadedScenario:
         scenario = _validate(stages)
     except DocumentError as error:
         raise DocumentError(map(_with_place_of_key, error.problems)) from error
-    return LoadedScenario(scenario, path, _mapping(stages[-1]), stages[-1], tuple(notes))
+    return _with_profile(LoadedScenario(scenario, path, _mapping(stages[-1]), stages[-1], tuple(notes)))
+
+
+def _with_profile(loaded: LoadedScenario) -> LoadedScenario:
+    """Replace the file of a CPU profile by its content, so that run folders and other machines don't need the file."""
+    scenario, section = loaded.scenario, loaded.resolved.get("virtual")
+    path = scenario.virtual.cpu
+    if not isinstance(path, str) or path in NAMED_PROFILES or not isinstance(section, dict):
+        return loaded
+    if not exists(Path(path)):
+        message = f"there is no file {path}; expected default, none, or a file that recarga calibrate wrote"
+        raise DocumentError([loaded.problem(("virtual", "cpu"), one_line(message))])
+    profile = read_profile(path)
+    virtual = scenario.virtual.model_copy(update={"cpu": profile})
+    resolved = loaded.resolved | {"virtual": section | {"cpu": profile.model_dump(mode="json", exclude_none=True)}}
+    return replace(loaded, scenario=scenario.model_copy(update={"virtual": virtual}), resolved=resolved)
 
 
 _UNKNOWN_KEY = re.compile(r"(unknown key '(\w+)'); known keys: .*")
@@ -273,4 +289,7 @@ def with_absolute_paths(data: dict[str, Plain], folder: Path) -> dict[str, Plain
             node: str(folder / name) if isinstance(name, str) else name for node, name in files.items()
         }
         data = data | {"network": network | {"points_files": absolute}}
+    virtual = data.get("virtual")
+    if isinstance(virtual, dict) and isinstance(cpu := virtual.get("cpu"), str) and cpu not in ("", *NAMED_PROFILES):
+        data = data | {"virtual": virtual | {"cpu": str(folder / cpu)}}
     return data

@@ -8,6 +8,7 @@ from pydantic import Field, model_validator
 from nodes.config import Limits
 from nodes.documents.problems import suggestion
 from nodes.util.fault_points import FAULT_POINTS
+from sim.scenario.cpu import CpuProfile, default_profile, read_profile
 from sim.scenario.distribution import Distribution, DurationMs, DurationS
 from sim.scenario.quantities import Hosts, PerHour, ScenarioModel, Seconds, Share
 
@@ -35,6 +36,11 @@ class Link(ScenarioModel):
 class Virtual(ScenarioModel):
     """The simulated world of a virtual run. Local and remote runs play only its crowds, and name the keys that they ignore."""
 
+    cpu: Annotated[str, Field(min_length=1)] | CpuProfile = "none"
+    """What the nodes' work costs: ``default`` for the profile that comes with Recarga, a file that ``recarga calibrate`` wrote
+    (relative to the scenario file) or its content, or ``none``: computing takes no time."""
+    cores: Annotated[float, Field(ge=0.01, le=10_000, allow_inf_nan=False)] | None = None
+    """Cores that all nodes and their writer processes share, as in a local run. Default: each process has its own."""
     latency_ms: DurationMs = Distribution(lognormal=(2, 0.5))
     """One-way latency of a message. The default has the median of a cloud region, and a long tail."""
     links: Annotated[list[Link], Field(max_length=1_000)] = []
@@ -89,7 +95,25 @@ class Virtual(ScenarioModel):
                 raise ValueError(f"buggify[{number}]: {place} is in the list already")
         for name, value in self.limits.items():
             _check_limit(name, value)
+        if self.cores is not None and self.cpu == "none":
+            raise ValueError("cores: has no effect with cpu: none; set cpu to default or to a profile")
         return self
+
+    def cpu_profile(self) -> CpuProfile | None:
+        """Return the costs of the nodes' work; None: there are none. Raises ``DocumentError`` for an invalid file."""
+        if isinstance(self.cpu, CpuProfile):
+            return self.cpu
+        if self.cpu == "none":
+            return None
+        return default_profile() if self.cpu == "default" else read_profile(self.cpu)
+
+    def disk_ms(self) -> tuple[Distribution, Distribution]:
+        """Return the durations of a commit and of a read. A profile's measured disk replaces their defaults."""
+        profile, given = self.cpu_profile(), self.model_fields_set
+        if profile is None or profile.fsync_ms is None:
+            return self.fsync_ms, self.read_ms
+        fsync_ms = self.fsync_ms if "fsync_ms" in given else profile.fsync_ms
+        return fsync_ms, self.read_ms if "read_ms" in given else Distribution(constant=0)
 
     def node_limits(self) -> Limits:
         """Return the limits of the run's nodes."""

@@ -16,6 +16,7 @@ from nodes.ports import BusListener, Clock, Message, Rng
 from nodes.util._backoff import backoff
 from nodes.util.tasks import end
 from sim.scenario.quantities import BROKER
+from sim.worlds.virtual._cpu import Cpu
 from sim.worlds.virtual.connections import Stream
 from sim.worlds.virtual.network import Network
 
@@ -248,11 +249,12 @@ class VirtualBus:
         call_in_process: Callable[..., None],
         *,
         machine: str | None = None,
+        cpu: Cpu | None = None,
     ) -> None:
         """``call_in_process`` calls a function as part of the node's process, for messages that arrive from the
         network.
 
-        ``machine`` is the machine's name, if it differs from the node's id.
+        ``machine`` is the machine's name, if it differs from the node's id. Without ``cpu``, messages cost no time.
         """
         self.connects = 0
         self._node_id = node_id
@@ -263,6 +265,7 @@ class VirtualBus:
         self._rng = rng
         self._limits = limits
         self._call_in_process = call_in_process
+        self._cpu = cpu
         self._attempt: Session | None = None
         """The session that is in use or being opened."""
         self._session: Session | None = None
@@ -280,6 +283,8 @@ class VirtualBus:
         session = self._session
         if session is None:
             raise BusError("not connected")
+        if self._cpu is not None:
+            self._cpu.publish(messages)
         confirmed = self._new_future()
         session.to_broker.send("publish", self._broker.act, self._receive_publish, session, messages, confirmed)
         waiting = asyncio.get_running_loop().call_later(self._limits.broker_timeout_s, _set_result, confirmed, False)
@@ -350,7 +355,7 @@ class VirtualBus:
             machine=self._machine,
             subscriptions=subscriptions,
             will=listener.will(),
-            deliver=lambda message: self._call_in_process(self._on_message, session, listener, message),
+            deliver=lambda message: self._receive(session, listener, message),
             closed=lambda: _set_result(closed),
             to_client=Stream(network, BROKER, self._machine),
             to_broker=Stream(network, self._machine, BROKER),
@@ -384,6 +389,13 @@ class VirtualBus:
         self._early_messages.clear()
         session.to_client.close()
         session.to_broker.send("reset", lambda: self._broker.act(lambda: self._broker.lose(session)))
+
+    def _receive(self, session: Session, listener: BusListener, message: Message) -> None:
+        cpu = self._cpu
+        if cpu is None:
+            self._call_in_process(self._on_message, session, listener, message)
+        else:
+            cpu.run(cpu.gossip_us(message), self._call_in_process, self._on_message, session, listener, message)
 
     def _on_message(self, session: Session, listener: BusListener, message: Message) -> None:
         if self._session is session:

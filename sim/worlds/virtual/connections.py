@@ -6,6 +6,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any, Protocol, TypeVar, TypeVarTuple, Unpack
 
 from nodes.responses.answer import Answer
+from sim.worlds.virtual._cpu import Cpu
 from sim.worlds.virtual.network import Network, number_of
 
 T = TypeVar("T")
@@ -146,6 +147,8 @@ class Connections:
         back."""
         self.on_exit: Callable[[str], None] = lambda _: None
         """Called with the machine's name when its process has died."""
+        self.cpus: dict[str, Cpu] = {}
+        """The CPU of each machine on which computing takes time."""
         self._network = network
         self._open: dict[tuple[str, str], int] = {}
         """Connections that the caller believes to be open, with the number of the called process
@@ -160,14 +163,15 @@ class Connections:
         label: str,
         serve: Callable[[], Coroutine[Any, Any, Answer]],
         timeout_s: float,
+        action: object = None,
     ) -> Answer:
         """Run ``serve`` at the host and return its answer. A network that duplicates requests runs it more than
-        once.
+        once. ``action`` decides its cost (``Cpu.request``).
 
         Raises ``RefusedError`` or ``BrokenError``. Cancelling the call does not cancel the request, whose outcome is
         then unknown.
         """
-        call = _Call(self, caller, host, label, serve)
+        call = _Call(self, caller, host, label, serve, action)
         timer = self._network.loop.call_later(timeout_s, call.give_up, context=self._network.context)
         try:
             call.begin(self._open.get((caller, host.machine)))
@@ -177,10 +181,15 @@ class Connections:
             call.end()
 
     def send_copy(
-        self, caller: str, host: Listener, label: str, serve: Callable[[], Coroutine[Any, Any, Answer]]
+        self,
+        caller: str,
+        host: Listener,
+        label: str,
+        serve: Callable[[], Coroutine[Any, Any, Answer]],
+        action: object = None,
     ) -> None:
         """Send a duplicate of a request. Its answer is discarded."""
-        _Call(self, caller, host, label, serve).begin(self._open.get((caller, host.machine)))
+        _Call(self, caller, host, label, serve, action).begin(self._open.get((caller, host.machine)))
 
     def break_all(self, machine: str) -> None:
         """Close all connections of a machine whose process has died, and notify their other ends.
@@ -212,10 +221,12 @@ class _Call:
     """
 
     __slots__ = (
+        "_action",
         "_active_calls",
         "_caller",
         "_connecting",
         "_connections",
+        "_cpu",
         "_host",
         "_label",
         "_network",
@@ -232,7 +243,10 @@ class _Call:
         host: Listener,
         label: str,
         serve: Callable[[], Coroutine[Any, Any, Answer]],
+        action: object,
     ) -> None:
+        self._action = action
+        self._cpu = connections.cpus.get(host.machine)
         self._connections = connections
         self._network = connections._network  # noqa: SLF001 - a part of ``Connections``
         self._active_calls = connections._active_calls[host.machine]  # noqa: SLF001
@@ -308,6 +322,12 @@ class _Call:
             return
         if not self.answer.done():
             self._active_calls[self] = None
+        if self._cpu is None:
+            self._handle()
+        else:
+            self._cpu.request(self._action, self._handle)
+
+    def _handle(self) -> None:
         self._host.spawn(self._answer_request())
 
     async def _answer_request(self) -> None:
@@ -319,11 +339,12 @@ class _Call:
             return
         self._active_calls.pop(self, None)
         network, caller, machine = self._network, self._caller, self._host.machine
+        after_s = 0.0 if self._cpu is None else self._cpu.respond(answer.body)
         if network.is_undisturbed and caller != machine:
             number = number_of(" answer", self._number)
-            network.carry_undisturbed(network.pair(machine, caller), number, self._complete, answer)
+            network.carry_undisturbed(network.pair(machine, caller), number, self._complete, answer, after_s=after_s)
         else:
-            network.carry(machine, caller, f"{self._label} answer", self._complete, answer)
+            network.carry(machine, caller, f"{self._label} answer", self._complete, answer, after_s=after_s)
         self._connections.on_answer(machine)
 
     def _complete(self, answer: Answer) -> None:

@@ -24,6 +24,7 @@ from nodes.store.sqlite._batch_writer import SqliteBatchWriter
 from nodes.store.sqlite.file import FLEETING
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
+from sim.worlds.virtual._cpu import Cpu, complete
 
 _SECTOR = 512
 """Bytes that a disk writes atomically. The sectors of one write may reach the disk in any order."""
@@ -140,7 +141,10 @@ class VirtualDisk:
         rng: Random,
         *,
         answer_retention_s: int,
+        cpu: Cpu | None = None,
     ) -> None:
+        self.cpu = cpu
+        """The machine's CPU; None: computing takes no time."""
         self.counts: Counter[str] = Counter()
         self.is_full = False
         self.slowness = 1.0
@@ -151,7 +155,7 @@ class VirtualDisk:
         self._retention_ms = answer_retention_s * 1000
         self._loop = loop
         self._context = context
-        self._virtual = virtual
+        self._fsync_ms, self._read_ms = virtual.disk_ms()
         self._rng = rng
         self._writing: tuple[Batch, asyncio.TimerHandle] | None = None
         self._synced_s = 0.0
@@ -172,7 +176,9 @@ class VirtualDisk:
         """Begin a commit. The future completes when it is durable, or gets a ``StoreError``."""
         assert self._writing is None, "one commit at a time"
         done: asyncio.Future[None] = self._loop.create_future()
-        takes_s = self._virtual.fsync_ms.draw(self._rng) * self.slowness / 1000
+        takes_s = self._fsync_ms.draw(self._rng) * self.slowness / 1000
+        if self.cpu is not None:
+            takes_s += self.cpu.commit(len(batch))
         timer = self._loop.call_later(takes_s, self._synced, batch, done, context=self._context)
         self._writing, self._synced_s = (batch, timer), self._loop.time() + takes_s
         self.on_commit(takes_s)
@@ -180,7 +186,7 @@ class VirtualDisk:
 
     def read_s(self) -> float:
         """Draw the duration of one read."""
-        return self._virtual.read_ms.draw(self._rng) * self.slowness / 1000
+        return self._read_ms.draw(self._rng) * self.slowness / 1000
 
     def flush(self) -> None:
         """Write the buffered durable records into the database file."""
@@ -252,8 +258,10 @@ class VirtualDisk:
             return
         self.counts["commits"] += 1
         self._add_durable(batch)
-        if not done.done():
-            done.set_result(None)
+        if self.cpu is None:
+            complete(done)
+        else:
+            self.cpu.run(0.0, complete, done)
 
     def _add_durable(self, batch: Batch) -> None:
         self._durable.events += batch.events

@@ -239,7 +239,9 @@ class Host:
         rng = shared.randomness.stream("jitter", process.name)
         store = VirtualStore(self.disk)
         network, broker, machine = shared.network, shared.broker, self.machine
-        self._bus = VirtualBus(self.id, network, broker, self.clock, rng, limits, self.call_in_process, machine=machine)
+        self._bus = VirtualBus(
+            self.id, network, broker, self.clock, rng, limits, self.call_in_process, machine=machine, cpu=self.disk.cpu
+        )
         requests_max = limits.peer_requests_max
         peers = VirtualPeers(
             self.id, shared.connections, shared.addresses.find, requests_max=requests_max, machine=machine
@@ -321,4 +323,6 @@ class Host:
             self._bus.die()
             self._bus = None
         self.clock.forget_timers()
+        if self.disk.cpu is not None:
+            self.disk.cpu.clear()
         shared.connections.break_all(self.machine)

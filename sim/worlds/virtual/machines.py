@@ -12,6 +12,7 @@ from nodes.points import points_of
 from sim.fleet.city import City
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario
+from sim.worlds.virtual._cpu import Cores, Cpu, points_near
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.disk import VirtualDisk
 from sim.worlds.virtual.host import Host, SharedServices
@@ -65,6 +66,9 @@ class Machines:
         self._folder = folder
         self._shared = shared
         self._on_commit = on_commit
+        self._profile = scenario.virtual.cpu_profile()
+        self._cores = None if scenario.virtual.cores is None else Cores(scenario.virtual.cores)
+        self._points_near = points_near(city)
         self.hosts = shared.hosts
         self.all: dict[str, Host] = {}
         for node_id in city.node_ids:
@@ -109,6 +113,20 @@ class Machines:
 
         return knows
 
+    def cpu_seconds(self) -> dict[str, float]:
+        """Return the CPU time so far of each node and of its writer, on all of its machines, and that of a shared core.
+
+        Empty if computing takes no time.
+        """
+        used: dict[str, float] = {}
+        for host in self.all.values():
+            if (cpu := host.disk.cpu) is not None:
+                used[host.id] = used.get(host.id, 0.0) + cpu.busy_s
+                used[f"{host.id} writer"] = used.get(f"{host.id} writer", 0.0) + cpu.writer_busy_s
+        if used and self._cores is not None:
+            used["shared cores"] = self._cores.busy_s
+        return used
+
     def collect_databases(self) -> None:
         """Move the databases of nodes that changed machines to where the audit expects them. All processes must have
         ended.
@@ -136,6 +154,10 @@ class Machines:
             randomness.stream("clock", machine),
             skew_ms=virtual.clock_skew_ms.draw(randomness.stream("skew", node_id)),
         )
+        cpu = None
+        if self._profile is not None:
+            cpu = Cpu(shared.loop, node_id, self._profile, self._cores, self._points_near)
+            shared.connections.cpus[machine] = cpu
         disk = VirtualDisk(
             shared.loop,
             shared.network.context,
@@ -144,6 +166,7 @@ class Machines:
             virtual,
             randomness.stream("disk", machine),
             answer_retention_s=limits.answer_retention_s,
+            cpu=cpu,
         )
         wanted = scenario.network.strategy
         strategy = Strategy.MAILBOX if wanted == "none" else Strategy(wanted)

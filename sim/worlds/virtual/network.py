@@ -128,27 +128,32 @@ class Network:
         *arguments: *Ts,
         reliable: bool = False,
         on_copy: Callable[[], None] | None = None,
+        after_s: float = 0.0,
     ) -> None:
         """Deliver a message: ``arrive`` is called with the arguments after the latency. ``label`` and time seed its
         random numbers.
 
         A ``reliable`` message is part of a TCP stream: it is delayed where others are lost, never duplicated, and
-        only stopped by partitions. ``on_copy`` is called if the message will arrive twice.
+        only stopped by partitions. ``on_copy`` is called if the message will arrive twice. It leaves after ``after_s``.
         """
         self.messages += 1
         if sender == receiver:
-            self.loop.schedule(_LOOPBACK_S, arrive, *arguments)
+            self.loop.schedule(after_s + _LOOPBACK_S, arrive, *arguments)
         elif self.is_undisturbed:
-            self.loop.schedule(self.latency_s(self.pair(sender, receiver), number_of(label)), arrive, *arguments)
+            latency_s = self.latency_s(self.pair(sender, receiver), number_of(label))
+            self.loop.schedule(after_s + latency_s, arrive, *arguments)
         else:
             now_s: float = self.loop.environment._now  # noqa: SLF001 - hot path: the property is slower
             label_at_time = f"{now_s!r} {sender}>{receiver} {label}"
-            self._carry_with_faults(sender, receiver, label_at_time, partial(arrive, *arguments), reliable, on_copy)
+            deliver = partial(arrive, *arguments)
+            self._carry_with_faults(sender, receiver, label_at_time, deliver, reliable, on_copy, after_s)
 
-    def carry_undisturbed(self, pair: int, which: int, arrive: Callable[[Unpack[Ts]], None], *arguments: *Ts) -> None:
+    def carry_undisturbed(
+        self, pair: int, which: int, arrive: Callable[[Unpack[Ts]], None], *arguments: *Ts, after_s: float = 0.0
+    ) -> None:
         """Do the same between two hosts while the network ``is_undisturbed``. See ``latency_s`` for the numbers."""
         self.messages += 1
-        self.loop.schedule_call(self.latency_s(pair, which), arrive, arguments)
+        self.loop.schedule_call(after_s + self.latency_s(pair, which), arrive, arguments)
 
     @property
     def is_undisturbed(self) -> bool:
@@ -186,6 +191,7 @@ class Network:
         arrive: Callable[[], None],
         reliable: bool,
         on_copy: Callable[[], None] | None,
+        after_s: float,
     ) -> None:
         if self.is_cut(sender, receiver):
             self.counts["cut"] += 1
@@ -193,7 +199,7 @@ class Network:
         rng = self.chance.of(label_at_time)
         sender, receiver = node_on(sender), node_on(receiver)
         link = self._links.get((sender, receiver))
-        delay_s = self._delay_s(link, sender, receiver, rng)
+        delay_s = after_s + self._delay_s(link, sender, receiver, rng)
         if rng.random() < self._share(Loss, link.loss_share if link else 0.0, sender, receiver):
             self.counts["lost"] += 1
             if not reliable:

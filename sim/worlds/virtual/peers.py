@@ -53,18 +53,25 @@ class VirtualPeers:
         label = request.key or f"{type(request.action).__name__} {request.point_id} {self._serial}"
         # Pings are not limited, as in nodes.cluster.peers.http_peers.
         with nullcontext() if isinstance(request.action, Ping) else self._in_flight.one_to(node_id):
+            cpu = self._connections.cpus.get(self._machine)
+            if cpu is not None:
+                cpu.forward()
             try:
-                return await self._connections.call(
+                answer = await self._connections.call(
                     self._machine,
                     peer,
                     label,
                     lambda: peer.adapter.ask(request, deadline_ms(timeout_ms), self._node_id),
                     timeout_ms / 1000,
+                    request.action,
                 )
             except RefusedError as error:
                 raise PeerUnreachable(node_id, str(error)) from error
             except BrokenError as error:
                 raise PeerTimeout(node_id, error.reason) from error
+            if cpu is not None:
+                await cpu.turn()
+            return answer
 
     async def close(self) -> None:
         """See ``Peers.close``."""
@@ -94,13 +101,14 @@ class VirtualTarget:
 
         if request.key is not None and self.repeat_share and self._chance.of(label).random() < self.repeat_share:
             self._connections.on_copy(label)
-            self._connections.send_copy(VEHICLES, host, f"{label} copy", serve)
-        return await self._send(node_id, label, serve, timeout_ms, request)
+            self._connections.send_copy(VEHICLES, host, f"{label} copy", serve, request.action)
+        return await self._send(node_id, label, serve, timeout_ms, request.action, request)
 
     async def search_points(self, node_id: str, search: PointSearch, timeout_ms: int) -> Answer:
         """See ``Target.search_points``."""
         host = self._hosts[node_id]
-        return await self._send(node_id, self._label("look"), lambda: host.adapter.search_points(search), timeout_ms)
+        label = self._label("look")
+        return await self._send(node_id, label, lambda: host.adapter.search_points(search), timeout_ms, search)
 
     async def read_view(self, node_id: str, point_id: str, timeout_ms: int) -> Answer:
         """See ``Target.read_view``."""
@@ -113,10 +121,12 @@ class VirtualTarget:
         label: str,
         serve: Callable[[], Coroutine[Any, Any, Answer]],
         timeout_ms: int,
+        action: object = None,
         request: Request | None = None,
     ) -> Answer:
         try:
-            answer = await self._connections.call(VEHICLES, self._hosts[node_id], label, serve, timeout_ms / 1000)
+            host = self._hosts[node_id]
+            answer = await self._connections.call(VEHICLES, host, label, serve, timeout_ms / 1000, action)
         except RefusedError as error:
             raise NotSentError(str(error)) from error
         except BrokenError as error:

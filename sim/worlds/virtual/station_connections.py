@@ -160,9 +160,17 @@ class StationConnection:
 
     def _accept(self) -> None:
         if self._host.is_listening and self._host.starts == self._process:
-            self._host.call_in_process(self._connect_node)
+            self._call_node(self._connect_node)
         else:
             self._down.send(f"{self._station.model.id} refuse", self._end_at_station)
+
+    def _call_node(self, callback: Callable[..., None], *arguments: Any) -> None:
+        """Let the node handle a message, or the connection's begin or end, in its turn. They keep their order."""
+        host, cpu = self._host, self._host.disk.cpu
+        if cpu is None:
+            host.call_in_process(callback, *arguments)
+        else:
+            cpu.run(cpu.ocpp_us, host.call_in_process, callback, *arguments)
 
     def _connect_node(self) -> None:
         node, station = self._host.node, self._station
@@ -194,7 +202,7 @@ class StationConnection:
         elif self._at_node is not None and self._has_node:
             self._tell(self._station.model.id, f"> {text}")
             self._last_arrived = text
-            self._host.call_in_process(self._at_node.receive, text)
+            self._call_node(self._at_node.receive, text)
 
     def _hang_up_at_node(self) -> None:
         """The station's close has arrived, after all that it sent."""
@@ -211,7 +219,7 @@ class StationConnection:
         """The node notices that the connection has ended."""
         if self._at_node is not None and self._has_node:
             connection, self._at_node = self._at_node, None
-            self._host.call_in_process(self._disconnect_node, connection)
+            self._call_node(self._disconnect_node, connection)
 
     def _disconnect_node(self, connection: Connection) -> None:
         node = self._host.node

@@ -20,6 +20,8 @@ class VirtualStore(DatabaseReads):
         self._disk = disk
         self._database = disk.database
         self._is_open = False
+        self._reader = asyncio.Lock()
+        """The reader thread, which runs one query at a time."""
 
     def open(self, now_ms: int) -> Recovered:
         """See ``Store.open``."""
@@ -44,13 +46,29 @@ class VirtualStore(DatabaseReads):
     async def _read(self, query: Callable[[*_Ts], T], *arguments: *_Ts) -> T:
         """Run a query in the middle of the time that it takes."""
         self._check_open()
-        takes_s = self._disk.read_s()
+        takes_s, cpu = self._disk.read_s(), self._disk.cpu
         await asyncio.sleep(takes_s / 2)
-        self._disk.flush()
-        found = query(*arguments)
+        if cpu is None:
+            found = self._query(query, *arguments)
+            await asyncio.sleep(takes_s / 2)
+            return found
+        async with self._reader:
+            found = self._query(query, *arguments)
+            await asyncio.sleep(cpu.query(_rows_in(found)))
         await asyncio.sleep(takes_s / 2)
+        await cpu.turn()
         return found
+
+    def _query(self, query: Callable[[*_Ts], T], *arguments: *_Ts) -> T:
+        self._disk.flush()
+        return query(*arguments)
 
     def _check_open(self) -> None:
         if not self._is_open:
             raise StoreFailed(str(self._disk.database.path), "the store is closed")
+
+
+def _rows_in(found: object) -> int:
+    """Return the number of rows in the result of a read: a list, a point's version with a list, or one record."""
+    rows = found[-1] if isinstance(found, tuple) else found
+    return len(rows) if isinstance(rows, list) else int(rows is not None)

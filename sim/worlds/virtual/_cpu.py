@@ -1,0 +1,213 @@
+"""CPU time in virtual time: a node's event loop is a single server, and its writer process another one.
+
+The loop works in turns, as a real one does. What arrives during a turn waits in its socket, where no deadline of the node
+runs. The next turn takes all that waits, so these requests meet in the mailboxes and share a batch::
+
+    arrivals     a    b  c d          e
+    loop         [a     ][b c d          ][e    ]
+    responses           a                b c d  e
+
+Node code runs at the beginning of its turn, in no time; responses and batches leave at the turn's end. That delay is added
+to the latency of the network or the disk, so an idle node needs no further event.
+"""
+
+import asyncio
+from collections.abc import Callable, Sequence
+from functools import cache
+from typing import Any
+
+from nodes.cluster.gossip.topics import is_watched
+from nodes.domain.commands import PrepareStop, Reserve, ReserveNow
+from nodes.ports import Message
+from nodes.requests.request import CancelTrip, PlanTrip, TripQuery, is_query
+from sim.engine.loop import VirtualLoop
+from sim.fleet.city import City
+from sim.fleet.target import PointSearch
+from sim.scenario.cpu import CpuProfile
+
+_US = 1e-6
+_KB = 1_000
+_CENTRES = 8
+SEARCHED_POINTS_MAX = 512
+"""Where a circle holds more, a node searches smaller ones first (``nodes.points.places``)."""
+
+
+def _kind_of(action: Any) -> str:
+    """Return the cost of ``LoopCosts`` that the action of a request has."""
+    if isinstance(action, Reserve | ReserveNow | PrepareStop):
+        return "reserve"
+    if isinstance(action, PlanTrip | CancelTrip):
+        return "trip"
+    return "read" if action is None or is_query(action) or isinstance(action, TripQuery) else "change"
+
+
+def is_own(topic: str, node_id: str) -> bool:
+    """Whether a gossip message is a node's own."""
+    return f"/{node_id}." in topic or f"/{node_id}/" in topic
+
+
+def updates_view(topic: str, node_id: str) -> bool:
+    """Whether a node parses a gossip message. It drops its own, and those that only the public feed needs."""
+    return not is_watched(topic) and not is_own(topic, node_id)
+
+
+class Cores:
+    """Cores that several processes share, first come, first served."""
+
+    def __init__(self, count: float) -> None:
+        self.busy_s = 0.0
+        """CPU time so far, per core."""
+        self.count = count
+        self._free_s = float("-inf")
+
+    def occupy(self, now_s: float, cost_s: float) -> float:
+        """Add work; return when all work so far is done."""
+        self.busy_s += cost_s / self.count
+        self._free_s = max(now_s, self._free_s) + cost_s / self.count
+        return self._free_s
+
+
+class Cpu:
+    """The processes of one machine. It survives them: ``clear`` drops the work of a process that has ended."""
+
+    def __init__(
+        self,
+        loop: VirtualLoop,
+        node_id: str,
+        profile: CpuProfile,
+        cores: Cores | None,
+        points_near: Callable[[float], float],
+    ) -> None:
+        self.busy_s = 0.0
+        self.writer_busy_s = 0.0
+        self.ocpp_us = profile.loop_us.ocpp
+        self._loop = loop
+        self._environment = loop.environment
+        self._node_id = node_id
+        self._costs = profile.loop_us
+        self._writer_costs = profile.writer_us
+        self._cores = cores
+        self._points_near = points_near
+        self._action_us: dict[type, float] = {}
+        self._turn_s = float("-inf")
+        """When the present turn began."""
+        self._free_s = float("-inf")
+        """When it ends."""
+        self._waiting: list[tuple[float, Callable[..., object], tuple[Any, ...]]] = []
+        self._is_turn_scheduled = False
+
+    def request(self, action: object, handle: Callable[[], None]) -> None:
+        """Handle a request in its turn. ``action``: that of the request, or a search; None: any read."""
+        if type(action) is PointSearch:
+            cost_us = self._costs.search + self._costs.search_point * self._points_near(action.radius_m)
+        else:
+            if type(action) not in self._action_us:
+                self._action_us[type(action)] = getattr(self._costs, _kind_of(action))
+            cost_us = self._action_us[type(action)]
+            if type(action) is PlanTrip:
+                cost_us += self._costs.trip_stop * len(action.stops)
+        self.run(cost_us, handle)
+
+    def respond(self, body: bytes) -> float:
+        """Encode a response; return the seconds until it leaves."""
+        return self._charge(self._costs.response_kb * len(body) / _KB)
+
+    def forward(self) -> None:
+        """Call another node."""
+        self._charge(self._costs.forward)
+
+    def publish(self, messages: Sequence[Message]) -> None:
+        """Send gossip."""
+        size = sum(len(message.payload) for message in messages)
+        self._charge(self._costs.gossip_sent * len(messages) + self._costs.gossip_sent_kb * size / _KB)
+
+    def gossip_us(self, message: Message) -> float:
+        """Return the cost of receiving gossip."""
+        if updates_view(message.topic, self._node_id):
+            return self._costs.gossip_received + self._costs.gossip_received_kb * len(message.payload) / _KB
+        return self._costs.gossip_received
+
+    def query(self, rows: int) -> float:
+        """Read from the database; return the seconds that the reader thread takes.
+
+        It has the interpreter lock half of the time while the event loop is busy, too.
+        """
+        cost_us = self._costs.query + self._costs.row * rows
+        return min(self._charge(cost_us), 2 * cost_us * _US)
+
+    def commit(self, records: int) -> float:
+        """Hand a batch to the writer process; return the seconds until that waits for the disk."""
+        handed_s = self._charge(self._costs.batch + self._costs.record * records)
+        cost_s = (self._writer_costs.batch + self._writer_costs.record * records) * _US
+        self.writer_busy_s += cost_s
+        if self._cores is None:
+            return handed_s + cost_s
+        now_s = self._environment.now
+        return max(handed_s + cost_s, self._cores.occupy(now_s, cost_s) - now_s)
+
+    def run(self, cost_us: float, function: Callable[..., object], *arguments: Any) -> None:
+        """Call a function for something that has arrived: now if the loop is idle, else in the next turn."""
+        now_s: float = self._environment._now  # noqa: SLF001 - hot path: the property is slower
+        if self._is_turn_scheduled or (now_s < self._free_s and now_s != self._turn_s):
+            self._waiting.append((cost_us, function, arguments))
+            if not self._is_turn_scheduled:
+                self._is_turn_scheduled = True
+                self._loop.schedule(self._free_s - now_s, self._take_turn)
+            return
+        if now_s != self._turn_s:
+            self._turn_s = now_s
+            cost_us += self._costs.wake
+        self._charge(cost_us)
+        function(*arguments)
+
+    async def turn(self) -> None:
+        """Wait until the loop notices the result of a read or of a call to another node."""
+        noticed: asyncio.Future[None] = self._loop.create_future()
+        self.run(0.0, complete, noticed)
+        await noticed
+
+    def clear(self) -> None:
+        """Drop all work: the process has ended."""
+        self._waiting.clear()
+        self._free_s = self._environment.now
+
+    def _charge(self, cost_us: float) -> float:
+        """Lengthen the present turn; return the seconds until it ends."""
+        now_s: float = self._environment._now  # noqa: SLF001 - hot path: the property is slower
+        cost_s = cost_us * _US
+        self.busy_s += cost_s
+        free_s = (max(now_s, self._free_s)) + cost_s
+        if self._cores is not None:
+            free_s = max(free_s, self._cores.occupy(now_s, cost_s))
+        self._free_s = free_s
+        return free_s - now_s
+
+    def _take_turn(self) -> None:
+        """Begin a turn with all that waits. Work that was added since this was scheduled lengthens it."""
+        self._is_turn_scheduled = False
+        self._turn_s = self._environment.now
+        waiting, self._waiting = self._waiting, []
+        self._charge(sum(cost_us for cost_us, _, _ in waiting))
+        for _, function, arguments in waiting:
+            function(*arguments)
+
+
+def complete(future: "asyncio.Future[None]") -> None:
+    """Complete a future, unless its waiter was cancelled."""
+    if not future.done():
+        future.set_result(None)
+
+
+def points_near(city: City) -> Callable[[float], float]:
+    """Return a function that estimates how many points a node compares in a search of that radius: the mean number within
+    it around some points. Counting them for each search would take as long as the search.
+    """
+    places = [point.place for point in (*city.points, *city.station_points)]
+    centres = places[:: len(places) // _CENTRES + 1]
+
+    @cache
+    def within(radius_m: float) -> float:
+        found = sum(centre.distance_m(place) <= radius_m for centre in centres for place in places)
+        return min(SEARCHED_POINTS_MAX, found / max(1, len(centres)))
+
+    return within
