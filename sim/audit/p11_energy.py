@@ -26,6 +26,8 @@ def check_energy(audit_input: AuditInput, findings: Findings) -> None:
         message = f"station {station} sent invalid JSON or rejected a reservation, and got no warning: {text[:200]}"
         findings.violated("no-warning", None, message)
     sessions = [row for row in audit_input.sessions.values() if row.station_id is not None]
+    if audit_input.has_other_clients:  # and other stations
+        sessions = [row for row in sessions if row.station_id in stations.undelivered]
     billed, unexplained = _matched(stations, sessions)
     for transaction in stations.transactions:
         findings.checked += 1

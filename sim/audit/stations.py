@@ -41,6 +41,9 @@ class Transaction(NamedTuple):
     """Version of the point at the beginning of the last ten minutes in which energy flowed, and the node asked for no stop."""
     stops_before: int = 0
     """How often it had asked until then."""
+    connector: int | None = None
+    is_confirmed: bool | None = None
+    """Whether the node answered the message about its end. None: the file doesn't say."""
 
     @property
     def energy_wh(self) -> int:

@@ -8,6 +8,7 @@ from base64 import b64encode
 from collections.abc import Callable
 from contextlib import suppress
 from random import Random
+from typing import Literal
 from urllib.parse import quote
 
 from websockets.asyncio.client import ClientConnection, connect
@@ -36,6 +37,20 @@ _CLOSE_MAX_S = 2.0
 
 class ConnectError(LaboratoryError):
     """The central system can't be reached, or refuses the station."""
+
+    @property
+    def reason(self) -> str:
+        """The kind of failure in a few words, for counting."""
+        cause = self.__cause__
+        if isinstance(cause, InvalidStatus):
+            return f"HTTP {cause.response.status_code}"
+        if isinstance(cause, TimeoutError):
+            return "timeout"
+        if isinstance(cause, ssl.SSLError):
+            return "TLS failed"
+        if isinstance(cause, OSError):
+            return os.strerror(cause.errno) if cause.errno and cause.errno > 0 else "unreachable"
+        return "handshake failed"
 
 
 class PasswordRefused(ConnectError):
@@ -66,8 +81,17 @@ class _SocketLink:
                 await self._socket.close(*item)
 
 
+class _ConnectWithoutRedirects(connect):
+    def process_redirect(self, exc: Exception) -> Exception:
+        return exc
+
+
 class Client:
     """Gives a station its connections."""
+
+    follows_redirects = True
+    trust: ssl.SSLContext | Literal[True] = True
+    """For ``wss://`` without a client certificate. True: a new context with the system's authorities."""
 
     def __init__(
         self, station: Station, url: str, tell: Callable[[str], None], tls: ssl.SSLContext | None = None
@@ -81,13 +105,23 @@ class Client:
         self._random = Random()  # noqa: S311 - jitter
         self._socket: ClientConnection | None = None
 
-    async def run(self) -> None:
+    @property
+    def is_open(self) -> bool:
+        """Whether it has a socket that isn't closed yet."""
+        return self._socket is not None
+
+    async def run(self, *, gives_up: bool = True) -> None:
         """Keep the station connected.
 
-        Raises ``ConnectError`` if the first attempt fails: the URL or the password is probably wrong. Later it tries again,
-        after ever longer pauses.
+        Raises ``ConnectError`` if the first attempt fails: the URL or the password is probably wrong. Later, or unless it
+        ``gives_up``, it tries again after ever longer pauses.
         """
-        socket: ClientConnection | None = await self._open(self._station.password)
+        socket: ClientConnection | None = None
+        try:
+            socket = await self._open(self._station.password)
+        except ConnectError:
+            if gives_up:
+                raise
         failures = 0
         while True:
             connected_s = time.monotonic()
@@ -128,12 +162,12 @@ class Client:
         protocol, station_id = Subprotocol(self._station.dialect.version.value), self._station.model.id
         credentials = b64encode(f"{station_id}:{password}".encode()).decode()
         try:
-            socket = await connect(
+            socket = await (connect if self.follows_redirects else _ConnectWithoutRedirects)(
                 self._url,
                 subprotocols=[protocol],
                 additional_headers={"Authorization": f"Basic {credentials}"} if password else None,
                 compression=None,
-                ssl=self._tls or (True if self._url.startswith("wss:") else None),
+                ssl=self._tls or (self.trust if self._url.startswith("wss:") else None),
                 open_timeout=_HANDSHAKE_MAX_S,
                 close_timeout=_CLOSE_MAX_S,
                 ping_interval=self._station.configuration.number("WebSocketPingInterval") or None,
@@ -185,6 +219,7 @@ class Client:
                 async for message in socket:
                     connection.receive(message)
         finally:
+            self._socket = None
             connection.end()
             writing.cancel()
             socket.transport.abort()

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from enum import StrEnum, auto
+from functools import cache
 
 MEASURANDS = (
     "Energy.Active.Import.Register",
@@ -132,13 +133,19 @@ def _lowered(component: str, variable: str) -> tuple[str, str]:
     return component.lower(), variable.lower()
 
 
+@cache
+def _indexed_settings(connectors: int) -> tuple[dict[str, Setting], dict[tuple[str, str], Setting]]:
+    """Return the settings by name and by variable. Stations share them, because a run has thousands."""
+    settings = {setting.name: setting for setting in _settings(connectors)}
+    return settings, {_lowered(*each.variable): each for each in settings.values() if each.variable}
+
+
 class Configuration:
     """All settings with their values."""
 
     def __init__(self, connectors: int) -> None:
-        self._settings = {setting.name: setting for setting in _settings(connectors)}
+        self._settings, self._of_variable = _indexed_settings(connectors)
         self._values = {name: setting.value for name, setting in self._settings.items()}
-        self._of_variable = {_lowered(*setting.variable): setting for setting in self if setting.variable}
 
     def __getitem__(self, name: str) -> str:
         return self._values[name]

@@ -38,6 +38,8 @@ class Charge:
     last_sample_wh: int | None = None
     stop_requests: int = 0
     """How often the central system has asked to stop it while it ran."""
+    is_confirmed: bool = False
+    """Whether the central system has answered the message about its end, and not with an error."""
 
 
 @dataclass(frozen=True, slots=True)

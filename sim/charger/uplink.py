@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 from functools import partial
 
-from nodes.ocpp.connection import Connection, Disconnected, Link
-from nodes.ocpp.schemas import CallFailed, ErrorCode
+from nodes.ocpp.connection import Answer, Connection, Disconnected, Link
+from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.ports import Clock
 from sim.charger._firmware import Firmware, FirmwareLink
 from sim.charger.dialect import Call, Dialect
@@ -19,6 +19,7 @@ _RESPONSE_MAX_S = 30.0
 """How long the station waits for a response."""
 _REGISTER_AGAIN_S = 60
 """Time until the next ``BootNotification`` if the central system doesn't give one."""
+_INTERVAL_MAX_S = 2**31 - 1
 
 
 class Registration(StrEnum):
@@ -63,6 +64,8 @@ class Uplink:
     ) -> None:
         self.registration = Registration.NONE
         self.firmware = firmware or Firmware(clock, memory, timers, dialect)
+        self.new_connection: Callable[[Version, Link, Answer, Callable[[], str]], Connection] = Connection
+        """A run replaces it, to measure the calls."""
         self._clock = clock
         self._memory = memory
         self._timers = timers
@@ -107,7 +110,7 @@ class Uplink:
         """Begin to talk over a new connection."""
         self.disconnect()
         self._link = FirmwareLink(link)
-        connection = Connection(self._dialect.version, self._link, self._answer, self._new_id)
+        connection = self.new_connection(self._dialect.version, self._link, self._answer, self._new_id)
         connection.ended.add_done_callback(lambda _: self._on_ended(connection))
         self._connection = connection
         self._task = asyncio.get_running_loop().create_task(self._run(connection))
@@ -207,7 +210,7 @@ class Uplink:
 
     def _on_boot_response(self, response: Json) -> None:
         self.registration = Registration(response["status"])
-        interval_s = response["interval"]
+        interval_s = min(int(response["interval"]), _INTERVAL_MAX_S)
         if self.registration is not Registration.ACCEPTED:
             interval_s = interval_s if interval_s > 0 else _REGISTER_AGAIN_S
             self._tell(f"registration: {self.registration}; the station asks again after {interval_s} s")
@@ -258,6 +261,9 @@ class Uplink:
             if self._has_to_repeat(message, error):
                 return
         self._memory.messages.popleft()
+        is_end = message.action == "StopTransaction" or payload.get("eventType") == "Ended"
+        if is_end and response is not None and message.transaction is not None:
+            message.transaction.charge.is_confirmed = True
         self._dialect.on_stored_response(message, response)
         self._on_change()
 

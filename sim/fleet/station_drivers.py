@@ -22,6 +22,8 @@ _LOOK_S = 30.0
 """How often a driver looks at the vehicle."""
 _APP_S = 240.0
 """How long a driver who has started by app waits for the energy."""
+_CARD_S = 0.1
+"""Shortest time between two drivers with cards."""
 _CARD_TRIES = 3
 _REQUEST_TRIES = 8
 _REQUEST_PAUSE_S = (0.5, 20.0)
@@ -49,7 +51,7 @@ class StationDrivers:
 
     def __init__(
         self,
-        client: FleetClient,
+        client: FleetClient | None,
         station: Station,
         place: CityStation,
         drivers: Sequence[StationDriver],
@@ -57,9 +59,12 @@ class StationDrivers:
         identities: SingleUseIdentities,
         rng: Random,
     ) -> None:
+        """Without a ``client`` all drivers have to use cards, and time passes as on the clock."""
         self.visitors: dict[str, str] = {}
         """Who was at the connector when a transaction began, by the station's key of it."""
         self._client = client
+        self._scale = 1.0 if client is None else client.scale
+        self._uses_api = client is not None and not settings.cards_only
         self._station = station
         self._place = place
         self._settings = settings
@@ -81,7 +86,8 @@ class StationDrivers:
 
     async def _use(self, connector: Connector) -> None:
         while not self._closing.done():
-            await self._pause(max(_APP_S, self._settings.pause_s.draw(self._rng)))
+            # a start by app that comes late must not find the next driver's vehicle
+            await self.pause(max(_APP_S if self._uses_api else _CARD_S, self._settings.pause_s.draw(self._rng)))
             if self._closing.done() or not self._away:
                 continue
             if await self._bring_second_car(connector):
@@ -105,15 +111,16 @@ class StationDrivers:
             return False
         station.plug_in(connector.id)
         await self._show_card(connector, owner)
-        await self._pause(self._rng.uniform(5, 120))
+        await self.pause(self._rng.uniform(5, 120))
         station.unplug(connector.id)
         return True
 
     async def _visit(self, connector: Connector, driver: StationDriver) -> None:
         rng, station = self._rng, self._station
         energy_wh = max(1, int(self._settings.energy_wh.draw(rng)))
-        uses_app = driver.card is None or rng.random() < self._settings.app_share
-        reserved = await self._reserve(connector, driver) if rng.random() < self._settings.reserve_share else None
+        uses_app = self._uses_api and (driver.card is None or rng.random() < self._settings.app_share)
+        reserves = self._uses_api and rng.random() < self._settings.reserve_share
+        reserved = await self._reserve(connector, driver) if reserves else None
         if self._closing.done():
             return await self._cancel(connector, driver, reserved)
         power_w = rng.choice((3_700, 11_000, 22_000, 50_000))
@@ -130,7 +137,7 @@ class StationDrivers:
         if connector.transaction is not None:
             await self._charge(connector, vehicle, vehicle.capacity_wh if stays_idle else energy_wh)
         if connector.transaction is not None and stays_idle:
-            await self._pause(self._settings.idle_s.draw(rng))
+            await self.pause(self._settings.idle_s.draw(rng))
         await self._end(connector, driver, session)
         if connector.vehicle is vehicle:
             station.unplug(connector.id)
@@ -143,11 +150,11 @@ class StationDrivers:
             self._station.plug_in(connector.id, vehicle)
         outcome = await self._ask(connector, "start", PlugIn(driver.id), {"driver_id": driver.id})
         if not is_plugged:
-            await self._pause(self._rng.uniform(0, 60))
+            await self.pause(self._rng.uniform(0, 60))
             self._station.plug_in(connector.id, vehicle)
-        until_s = self._client.environment.now + _APP_S
-        while outcome.kind != "fail" and connector.transaction is None and self._client.environment.now < until_s:
-            await self._pause(_LOOK_S / 6)
+        until_s = self._now_s() + _APP_S
+        while outcome.kind != "fail" and connector.transaction is None and self._now_s() < until_s:
+            await self.pause(_LOOK_S / 6)
             if self._closing.done():
                 break
         return outcome.body["id"] if outcome.kind == "ok" else None
@@ -160,7 +167,7 @@ class StationDrivers:
             await asyncio.wait([task])  # cancelled if the station loses its power
             if (not task.cancelled() and task.result()) or self._closing.done():
                 return
-            await self._pause(self._rng.uniform(5, 120))
+            await self.pause(self._rng.uniform(5, 120))
 
     async def _charge(self, connector: Connector, vehicle: Vehicle, energy_wh: int) -> None:
         """Wait until the vehicle has that energy, or the transaction is over."""
@@ -169,27 +176,28 @@ class StationDrivers:
             connector.read(self._station.clock.now_ms())
             if vehicle.wanted_w() == 0 or (vehicle.charged_mj >= energy_wh * MJ_PER_WH and not stays):
                 return
-            await self._pause(_LOOK_S)
+            await self.pause(_LOOK_S)
 
     async def _end(self, connector: Connector, driver: StationDriver, session: str | None) -> None:
         """End by app, by card, or just unplug."""
         chance = self._rng.random()
         if session is not None and (chance < 0.5 or connector.transaction is None):
             await self._ask(connector, "stop", Stop(session, None, driver.id), {"id": session})
-            await self._pause(self._rng.uniform(0, 10))
+            await self.pause(self._rng.uniform(0, 10))
             if any(quirk.resists_stop for quirk in self._station.model.quirks):
                 await self._wait_for_end(connector)
         elif driver.card is not None and connector.transaction is not None and chance < 0.7:
             await asyncio.wait([self._station.present_card(connector.id, driver.card)])
-            await self._pause(self._rng.uniform(0, 600))
+            await self.pause(self._rng.uniform(0, 600))
 
     async def _wait_for_end(self, connector: Connector) -> None:
-        until_s = self._client.environment.now + _RESISTED_STOP_S
-        while connector.transaction is not None and self._client.environment.now < until_s and not self._closing.done():
-            await self._pause(_LOOK_S)
+        until_s = self._now_s() + _RESISTED_STOP_S
+        while connector.transaction is not None and self._now_s() < until_s and not self._closing.done():
+            await self.pause(_LOOK_S)
 
     async def _reserve(self, connector: Connector, driver: StationDriver) -> str | None:
         """Reserve, and wait for the window. Return the reservation."""
+        assert self._client is not None
         terms, rng = self._client.scenario.network.terms.terms(), self._rng
         start_ms = self._client.civil_ms() + int(rng.uniform(*_AHEAD_S) * 1000)
         length_s = min(terms.max_window_s, max(terms.min_window_s, rng.randint(600, 5_400)))
@@ -199,7 +207,7 @@ class StationDrivers:
         if outcome.kind != "ok":
             return None
         late_s = rng.uniform(-terms.early_start_s, terms.no_show_s * 1.1)
-        await self._pause((start_ms - self._client.civil_ms()) / 1000 + late_s)
+        await self.pause((start_ms - self._client.civil_ms()) / 1000 + late_s)
         return str(outcome.body["id"])
 
     async def _cancel(self, connector: Connector, driver: StationDriver, reservation_id: str | None) -> None:
@@ -211,19 +219,23 @@ class StationDrivers:
     ) -> RequestOutcome:
         """Send a request, through one node after the other until it is decided."""
         client = self._client
+        assert client is not None
         self._serial += 1
         point_id = self._place.points[connector.id - 1].id
         request = Request(point_id, action, f"{client.run_id}-{self._place.id}-{self._serial}")
         outcome = RequestOutcome("fail", error="unreachable")
         for attempt in range(_REQUEST_TRIES):
             node_id = self._rng.choice(client.city.node_ids)
-            outcome = await client.send(self._identities.new(), f, node_id, request, value)
+            outcome = await client.send(self._identities.new(), f, node_id, request, value, is_scheduled=False)
             if not outcome.may_be_retried:
                 break
             await asyncio.sleep(max(outcome.retry_after_s, backoff(*_REQUEST_PAUSE_S, attempt)))
         return outcome
 
-    async def _pause(self, duration_s: float) -> None:
-        """Wait that long, at most until ``close``."""
+    def _now_s(self) -> float:
+        return asyncio.get_running_loop().time() * self._scale
+
+    async def pause(self, duration_s: float) -> None:
+        """Wait that long in the scenario's time, at most until ``close``."""
         if duration_s > 0 and not self._closing.done():
-            await asyncio.wait([self._closing], timeout=duration_s)
+            await asyncio.wait([self._closing], timeout=duration_s / self._scale)

@@ -4,14 +4,26 @@ from array import array
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from sim.measure._ocpp import OcppMeasures
 from sim.measure.columns import TIMEOUTS, Outcome
 from sim.measure.contention import concentration, fairness
 from sim.measure.points import PointFigures
 from sim.measure.recording import Recording
-from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS
+from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS
 from sim.measure.simulated_latency import is_about_latency
 from sim.measure.vehicle_outcomes import NO_SHOW, ClassOutcomes
-from sim.scenario.limits import COUNTS, FUNCTIONS, OF_REQUESTS, Comparison, Figure, Limit, Number, Term, Value
+from sim.scenario.limits import (
+    COUNTS,
+    FUNCTIONS,
+    OF_REQUESTS,
+    OF_STATIONS,
+    Comparison,
+    Figure,
+    Limit,
+    Number,
+    Term,
+    Value,
+)
 from sim.statistics.samples import percentile
 
 
@@ -53,8 +65,12 @@ class Measured:
     counts_lateness: bool = True
     """False: ``latency_ms`` counts from the send time, too."""
 
+    ocpp: OcppMeasures | None = None
+
     def value(self, figure: Figure) -> float | None:
         """Return a figure; None if there is no data for it."""
+        if figure.name in OF_STATIONS:
+            return None if self.ocpp is None else self.ocpp.value(figure)
         if figure.needs_nodes and not self.recording.begin.has_nodes:
             return None
         if figure.function is not None:
@@ -195,7 +211,7 @@ def judge_limit(
         verdict = PASS if _holds(comparison, left, right) else FAIL
     elif missing:
         note = f"there is no data for {', '.join(dict.fromkeys(missing))}"
-        if comparison.needs_nodes and not measured.recording.begin.has_nodes:
+        if comparison.needs_nodes and measured.recording.begin.mode == MODEL:
             note += " without nodes, so it doesn't count"
     else:
         note = "it divides by 0"

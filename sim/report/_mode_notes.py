@@ -19,9 +19,9 @@ _UNDECIDED_MAX = 0.01
 def ignored_in_run(files: RunFiles) -> list[str]:
     """Return the keys of the scenario that had no effect; of a run without nodes, whole parts."""
     begin = files.recording.begin
-    if not begin.has_nodes:
+    if begin.mode == "model":
         return ignored_without_nodes(files.scenario)
-    if begin.mode == "remote":  # its scenario.yaml has the start and the points that the run found
+    if begin.mode in ("remote", "ocpp"):  # its scenario.yaml has the start and the points that the run found
         return begin.ignored
     return ignored_keys(files.scenario, begin.mode)
 
@@ -37,7 +37,7 @@ def mode_notes(files: RunFiles) -> Iterator[Note]:
 def _about_ignored_keys(files: RunFiles) -> Iterator[Note]:
     begin = files.recording.begin
     keys = ignored_in_run(files)
-    if not begin.has_nodes:  # the verdict names the others
+    if begin.mode == "model":  # the verdict names the others
         keys = [key for key in ignored_keys(files.scenario, begin.mode) if is_of_clocks(key)]
     for is_warning in (True, False):
         if named := [key for key in keys if is_of_clocks(key) != is_warning]:

@@ -4,13 +4,18 @@ from sim.report._default_notes import default_notes
 from sim.report._input_notes import input_notes
 from sim.report._mode_notes import mode_notes
 from sim.report._price_notes import price_notes
+from sim.report._stations import station_notes
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 
 
 def notes_of(files: RunFiles) -> list[Note]:
     """Return the notes about a run, warnings first."""
+    mode = files.recording.begin.mode
+    of_stations = () if files.ocpp is None or mode == "virtual" else station_notes(files.ocpp.load)
+    if mode == "ocpp" or (files.ocpp is not None and not files.recording.begin.vehicles):
+        return [*of_stations, *mode_notes(files)]
     return sorted(
-        [*input_notes(files), *mode_notes(files), *default_notes(files), *price_notes(files)],
+        [*of_stations, *input_notes(files), *mode_notes(files), *default_notes(files), *price_notes(files)],
         key=lambda note: not note.is_warning,
     )

@@ -11,6 +11,7 @@ from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS, VIRTUAL
 from sim.measure.vehicle_outcomes import GOT_ONE
+from sim.report._stations import NOBODY_ACCEPTED, NOT_CHECKED
 from sim.report.model import Report
 from sim.report.verdict import PROMISES, failed_words, limit_value
 from sim.report.wording import (
@@ -252,6 +253,13 @@ def _about_generator(report: Report) -> Iterator[Reason]:
 
 
 def _about_promises(report: Report) -> Iterator[Reason]:
+    if report.run.mode == "ocpp":
+        yield Reason(NO_DATA, NOT_CHECKED)
+        if report.stations is None or not report.stations.accepted:
+            yield Reason(INVALID, sentence(NOBODY_ACCEPTED))
+        if not report.slo:
+            yield Reason(NO_DATA, "The scenario has no limits, so nothing could fail.")
+        return
     if not report.run.has_nodes:
         yield Reason(NO_DATA, "No servers took part, so their promises were not checked.")
         if not report.slo:
@@ -272,7 +280,9 @@ def _about_promises(report: Report) -> Iterator[Reason]:
 
 
 def _about_limits(report: Report) -> Iterator[Reason]:
-    failed = [limit for limit in report.slo if limit.fails_the_run and (report.run.has_nodes or limit.verdict == FAIL)]
+    failed = [
+        limit for limit in report.slo if limit.fails_the_run and (report.run.mode != MODEL or limit.verdict == FAIL)
+    ]
     for limit in failed[:_FAILED_SHOWN]:
         yield Reason(FAIL, f"The limit {failed_words(limit)}.")
     if len(failed) > _FAILED_SHOWN:
@@ -284,7 +294,7 @@ def _about_limits(report: Report) -> Iterator[Reason]:
     held = sum(limit.verdict == PASS and limit.tested for limit in report.slo)
     if held:
         yield Reason(PASS, f"{'The limit' if len(report.slo) == 1 else count(held, 'limit')} held.")
-    unchecked = 0 if report.run.has_nodes else sum(limit.verdict == NO_DATA for limit in report.slo)
+    unchecked = 0 if report.run.mode != MODEL else sum(limit.verdict == NO_DATA for limit in report.slo)
     if unchecked:
         yield Reason(NO_DATA, f"{count(unchecked, 'limit')} had no data, and did not count.")
     untested = sum(not limit.tested for limit in report.slo)

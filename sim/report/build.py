@@ -7,6 +7,7 @@ from typing import Any
 
 from nodes.documents import DocumentError
 from sim.errors import MeasureError, ReportError
+from sim.measure._ocpp import OCPP
 from sim.measure.begun_windows import begun_share
 from sim.measure.columns import Operations, Tally
 from sim.measure.contention import concentration, fairness
@@ -31,6 +32,7 @@ from sim.measure.staleness import refused_by_view, staleness, staleness_figures
 from sim.measure.timeline import heatmap, timeline
 from sim.report._mode_notes import ignored_in_run
 from sim.report._notes import notes_of
+from sim.report._stations import judge_central_system
 from sim.report.model import SCHEMA_VERSION, Report, Run
 from sim.report.random_day import sweep_command, vehicles_expected
 from sim.report.run_files import RunFiles, read_run_files
@@ -84,20 +86,26 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         recording.vehicle_outcomes.by_class(),
         recording.vehicle_outcomes.service(),
     )
-    measured = Measured(recording, points, sorted(view_staleness.behind_ms))
+    measured = Measured(recording, points, sorted(view_staleness.behind_ms), ocpp=files.ocpp)
     is_valid, is_fixed = generator.verdict != INVALID, recording.begin.mode == VIRTUAL and has_fixed_latency(scenario)
     limits = [judge_limit(limit, measured, valid=is_valid, has_fixed_latency=is_fixed) for limit in scenario.slo]
     run, zone = (
         _run(scenario, recording, played, len(databases), ignored_in_run(files)),
         scenario.time.start.tzinfo or UTC,
     )
+    stations = None if files.ocpp is None else files.ocpp.load
+    verdict = judge(promises, generator, limits, has_nodes=run.has_nodes)
+    if run.mode == OCPP:
+        verdict, explanation = judge_central_system(stations, generator, limits)
+    elif run.has_nodes:
+        explanation = explain(promises, generator, reserve, len(use), trips, limits, run.aborted_by, service)
+    else:
+        explanation = explain_model(generator, service, limits, run.aborted_by, run.ignored)
     return Report(
         schema_version=SCHEMA_VERSION,
         run=run,
-        verdict=judge(promises, generator, limits, has_nodes=recording.begin.has_nodes),
-        explanation=explain(promises, generator, reserve, len(use), trips, limits, run.aborted_by, service)
-        if recording.begin.has_nodes
-        else explain_model(generator, service, limits, run.aborted_by, run.ignored),
+        verdict=verdict,
+        explanation=explanation,
         promises=promises,
         generator=generator,
         slo=limits,
@@ -132,6 +140,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         ),
         outages=recording.outages.figures(databases, played),
         scenario=files.scenario_text,
+        stations=stations,
         notes=notes_of(files),
     )
 

@@ -21,7 +21,7 @@ from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import ClassOutcomes
-from sim.report import _key_figures, answers, captions, wording
+from sim.report import _key_figures, _stations, answers, captions, wording
 from sim.report._first_charts import first_charts
 from sim.report.captions import WAY_PARTS
 from sim.report.charts import chart_data, drawings
@@ -121,12 +121,13 @@ _TITLES = {
     "occupancy": "Chargers",
     "contention": "Reservations",
     "latency": "Latency",
+    "stations": "Stations",
     "faults": "Faults",
     "verdicts": "Promises and limits",
     "appendix": "Appendix",
 }
 """Sections in the order for planners, who ask about drivers and chargers."""
-_SERVERS_FIRST = ("verdicts", "latency", "faults", "contention", "drivers", "occupancy", "appendix")
+_SERVERS_FIRST = ("verdicts", "stations", "latency", "faults", "contention", "drivers", "occupancy", "appendix")
 _ASSETS = files("sim.report") / "assets"
 
 
@@ -180,6 +181,7 @@ def _environment() -> Environment:
     environment.globals |= {
         "share": wording.share,
         "captions": captions,
+        "station_words": _stations,
         "key_figures": _key_figures,
         "outcomes": list(Outcome),
     }
@@ -226,21 +228,27 @@ def _context(report: Report) -> Mapping[str, object]:
 
 
 def _sections(report: Report) -> list[str]:
+    if report.run.mode == "ocpp":
+        return ["stations", "verdicts"] if report.stations else ["verdicts"]
     order = _SERVERS_FIRST if answers.is_about_servers(report) else tuple(_TITLES)
     reserved = report.bookings.offered or report.queues.nodes or report.staleness.looked
     dropped = report.run.ignored and not report.run.has_nodes
     broke = report.faults or report.agreed or dropped or captions.world_words(report)
     shown = {"latency": report.run.has_nodes, "contention": reserved, "faults": broke}
+    shown["stations"] = report.stations
     return [name for name in order if shown.get(name, True)]
 
 
 def _answers(report: Report) -> Mapping[str, object]:
     """Return what the page says first."""
     asked = ["answer_drivers", "answer_servers"] if report.run.has_nodes else ["answer_drivers"]
+    asked = asked[::-1] if answers.is_about_servers(report) else asked
+    if report.stations is not None and (not report.run.vehicles or answers.is_about_servers(report)):
+        asked = [*(asked if report.run.vehicles else ()), "answer_stations"]
     outcomes, days = report.drivers.outcomes, answers.day_rows(report)
     order = sorted(outcomes, key=lambda name: (name != "served", -outcomes[name], name))
     return {
-        "answers": asked[::-1] if answers.is_about_servers(report) else asked,
+        "answers": asked,
         "reasons": answers.reasons(report),
         "shortage": answers.shortage(report),
         "outage_words": answers.outage_words(report),

@@ -5,6 +5,7 @@ from typing import Any
 
 from pydantic import BaseModel, ConfigDict
 
+from sim.measure._ocpp import OCPP, StationLoad
 from sim.measure.columns import Tally
 from sim.measure.contention import Concentration, Fairness
 from sim.measure.drivers import Drivers
@@ -74,7 +75,7 @@ class Run(BaseModel):
     @property
     def has_nodes(self) -> bool:
         """Whether nodes answered the requests."""
-        return self.mode != MODEL
+        return self.mode not in (MODEL, OCPP)
 
     @property
     def is_virtual(self) -> bool:
@@ -152,6 +153,8 @@ class Report(BaseModel):
     """Outcomes that add up, waiting times, and when and where chargers were short."""
     outages: Outages | None = None
     """Chargers that failed, or were out of service by plan; None in files of older versions."""
+    stations: StationLoad | None = None
+    """What charging stations saw of their central system; None: there were none."""
     notes: list[Note] = []
     """Limits and defaults that changed the figures, warnings first."""
 

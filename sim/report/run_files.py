@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 from pathlib import Path
 
+from sim.measure._ocpp import OCPP, OcppMeasures, measure_stations
 from sim.measure.databases import NodeDatabase, read_databases
 from sim.measure.recording import OnLines, Recording, read_recording
 from sim.runs.run_folder import RunFolder
@@ -19,6 +20,7 @@ class RunFiles:
     scenario_text: str
     recording: Recording
     databases: list[NodeDatabase]
+    ocpp: OcppMeasures | None = None
 
 
 def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording: Recording | None = None) -> RunFiles:
@@ -31,5 +33,7 @@ def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording:
     if recording is None:
         recording = read_recording(folder.history, on_lines)
     begin = recording.begin
-    databases = read_databases(folder.nodes, scenario.network.node_ids, begin.driver_suffix, begin.unused_points)
-    return RunFiles(folder, scenario, folder.scenario.read_text(encoding="utf-8"), recording, databases)
+    node_ids = () if begin.mode == OCPP else scenario.network.node_ids
+    databases = read_databases(folder.nodes, node_ids, begin.driver_suffix, begin.unused_points)
+    text = folder.scenario.read_text(encoding="utf-8")
+    return RunFiles(folder, scenario, text, recording, databases, measure_stations(folder.ocpp, folder.stations))

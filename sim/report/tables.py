@@ -7,6 +7,7 @@ from io import StringIO
 from itertools import chain
 from typing import Any, TextIO
 
+from sim.measure._ocpp import OcppAction, StationLoad
 from sim.measure.columns import BOOKINGS, Outcome, Tally
 from sim.measure.faults import Moment, ViewsMeanwhile
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes, Waiting
@@ -35,6 +36,7 @@ def tables(report: Report) -> dict[str, bytes]:
         "gauges": [asdict(gauge) for gauge in report.gauges],
         "resources": [asdict(used) for used in report.resources],
     }
+    found |= {} if report.stations is None else _stations(report.stations)
     return {name: _csv(rows) for name, rows in found.items() if rows}
 
 
@@ -95,6 +97,25 @@ def _flat(row: Row, prefix: str = "", drop: Iterable[str] = ()) -> dict[str, Any
 def _with_all_fates(vehicles: ClassOutcomes) -> Row:
     """Return the row of a class with every outcome, so that the columns of all runs are the same."""
     return asdict(vehicles) | {"fates": dict.fromkeys(FATES, 0) | vehicles.fates}
+
+
+def _stations(load: StationLoad) -> dict[str, Sequence[Row]]:
+    def row(action: OcppAction) -> Row:
+        return asdict(action) | {"reasons": "; ".join(f"{name}: {number}" for name, number in action.reasons.items())}
+
+    series = asdict(load.timeline)
+    bucket_s = series.pop("bucket_s")
+    return {
+        "ocpp_actions": [row(each) for each in load.actions],
+        "ocpp_commands": [
+            _flat(row(each), drop=("refused", "p50_ms", "p90_ms", "p99_ms", "max_ms")) for each in load.commands
+        ],
+        "ocpp_timeline": [
+            {"from_s": round(at * bucket_s, 3), **dict(zip(series, values, strict=True))}
+            for at, values in enumerate(zip(*series.values(), strict=True))
+        ],
+        "transactions": [asdict(each) for each in load.transactions],
+    }
 
 
 def _promises(report: Report) -> list[Row]:

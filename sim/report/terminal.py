@@ -15,6 +15,7 @@ from rich.text import Text
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
+from sim.report import _stations
 from sim.report.answers import outage_words, shortage
 from sim.report.captions import first_faults
 from sim.report.model import Report
@@ -52,8 +53,10 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None) 
     console = console or Console()
     generator = ["", "Load generator", report.generator.verdict, _lateness(report)]
     promises = [_promises(report.promises, [generator])] if report.run.has_nodes else []
-    sections = [*promises, *_limits(report), _requests(report), *_contended(report)]
+    requests = [_requests(report)] if report.operations or report.stations is None else []
+    sections = [*promises, *_limits(report), *requests, *_contended(report), *_ocpp(report)]
     warnings, answers = [f"WARNING: {text}" for text in report.warnings], [*_answers(report), *_assumptions(report)]
+    answers += [] if report.stations is None else [" ".join(_stations.sentences(report.stations))]
     if console.is_terminal:
         console.print(_banner(report))
         for warning in warnings:
@@ -145,6 +148,8 @@ def _last_lines(report: Report, run_dir: Path) -> Iterator[tuple[str, str]]:
         yield "Faults", first_faults(report)
     if run.planted is not None:
         yield "Planted", f"the bug {run.planted}, in the nodes' code"
+    if run.mode == "ocpp" and report.stations is not None and report.stations.transactions:
+        yield "Energy", str(RunFolder(run_dir).tables / "transactions.csv")
     yield "Report", str(RunFolder(run_dir).report_html)
     yield "Again", run.command
     if run.trace_hash is not None:
@@ -194,6 +199,19 @@ def _requests(report: Report) -> _Section:
         return _Section("Requests", names, rows)
     latency = "ms of virtual time" if report.run.is_virtual else "ms from the intended time"
     return _Section(f"Requests (latency in {latency})", [*names, "p50", "p99", "max"], rows)
+
+
+def _ocpp(report: Report) -> list[_Section]:
+    rows = [
+        [
+            each.action,
+            *map(whole, (each.calls, each.refused, each.errors)),
+            *map(milliseconds, (each.p50_ms, each.p99_ms, each.max_ms)),
+        ]
+        for each in (() if report.stations is None else report.stations.actions)
+    ]
+    title = f"Calls of stations (latency in ms{' of virtual time' if report.run.is_virtual else ''})"
+    return [_Section(title, ["Action", "Calls", "Refused", "Errors", "p50", "p99", "max"], rows)] if rows else []
 
 
 def _contended(report: Report) -> list[_Section]:

@@ -30,6 +30,8 @@ class Progress:
     unknown: int = 0
     recent: Recent | None = None
     """None in virtual time."""
+    stations: str = ""
+    """The state of charging stations in words, in a run in real time."""
 
 
 OnProgress = Callable[[Progress], None]

@@ -5,6 +5,7 @@
 ``history.jsonl``     requests, answers and faults (``sim.history``)
 ``received.tsv.gz``   what clients received, in a virtual run
 ``stations.json``     what the charging stations measured, if there are any
+``ocpp.jsonl``        their connections and calls
 ``report.json``       figures and verdicts
 ``report.html``       the report as one HTML file
 ``tables/*.csv``      the report's tables in full
@@ -78,6 +79,11 @@ class RunFolder:
     def stations(self) -> Path:
         """What the charging stations measured."""
         return self.path / "stations.json"
+
+    @property
+    def ocpp(self) -> Path:
+        """The connections and calls of the charging stations."""
+        return self.path / "ocpp.jsonl"
 
     @property
     def received(self) -> Path:

@@ -183,6 +183,7 @@ class VirtualRun:
             await world.stop()
             if self._fleet.city.stations:
                 self._folder.stations.write_bytes(orjson.dumps(world.stations.record(), option=orjson.OPT_INDENT_2))
+                self._folder.ocpp.write_bytes(world.stations.calls.getvalue())
             history.flush()  # the trace hash covers all lines
             return self._result(world, client, record)
         except BaseException:
@@ -230,6 +231,8 @@ class VirtualRun:
         healing = environment.process(self._heal(world, record, faults))
         # End: vehicles that have not finished unplug and leave.
         yield fleet | end
+        if (left_s := self._scenario.stations_until_s - environment.now) > 0:
+            yield self._limits.or_aborted(environment.timeout(left_s))
         client.closing.succeed()
         yield fleet | environment.timeout(_UNPLUG_S)
         yield healing

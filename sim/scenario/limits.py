@@ -52,7 +52,26 @@ DISTRIBUTIONS: dict[str, str] = {
 OF_REQUESTS = frozenset({"latency_ms", "sent_latency_ms", "queue_ms", "service_ms"})
 """Distributions with a value per request. They can be restricted to a kind and an outcome:
 ``reserve.accepted.latency_ms``."""
-_OF_NODES = OF_REQUESTS | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms", "recovery_s"}
+OF_STATIONS: dict[str, str] = {
+    "ocpp.latency_ms": "from when a station sent a call to its response or timeout",
+    "ocpp.calls": "calls and handshakes of stations",
+    "ocpp.refused": "of these, answered without accepting the station or the card",
+    "ocpp.errors": "of these, those with a CALLERROR, an invalid response, or none",
+    "ocpp.accepted_stations": "stations that were accepted",
+    "ocpp.lost_connections": "connections that the central system or the network ended",
+    "ocpp.recovery_s": "longest time from a storm's end until all its stations were back",
+}
+"""Figures of charging stations. The first four can be restricted to an action: ``ocpp.Authorize.errors``."""
+_BY_ACTION = tuple(OF_STATIONS)[:4]
+ACTIONS = (
+    "Connect", "BootNotification", "Heartbeat", "StatusNotification", "Authorize", "StartTransaction", "MeterValues",
+    "StopTransaction", "TransactionEvent",
+)  # fmt: skip
+_OF_NODES = (
+    OF_REQUESTS
+    | set(OF_STATIONS)
+    | {"unavailable", "unknown", "timed_out", "retried", "goodput", "staleness_ms", "recovery_s"}
+)
 SCALARS: dict[str, str] = {
     "jain_fairness": "Jain's index of the shares of each class's vehicles that got a charger; 1: all classes alike",
     "gini": "Gini coefficient of the demand for points: 0: all alike, 1: one point had all",
@@ -91,13 +110,14 @@ def figure_names() -> Iterator[str]:
     yield from COUNTS
     yield from DISTRIBUTIONS
     yield from SCALARS
+    yield from OF_STATIONS
 
 
 Operator = Literal["+", "-", "*", "/"]
 Relation = Literal["<", "<=", ">", ">="]
 _RELATIONS = ("<", "<=", ">", ">=")
 _TOKEN = re.compile(
-    r"\s*(?:(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\s*%?)|([a-z][a-z0-9_]*(?:\.[a-z0-9_]+)*)|(<=|>=|[<>()+*/-]))"
+    r"\s*(?:(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\s*%?)|([a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*)|(<=|>=|[<>()+*/-]))"
 )
 _DEPTH_MAX = 20
 """Of nested brackets: bounds the parser's recursion."""
@@ -278,6 +298,8 @@ class _Parser:
 
     def _parse_name(self, function: str | None) -> Figure:
         words = self._next.split(".")
+        if words[0] == "ocpp":
+            return self._parse_ocpp(words, function)
         kind = words.pop(0) if len(words) > 1 and words[0] in KINDS else None
         outcome = words.pop(0) if len(words) > 1 and words[0] in OUTCOMES else None
         name = ".".join(words)
@@ -286,6 +308,22 @@ class _Parser:
         self._check(name, kind, outcome, function)
         self._take()
         return Figure(name, kind, outcome, function)
+
+    def _parse_ocpp(self, words: list[str], function: str | None) -> Figure:
+        action = words.pop(1) if len(words) > 2 else None
+        name = ".".join(words)
+        if name not in OF_STATIONS:
+            raise self._wrong(f"there is no figure {name!r}; there are {', '.join(OF_STATIONS)}")
+        if action is not None and action not in ACTIONS:
+            raise self._wrong(f"there is no action {action!r}; there are {', '.join(ACTIONS)}")
+        if action is not None and name not in _BY_ACTION:
+            raise self._wrong(f"{name} exists for the whole run only, not by action")
+        if name == "ocpp.latency_ms" and function is None:
+            raise self._wrong(f"{name} is a distribution; expected a function of it, such as p99({self._next})")
+        if name != "ocpp.latency_ms" and function is not None:
+            raise self._wrong(f"{name} is a single value: it has no {function}")
+        self._take()
+        return Figure(name, action, None, function)
 
     def _check(self, name: str, kind: str | None, outcome: str | None, function: str | None) -> None:
         """Check that the figure exists and has the given kind, outcome and function."""

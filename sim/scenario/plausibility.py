@@ -40,6 +40,8 @@ def _powers(scenario: Scenario) -> Iterator[Finding]:
 
 def _durations(scenario: Scenario) -> Iterator[Finding]:
     time, fleet = scenario.time, scenario.fleet
+    if scenario.network.stations.per_node and not fleet.mean_vehicles(time.duration_s) and not scenario.visited_sites:
+        return  # a load test of stations may be short
     if time.duration_s < _SHORT_S:
         yield ("time", "duration_s"), f"vehicles arrive for {count(time.duration_s, 'second')} only; an hour is 3600"
     if 0 < time.drain_s < _SHORT_S:

@@ -376,7 +376,7 @@ class Fleet(ScenarioModel):
 
     vehicles: Annotated[int, Field(ge=1, le=VEHICLES_MAX)] | None = 100
     """Number of vehicles that arrive in ``time.duration_s``, besides those that come to a site in particular. Default
-    with such sites: none."""
+    with such sites: none. ``null`` with ``network.stations``: only stations."""
     rate_per_h: Annotated[float, Field(gt=0, le=1_000_000, allow_inf_nan=False)] | None = None
     """Mean arrivals per hour of ``time.duration_s``, as a Poisson process. If given, ``vehicles`` is ignored."""
     arrivals: list[RateStep] | ByTime = [RateStep(from_s=0, weight=1)]
@@ -482,6 +482,13 @@ class Scenario(ScenarioModel):
         return [(step.from_s, step.weight) for step in arrivals]
 
     @property
+    def stations_until_s(self) -> float:
+        """Until when the stations' drivers come at least. Without a ramp or a storm they leave with the last vehicle."""
+        stations = self.network.stations
+        are_load = stations.ramp_s or stations.storms or not self.fleet.mean_vehicles(self.time.duration_s)
+        return self.time.duration_s if stations.per_node and are_load else 0.0
+
+    @property
     def has_steady_arrivals(self) -> bool:
         """Whether vehicles arrive at a constant mean rate."""
         time = self.time
@@ -501,7 +508,7 @@ class Scenario(ScenarioModel):
             raise ValueError("fleet.arrivals: expected a weight above 0 before time.duration_s")
         if mean > VEHICLES_MAX:
             raise ValueError(f"fleet.rate_per_h: expected at most {VEHICLES_MAX} vehicles in time.duration_s")
-        if not mean and not visited:
+        if not mean and not visited and not self.network.stations.per_node:
             raise ValueError("fleet.vehicles: expected a whole number, found nothing (null)")
         if visited and fleet.replay is not None:
             raise ValueError("fleet.replay: expected sites without vehicles_per_day and vehicles_per_h")
@@ -546,6 +553,13 @@ class Scenario(ScenarioModel):
                 known = [*ids, *(NOT_NODES if may_be_other else ())]
                 what = "host" if may_be_other else "node"
                 raise ValueError(f"{path}: there is no {what} {host}; there are {', '.join(known)}")
+        for number, storm in enumerate(self.network.stations.storms):
+            if storm.at_s + storm.for_s >= self.time.duration_s:
+                raise ValueError(f"network.stations.storms[{number}].at_s: expected it to end before time.duration_s")
+        if self.network.stations.ramp_s > self.time.duration_s:
+            raise ValueError("network.stations.ramp_s: expected at most time.duration_s")
+        if self.network.stations.per_node * self.network.stations.connectors > 2 * POINTS_MAX:
+            raise ValueError(f"network.stations.per_node: expected at most {2 * POINTS_MAX} connectors")
         if self.network.strategy == "none" and self._may_end_nodes():
             raise ValueError("network.strategy: none plays without faults: a node could not be started again")
         return self

@@ -5,21 +5,43 @@ from typing import Annotated
 from pydantic import Field
 
 from sim.scenario.distribution import Distribution, DurationS, WattHours
-from sim.scenario.quantities import PerHour, ScenarioModel, Share
+from sim.scenario.quantities import PerHour, ScenarioModel, Seconds, Share
 from sim.scenario.quirks import Quirk
 
 
-class Stations(ScenarioModel):
-    """Charging stations with drivers of their own, in virtual runs. Each connector is a further point of the node."""
+class Storm(ScenarioModel):
+    """A storm of reconnections: many stations lose their connection at one moment, and come back at another."""
 
-    per_node: Annotated[int, Field(ge=0, le=1_000)] = 0
-    """Stations of each node."""
+    at_s: Seconds
+    """When they lose it, in seconds of civil time after the scenario's start."""
+    for_s: Seconds = 0
+    """How long they stay away. They go on charging, and send what they have stored when they are back."""
+    share: Share = 1
+    """Share of the stations that it hits."""
+    restart: bool = False
+    """Whether they lose their power instead of their network: transactions end, and each sends ``BootNotification`` again."""
+
+
+class Stations(ScenarioModel):
+    """Charging stations with drivers of their own (docs/station_load.md). Each connector is a further point of the node."""
+
+    per_node: Annotated[int, Field(ge=0, le=20_000)] = 0
+    """Stations of each node. Another central system (``--target ws://…``) gets those of all nodes."""
+    ramp_s: Seconds = 0
+    """Stations connect one after the other during this time. At the end their drivers leave in the same way, within
+    ``time.drain_s``."""
+    storms: Annotated[list[Storm], Field(max_length=100)] = []
+    """Storms of reconnections."""
+    delivery_s: Annotated[float, Field(gt=0, le=3_600)] = 120
+    """Wall-clock seconds that stations have at the end of a run in real time, to deliver what they have stored."""
+    cards_only: bool = False
+    """Whether all drivers use a card, and none reserves or starts by app. Always so at another central system."""
     connectors: Annotated[int, Field(ge=1, le=16)] = 2
     """Connectors of a station."""
     ocpp201_share: Share = 0.5
     """Share of stations that speak OCPP 2.0.1; the others speak 1.6."""
     pause_s: DurationS = Distribution(exponential=1_200)
-    """Time between two drivers at a connector."""
+    """Time between two drivers at a connector; at least 240 s, unless ``cards_only``."""
     energy_wh: WattHours = Distribution(triangular=(1_000, 6_000, 25_000))
     """Energy that a driver wants."""
     reserve_share: Share = 0.25

@@ -1,0 +1,316 @@
+"""Figures about the charging stations of a run, from ``ocpp.jsonl`` and ``stations.json``."""
+
+from array import array
+from collections import Counter, defaultdict, deque
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from math import ceil
+from pathlib import Path
+
+import orjson
+
+from sim.errors import MeasureError
+from sim.history import Json
+from sim.scenario.limits import FUNCTIONS, Figure
+from sim.statistics.samples import percentile
+
+OCPP = "ocpp"
+"""Mode of runs against another central system: there are only stations, and no nodes."""
+CONNECT = "Connect"
+"""In place of an action: the WebSocket's handshake."""
+_BUCKETS = 120
+
+
+@dataclass(frozen=True, slots=True)
+class OcppAction:
+    """The stations' calls of one action, or the central system's commands."""
+
+    action: str
+    calls: int
+    refused: int
+    """Answered, but the station or the card was not accepted."""
+    errors: int
+    """CALLERROR, invalid or no response. Calls that the station itself cut off, as in a storm, aren't errors."""
+    reasons: dict[str, int]
+    """Of refusals and errors, most frequent first."""
+    p50_ms: float | None = None
+    """From sending to the response or the timeout. None for commands."""
+    p90_ms: float | None = None
+    p99_ms: float | None = None
+    max_ms: float | None = None
+
+
+@dataclass(slots=True)
+class OcppStorm:
+    """A storm of reconnections, in the history's time."""
+
+    from_s: float
+    to_s: float | None
+    stations: int
+    """Those that it hit and that had been accepted."""
+    back: int = 0
+    recovery_s: float | None = None
+    """From its end until all of them were connected and accepted again, with the stations' own pause. None: never."""
+
+
+@dataclass(frozen=True, slots=True)
+class OcppTimeline:
+    """Connections and calls over the history's time; a value for each bucket."""
+
+    bucket_s: float
+    connected: list[int]
+    """At the bucket's end."""
+    accepted: list[int]
+    """Of these, stations whose last ``BootNotification`` was accepted."""
+    calls: list[int]
+    """Ended in the bucket, with handshakes."""
+    errors: list[int]
+    p99_ms: list[float | None]
+
+
+@dataclass(frozen=True, slots=True)
+class OcppTransaction:
+    """A transaction as the station's meter counted it."""
+
+    station: str
+    protocol: str
+    connector: int | None
+    transaction: str | None
+    """Its id at the central system. None: OCPP 1.6, and the response to the start never came."""
+    started: str
+    ended: str | None
+    """RFC 3339, as in the station's messages."""
+    meter_start_wh: int
+    meter_stop_wh: int | None
+    energy_wh: int | None
+    reason: str | None
+    confirmed: bool
+    """Whether the central system answered the message about its end without an error."""
+
+
+@dataclass(frozen=True, slots=True)
+class StationLoad:
+    """What the charging stations saw of their central system."""
+
+    stations: int
+    accepted: int
+    """Stations that were accepted at some time."""
+    connected_max: int
+    lost: int
+    """Connections that the central system or the network ended."""
+    undelivered: int
+    """Messages about transactions that stations still had at the end."""
+    actions: list[OcppAction]
+    commands: list[OcppAction]
+    storms: list[OcppStorm]
+    timeline: OcppTimeline
+    transactions: list[OcppTransaction]
+
+    @property
+    def calls(self) -> int:
+        """Calls of all actions, with handshakes."""
+        return sum(each.calls for each in self.actions)
+
+    @property
+    def errors(self) -> int:
+        """Failed calls and handshakes."""
+        return sum(each.errors for each in self.actions)
+
+    @property
+    def energy_wh(self) -> int:
+        """Energy of all transactions that have ended."""
+        return sum(each.energy_wh or 0 for each in self.transactions)
+
+
+@dataclass(frozen=True, slots=True)
+class OcppMeasures:
+    """The figures for the report, and all latencies for limits."""
+
+    load: StationLoad
+    latencies_ms: dict[str, "array[float]"]
+
+    def value(self, figure: Figure) -> float | None:
+        """Return a figure of ``sim.scenario.limits.OF_STATIONS``; its ``kind`` is an action. None: no data."""
+        load, name = self.load, figure.name.removeprefix("ocpp.")
+        chosen = [each for each in load.actions if figure.kind in (None, each.action)]
+        if name == "accepted_stations":
+            return load.accepted
+        if name == "lost_connections":
+            return load.lost
+        if name == "recovery_s":
+            times = [storm.recovery_s for storm in load.storms if storm.recovery_s is not None]
+            return max(times) if times and len(times) == len(load.storms) else None
+        if figure.function is None:
+            return sum(getattr(each, name) for each in chosen) if chosen else None
+        ordered = sorted(ms for each in chosen for ms in self.latencies_ms[each.action])
+        if not ordered:
+            return None
+        share = FUNCTIONS[figure.function]
+        return sum(ordered) / len(ordered) if share is None else percentile(ordered, share)
+
+
+@dataclass(slots=True)
+class _Tally:
+    outcomes: Counter[str] = field(default_factory=Counter)
+    reasons: Counter[str] = field(default_factory=Counter)
+    times_ms: "array[float]" = field(default_factory=lambda: array("d"))
+
+    def add(self, line: Json) -> None:
+        self.outcomes[line["outcome"]] += 1
+        if line["reason"]:
+            self.reasons[line["reason"]] += 1
+
+    def figures(self, action: str) -> OcppAction:
+        ordered, outcomes = sorted(self.times_ms), self.outcomes
+        times = [percentile(ordered, share) for share in (0.5, 0.9, 0.99, 1)] if ordered else []
+        reasons = dict(self.reasons.most_common())
+        return OcppAction(action, outcomes.total(), outcomes["refused"], outcomes["error"], reasons, *times)
+
+
+class _Reader:
+    """Processes the lines of ``ocpp.jsonl`` in order."""
+
+    def __init__(self, duration_s: float) -> None:
+        self.bucket_s = max(duration_s, 0.001) / _BUCKETS
+        self.calls: defaultdict[str, _Tally] = defaultdict(_Tally)
+        self.commands: defaultdict[str, _Tally] = defaultdict(_Tally)
+        self.buckets = [_Tally() for _ in range(_BUCKETS)]
+        self.levels: list[tuple[int, int]] = []
+        """Connected and accepted stations at the end of each bucket that is over."""
+        self.connected: set[str] = set()
+        self.registered: set[str] = set()
+        self.ever_accepted: set[str] = set()
+        self.connected_max = 0
+        self.lost = 0
+        self.storms: dict[int, OcppStorm] = {}
+        self._away: dict[int, set[str]] = {}
+        """By storm: its stations that aren't back yet."""
+
+    def end_buckets(self, count: int) -> None:
+        while len(self.levels) < count:
+            self.levels.append((len(self.connected), len(self.connected & self.registered)))
+
+    def take(self, line: Json) -> None:
+        bucket = min(_BUCKETS - 1, max(0, ceil(line["at_s"] / self.bucket_s) - 1))
+        self.end_buckets(bucket)
+        station, outcome = line["station"], line["outcome"]
+        match line["kind"]:
+            case "call":
+                self._take_call(line, self.buckets[bucket])
+            case "command":
+                self.commands[line["action"]].add(line)
+            case "storm":
+                self._take_storm(line)
+            case "connection":
+                (self.connected.add if outcome == "opened" else self.connected.discard)(station)
+                self.connected_max = max(self.connected_max, len(self.connected))
+                self.lost += outcome == "lost"
+        if self._away and station in self.connected and station in self.registered:
+            self._take_return(station, line["at_s"])
+
+    def _take_call(self, line: Json, bucket: _Tally) -> None:
+        outcome = line["outcome"]
+        for tally in (self.calls[line["action"]], bucket):
+            tally.add(line)
+            if _has_latency(line):
+                tally.times_ms.append(line["ms"])
+        if line["action"] == "BootNotification":
+            (self.registered.add if outcome == "accepted" else self.registered.discard)(line["station"])
+            if outcome == "accepted":
+                self.ever_accepted.add(line["station"])
+
+    def _take_storm(self, line: Json) -> None:
+        number = line["number"]
+        if line["outcome"] == "ended":
+            self.storms[number].to_s = line["at_s"]
+            return
+        away = self._away[number] = self.registered.intersection(line["stations"])
+        self.storms[number] = OcppStorm(line["at_s"], None, len(away))
+        self.connected.difference_update(line["stations"])
+        if line["restart"]:
+            self.registered -= away
+
+    def _take_return(self, station: str, at_s: float) -> None:
+        for number, away in self._away.items():
+            storm = self.storms[number]
+            if storm.to_s is not None and station in away:
+                away.remove(station)
+                storm.back += 1
+                storm.recovery_s = None if away else round(at_s - storm.to_s, 3)
+
+    def timeline(self) -> OcppTimeline:
+        self.end_buckets(_BUCKETS)
+        return OcppTimeline(
+            self.bucket_s,
+            [connected for connected, _ in self.levels],
+            [accepted for _, accepted in self.levels],
+            [each.outcomes.total() for each in self.buckets],
+            [each.outcomes["error"] for each in self.buckets],
+            [percentile(sorted(each.times_ms), 0.99) if each.times_ms else None for each in self.buckets],
+        )
+
+
+def _has_latency(line: Json) -> bool:
+    """Whether a call was answered or waited in vain. A connection that ends or is refused says nothing about speed."""
+    if line["action"] == CONNECT:
+        return line["outcome"] == "accepted" or line["reason"] == "timeout"
+    return line["outcome"] != "interrupted" and line["reason"] != "connection lost"
+
+
+def measure_stations(log: Path, record: Path) -> OcppMeasures | None:
+    """Read both files; None: the run had no stations, or is of an older version. Raises ``MeasureError``."""
+    if not log.exists() or not record.exists():
+        return None
+    place = str(record)
+    try:
+        stations = orjson.loads(record.read_bytes())["stations"]
+        transactions = sorted(_transactions(stations), key=lambda each: each.started)
+        undelivered = sum(station["undelivered"] for station in stations)
+        place = str(log)
+        with log.open("rb") as file:
+            last = deque(file, maxlen=1)
+            reader = _Reader(orjson.loads(last[0])["at_s"] if last else 0.0)
+            file.seek(0)
+            for number, text in enumerate(file, 1):
+                place = f"{log}:{number}"
+                reader.take(orjson.loads(text))
+    except (OSError, ValueError, TypeError, KeyError) as error:
+        raise MeasureError(f"{place}: {type(error).__name__}: {error}") from error
+    load = StationLoad(
+        len(stations),
+        len(reader.ever_accepted),
+        reader.connected_max,
+        reader.lost,
+        undelivered,
+        [tally.figures(action) for action, tally in reader.calls.items()],
+        [tally.figures(action) for action, tally in reader.commands.items()],
+        list(reader.storms.values()),
+        reader.timeline(),
+        transactions,
+    )
+    return OcppMeasures(load, {action: tally.times_ms for action, tally in reader.calls.items()})
+
+
+def _transactions(stations: list[Json]) -> Iterator[OcppTransaction]:
+    for station in stations:
+        for each in station["transactions"]:
+            has_id = station["protocol"] != "ocpp1.6" or each["id"].removeprefix("-").isdecimal()
+            has_ended = each["end_ms"] is not None
+            yield OcppTransaction(
+                station["id"],
+                station["protocol"],
+                each["connector"],
+                each["id"] if has_id else None,
+                _time(each["start_ms"]),
+                _time(each["end_ms"]) if has_ended else None,
+                each["start_wh"],
+                each["end_wh"],
+                each["end_wh"] - each["start_wh"] if has_ended else None,
+                each["reason"],
+                each["is_confirmed"],
+            )
+
+
+def _time(ms: int) -> str:
+    return datetime.fromtimestamp(ms / 1000, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
