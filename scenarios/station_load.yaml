@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# 200 charging stations as load, on a node or any central system (--target ws://).
+# 200 charging stations as load on any OCPP central system.
 name: station_load
 description: >-
   Stations connect one after the other, charge with cards, and send a meter value every ten seconds. After a minute all lose
