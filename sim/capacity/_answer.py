@@ -22,6 +22,8 @@ CAUSE_WORDS = {
 }
 _NOT_THE_NODES = (Cause.GENERATOR, Cause.RATE_LIMIT, Cause.NONE)
 _MOST = 0.5
+_STARVED = 0.25
+"""Share of the time waiting for a core from which the figure says more about the machine than about the node."""
 
 
 class Answer(TypedDict):
@@ -64,7 +66,7 @@ def answer_of(steps: Sequence[Step], nodes: Sequence[str]) -> Answer:
         what = "a node's CPU" if cause is Cause.NODE_CPU and len(nodes) > 1 else CAUSE_WORDS[cause]
         beyond = f"{'' if held is None else 'beyond that '}{what} is the limit"
         where = "" if telling is failed else f"{_at(telling)}, "
-        explanation = f"{sentence(f'{_at(failed)}, {listed(failed.failed)}')} {_sentence(where, telling)} {audited}"
+        explanation = f"{audited} {sentence(f'{_at(failed)}, {listed(failed.failed)}')} {_sentence(where, telling)}"
     is_lower_bound = cause in _NOT_THE_NODES
     if held is None:
         assert failed is not None
@@ -98,7 +100,7 @@ def broken_answer(step: Step, report: Report, run: RunFolder) -> Answer:
 
 def step_warnings(steps: Sequence[Step], plan: CapacityPlan) -> Iterator[str]:
     """Yield why the load at the capacity may not be the one that the user means."""
-    held, _ = bracket(steps)
+    held, failed = bracket(steps)
     if held is None:
         return
     if held.unfinished_share > _MOST:
@@ -106,10 +108,16 @@ def step_warnings(steps: Sequence[Step], plan: CapacityPlan) -> Iterator[str]:
             f"{percent(held.unfinished_share, 2)} of the visits outlast a step, which plays in real time, so the load has few "
             "of their later requests; raise --step-s, or shorten the visits as the scenario short_visits does"
         )
-    if held.refused_share > _MOST:
+    requests = sum(held.requests.values())
+    if (refused := held.refused_share * requests / max(1, requests - held.requests.get("read", 0))) > _MOST:
         yield (
-            f"{percent(held.refused_share, 2)} of the requests at the capacity were refused, such as for points that are taken; "
+            f"{percent(refused, 2)} of the writes at the capacity were refused, as when points are taken; "
             "refusals are correct answers and count as goodput, but with more points the figure may differ"
+        )
+    if failed is not None and (waiting := failed.busy.node_waiting or 0.0) >= _STARVED:
+        yield (
+            f"{failed.busy.node_id} waited for a core {percent(waiting, 2)} of the time, because other processes share its "
+            "machine; with a core of its own it takes more"
         )
     if missing := [limit.limit for limit in held.limits if limit.verdict == NO_DATA]:
         yield f"not tested, because the step at the capacity has no such requests: {listed(missing)}"

@@ -14,8 +14,6 @@ SATURATED = 0.85
 """Busy share from which a process counts as the limit: requests come in bursts, so queues grow before 100 %."""
 _LOADED = 0.5
 """Busy share from which time that no other part explains is taken for waiting in the node's event loop."""
-_CONTENDED = 0.15
-"""Share of the time waiting for a core from which the machine is named."""
 _SLOWEST_SHARE = 0.05
 """The requests whose time is examined: the tail, which limits are about."""
 _MOST = 0.5
@@ -78,10 +76,7 @@ def _by_slowest(busy: Busy, recording: Recording, rows: Sequence[int], *, is_onl
 
 def _node_cpu(busy: Busy) -> Finding:
     assert busy.node is not None
-    words = f"{busy.node_id} was busy {percent(busy.node, 2)} of the time"
-    if busy.node_waiting is not None and busy.node_waiting >= _CONTENDED:
-        words += f", {percent(busy.node_waiting, 2)} waiting for a core that other processes used"
-    return Cause.NODE_CPU, words
+    return Cause.NODE_CPU, f"{busy.node_id} was busy {percent(busy.node, 2)} of the time"
 
 
 def _generator_cpu(busy: Busy) -> Finding:

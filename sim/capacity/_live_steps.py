@@ -25,7 +25,7 @@ from sim.runs.remote_run import RemoteRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_local, check_nodes, check_remote, warnings_in_mode
-from sim.scenario.schema import Scenario
+from sim.scenario.schema import Network, Scenario
 from sim.worlds.remote import RemoteWorld
 
 _SCRAPE_TIMEOUT_S = 5.0
@@ -54,7 +54,9 @@ class LivePlayer:
             return
         check_remote(lowest)
         run_loop(self._survey())
-        check_nodes(load_scenario(plan.scenario, self._changes(LOWEST_RATE)), self._urls)
+        fitted = load_scenario(plan.scenario, self._changes(LOWEST_RATE))
+        check_nodes(fitted, self._urls)
+        warn(warnings_in_mode(fitted.scenario, "remote"))
 
     def play(self, rate: float, folder: RunFolder, on_progress: OnProgress) -> None:
         """See ``Player.play``."""
@@ -81,6 +83,9 @@ class LivePlayer:
         if network.points_files:
             return
         self._of_targets.append(f"network.nodes={orjson.dumps(self.nodes).decode()}")
+        if not any(change.startswith("network.points_per_node=") for change in self._plan.changes):
+            # the same scenario serves every mode, so only an option is worth the warning that it has no effect
+            self._of_targets.append(f"network.points_per_node={Network().points_per_node}")
         if "area" not in network.model_fields_set:
             area = area_of([Place(point["location"]["lat"], point["location"]["lon"]) for point in points])
             self._of_targets.append(f"network.area={area.model_dump_json()}")

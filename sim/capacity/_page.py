@@ -19,6 +19,7 @@ from sim.experiments.page import page_environment, style_of_pages
 from sim.files import replace_file
 from sim.report import wording
 from sim.report.figures.canvas import Scale, element, figure_svg, line, log_bounds, log_ticks, number, round_ticks, text
+from sim.scenario.limits import Figure, parse_limit
 
 JSON_FILE, HTML_FILE = "capacity.json", "capacity.html"
 _HEIGHT, _TOP, _LEFT, _RIGHT, _FOOT = 250.0, 30.0, 52.0, 20.0, 42.0
@@ -114,7 +115,8 @@ def _draw(chart: _Chart, curves: Curves, steps: Sequence[Step], knee: Step | Non
     x = Scale(0, rates[-1], _LEFT, PANEL.width - _RIGHT)
     values = [value for of in curves.values() for step in steps if (value := of(step)) is not None]
     is_goodput = "goodput" in chart.curves
-    ticks, y = _vertical(chart, [*values, *([rates[-1]] if is_goodput else [])])
+    bounds = _p99_bounds(steps[0]) if "p99" in curves else []
+    ticks, y = _vertical(chart, [*values, *bounds, *([rates[-1]] if is_goodput else [])])
     bottom = _HEIGHT - _FOOT
     parts = [
         text(chart.unit, _LEFT - 6, 12, "axis-name", "end"),
@@ -129,6 +131,9 @@ def _draw(chart: _Chart, curves: Curves, steps: Sequence[Step], knee: Step | Non
         parts.append(text(numeral(rate), x(rate), bottom + 18, "tick", "middle"))
     if is_goodput:
         parts.append(line(x(0), y(0), x(rates[-1]), y(rates[-1]), "even"))
+    for bound in bounds:
+        parts.append(line(x.at_low, y(bound), x.at_high, y(bound), "limit"))
+        parts.append(text("limit of p99", x.at_low + 4, y(bound) - 5, "limit-name"))
     if knee is not None:
         at = x(knee.offered_per_s)
         parts += [
@@ -144,6 +149,12 @@ def _draw(chart: _Chart, curves: Curves, steps: Sequence[Step], knee: Step | Non
             tooltip = element("title", f"{figure(step.offered_per_s)} offered: {name} {figure(value)} {chart.unit}")
             parts += [marker(order, left, top), element("circle", tooltip, cx=left, cy=top, r=10.0, class_="point-at")]
     return figure_svg(PANEL, _HEIGHT, f"{chart.title} over the offered rate; the table of steps has the figures", parts)
+
+
+def _p99_bounds(step: Step) -> list[float]:
+    """Return the bounds of the limits on the p99 of all requests."""
+    p99 = Figure("latency_ms", function="p99")
+    return [each.bound for each in step.limits if each.bound and parse_limit(each.limit).left == p99]
 
 
 def _vertical(chart: _Chart, values: Sequence[float]) -> tuple[list[float], Callable[[float], float]]:

@@ -138,7 +138,7 @@ def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> Capac
             )
             break
 
-    is_broken = steps[-1].audit == FAIL
+    is_broken, run = steps[-1].audit == FAIL, RunFolder(folder / steps[-1].folder)
     answer = broken_answer(steps[-1], audit_and_report(run.path), run) if is_broken else answer_of(steps, player.nodes)
     warn([] if is_broken else step_warnings(steps, plan))
     report = CapacityReport(

@@ -49,7 +49,7 @@ def test_refusals_of_taken_points_are_goodput(tmp_path: Path) -> None:
 def test_slow_refusals_are_overload(tmp_path: Path) -> None:
     step = measured(tmp_path, outcome=Outcome.REFUSED, took_ms=300, busy=Busy(0.97, "server1", 0.3, 0.5))
     assert (step.held, step.limited_by) == (False, "node_cpu")
-    assert step.evidence == "server1 was busy 97 % of the time, 30 % waiting for a core that other processes used"
+    assert step.evidence == "server1 was busy 97 % of the time"
 
 
 def test_a_limit_on_refusals_is_not_blamed_on_the_node(tmp_path: Path) -> None:

@@ -2,11 +2,13 @@
 
 from collections.abc import Callable
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
-from sim.capacity._answer import answer_of
+from sim.capacity._answer import answer_of, step_warnings
 from sim.capacity._model import Busy, Cause, Rates, Step
+from sim.capacity._plan import CapacityPlan
 from sim.capacity._search import Range, next_rate
 
 RATES = Range(start=25, highest=10_000, precision=0.1)
@@ -78,6 +80,14 @@ def test_there_is_no_capacity_if_no_rate_holds(cause: Cause, verdict: str) -> No
     answer = answer_of(search(lambda rate: step_at(rate, 0.5, cause)), ["server1"])
     assert (answer["verdict"], answer["capacity"]) == (verdict, Rates())
     assert answer["sentence"].startswith("No capacity: the limits fail even at 1 vehicle a second;")
+
+
+def test_warnings_name_refusals_and_a_crowded_machine() -> None:
+    held = replace(step_at(100, 110), refused_share=0.4, requests={"read": 50, "reserve": 50})
+    failed = replace(step_at(120, 110), busy=Busy(0.9, "server1", 0.6))
+    refused, crowded = step_warnings([held, failed], CapacityPlan(scenario=Path("short_visits")))
+    assert refused.startswith("80 % of the writes at the capacity were refused")
+    assert crowded.startswith("server1 waited for a core 60 % of the time")
 
 
 def test_one_stall_of_a_real_machine_does_not_end_the_search() -> None:
