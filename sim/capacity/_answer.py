@@ -52,10 +52,11 @@ def bracket(steps: Sequence[Step]) -> tuple[Step | None, Step | None]:
     return held, None
 
 
-def answer_of(steps: Sequence[Step], nodes: Sequence[str]) -> Answer:
-    """Return the result of a search in which all promises were kept."""
+def answer_of(steps: Sequence[Step], nodes: Sequence[str], cpu: str | None = None) -> Answer:
+    """Return the result of a search in which all promises were kept. ``cpu``: the profile of a prediction."""
     held, failed = bracket(steps)
     audited = "Every step was audited, and no promise was broken."
+    audited += "" if cpu is None else f" This is a prediction, with the CPU profile {cpu}."
     if failed is None:
         cause, beyond = Cause.NONE, "no limit failed up to the highest rate (--max-rate)"
         explanation = audited

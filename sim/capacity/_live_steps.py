@@ -38,6 +38,7 @@ class LivePlayer:
 
     def __init__(self, plan: CapacityPlan, scenario: Scenario, warn: Warn) -> None:
         self.nodes = scenario.network.node_ids
+        self.cpu: str | None = None
         self._plan = plan
         self._scenario = scenario
         self._warn = warn

@@ -105,6 +105,8 @@ class CapacityReport:
     name: str
     mode: str
     nodes: list[str]
+    cpu: str | None
+    """In virtual time: name of the profile of CPU costs that the prediction rests on."""
     step_s: float
     command: str
     started: str

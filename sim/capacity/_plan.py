@@ -84,8 +84,10 @@ class CapacityPlan:
     def changes_at(self, scenario: Scenario, rate: float, scale: float = 1.0) -> list[str]:
         """Return the overrides that make a step of the scenario. ``scale``: how fast the nodes' clocks run."""
         has_connections = self.mode == "virtual" or "connections_max" in scenario.client.model_fields_set
+        has_cpu = self.mode != "virtual" or "cpu" in scenario.virtual.model_fields_set
         return [
             *self.changes,
+            *([] if has_cpu else ["virtual.cpu=default"]),
             f"fleet.rate_per_h={rate * 3_600 / scale:f}",
             "fleet.arrivals=[{from_s: 0, weight: 1}]",
             "fleet.only=null",

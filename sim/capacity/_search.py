@@ -116,7 +116,7 @@ def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> Capac
     scenario, limits = loaded.scenario, limits_of(loaded.scenario)
     folder = RunFolder.unused(plan.out, f"{scenario.name}-capacity").path
     player = _player(plan, scenario, warn)
-    has_cpu = plan.mode != "virtual" or _has_cpu(scenario)
+    has_cpu = plan.mode != "virtual" or player.cpu is not None
     warn([*loaded.notes, *left_out(scenario), *([] if has_cpu else [_NO_CPU])])
     rates = _range(plan, len(player.nodes), has_cpu=has_cpu)
     stated = [*(limit.limit for limit in limits), BACKLOG_LIMIT]
@@ -139,7 +139,11 @@ def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> Capac
             break
 
     is_broken, run = steps[-1].audit == FAIL, RunFolder(folder / steps[-1].folder)
-    answer = broken_answer(steps[-1], audit_and_report(run.path), run) if is_broken else answer_of(steps, player.nodes)
+    answer = (
+        broken_answer(steps[-1], audit_and_report(run.path), run)
+        if is_broken
+        else answer_of(steps, player.nodes, player.cpu)
+    )
     warn([] if is_broken else step_warnings(steps, plan))
     report = CapacityReport(
         **answer,
@@ -149,6 +153,7 @@ def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> Capac
         name=scenario.name,
         mode=plan.mode,
         nodes=player.nodes,
+        cpu=player.cpu,
         step_s=plan.step_s,
         command=plan.command,
         started=started.isoformat(timespec="seconds"),
@@ -166,10 +171,6 @@ def _player(plan: CapacityPlan, scenario: Scenario, warn: Warn) -> Player:
     from sim.capacity._live_steps import LivePlayer  # with the libraries for servers
 
     return LivePlayer(plan, scenario, warn)
-
-
-def _has_cpu(scenario: Scenario) -> bool:
-    return getattr(scenario.virtual, "cpu", "none") != "none"
 
 
 def _is_hurried(plan: CapacityPlan) -> bool:

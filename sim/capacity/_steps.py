@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable
 from typing import Protocol
 
 from sim.capacity._model import Busy
-from sim.capacity._plan import CapacityPlan
+from sim.capacity._plan import LOWEST_RATE, CapacityPlan
 from sim.measure.recording import Recording
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
@@ -18,6 +18,8 @@ class Player(Protocol):
     """Plays steps. Creating one raises what is wrong with the scenario or the nodes, and sends no load."""
 
     nodes: list[str]
+    cpu: str | None
+    """Name of the profile of CPU costs in virtual time; None: there is none, or the nodes are real."""
 
     def play(self, rate: float, folder: RunFolder, on_progress: OnProgress) -> None:
         """Play a step of so many vehicles a second into a run folder."""
@@ -31,6 +33,8 @@ class VirtualPlayer:
 
     def __init__(self, plan: CapacityPlan, scenario: Scenario, warn: Warn) -> None:
         self.nodes = scenario.network.node_ids
+        profile = load_scenario(plan.scenario, plan.changes_at(scenario, LOWEST_RATE)).scenario.virtual.cpu_profile()
+        self.cpu = None if profile is None else profile.name
         self._plan = plan
         self._scenario = scenario
         self._warn = warn
@@ -46,7 +50,6 @@ class VirtualPlayer:
 
     def busy(self, recording: Recording) -> Busy:
         """See ``Player.busy``."""
-        shares = {each.name: getattr(each, "busy_share", None) for each in recording.resources}
-        known = {name: share for name, share in shares.items() if share is not None}
+        known = {each.name: each.busy_share for each in recording.resources if each.busy_share is not None}
         busiest = max(known, key=known.__getitem__, default=None)
         return Busy() if busiest is None else Busy(known[busiest], busiest)

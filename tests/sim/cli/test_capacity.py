@@ -69,7 +69,7 @@ def test_a_broken_promise_is_no_capacity(tmp_path: Path, monkeypatch: pytest.Mon
 
 def test_a_program_gets_a_lower_bound_and_what_was_left_out() -> None:
     with pytest.warns(UserWarning) as caught:  # noqa: PT030 - several, compared below
-        found = package.capacity("rush_hour", step_s=1, start_rate=5, max_rate=20)
+        found = package.capacity("rush_hour", set={"virtual.cpu": "none"}, step_s=1, start_rate=5, max_rate=20)
     assert (found.vehicles_per_s, found.limited_by, found.is_lower_bound) == (20, "none", True)
     assert list(found.steps["vehicles_per_s"]) == [5, 20]
     assert found.report().is_file()
