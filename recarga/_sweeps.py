@@ -136,7 +136,7 @@ def sweep(
     until_half_width: float | None = None,
     replications_max: int | None = None,
     seed: int | None = None,
-    mode: Literal["virtual", "model"] = "virtual",
+    mode: Literal["virtual", "local", "model"] = "virtual",
     out: str | os.PathLike[str] | None = None,
     workers: int | None = None,
     progress: bool = True,
@@ -147,7 +147,8 @@ def sweep(
     A single value applies to all runs. Without ``set``, the scenario's section ``sweep`` says what varies.
     ``replications``: runs per combination (10), with the same seeds in all of them. ``until_half_width``: adds more, up to
     ``replications_max`` (50), until half the interval is at most this share of the value.
-    ``mode``, ``out``: as in ``run``. A sweep in the same folder goes on where it stopped.
+    ``mode``, ``out``: as in ``run``; ``local`` runs node processes in real time, one run at a time.
+    A sweep in the same folder goes on where it stopped.
     ``workers``: processes (one per core).
 
     Raises ``ScenarioError``, ``Error`` and ``OSError``.
@@ -157,8 +158,8 @@ def sweep(
         sweep = recarga.sweep("supermarket.yaml", {"network.sites.0.chargers.count": [2, 4, 8]}, mode="model")
         sweep.figures[["network.sites.0.chargers.count", "served_share", "waiting_mean_s"]]
     """
-    if mode not in ("virtual", "model"):
-        raise ScenarioError(f"mode: expected virtual or model, found {mode!r}")
+    if mode not in ("virtual", "local", "model"):
+        raise ScenarioError(f"mode: expected virtual, local or model, found {mode!r}")
     given = {
         "replications": replications,
         "until_half_width": until_half_width,
@@ -179,11 +180,12 @@ def sweep(
                 changes=changes,
                 settings=settings_of(path, dict(given)),
                 engine="local",
-                workers=workers or cores(),
+                workers=workers or (1 if mode == "local" else cores()),
                 keep_reports="first",
                 out=folder,
                 command=shlex.join(["recarga", "sweep", name or str(path), *_options(changes), "--mode", mode]),
-                has_nodes=mode == "virtual",
+                has_nodes=mode != "model",
+                is_local=mode == "local",
                 scenario_name=name,
             ).play(_warn, _display(line))
             if name:

@@ -51,7 +51,10 @@ def sweep(
     ] = None,
     engine: Annotated[str, typer.Option(help="local, or dask://host:port of a running Dask scheduler.")] = "local",
     workers: Annotated[
-        int | None, typer.Option(min=1, max=1_024, help="Processes of the local engine. Default: one per core.")
+        int | None,
+        typer.Option(
+            min=1, max=1_024, help="Processes of the local engine. Default: one per core; 1 with --mode local."
+        ),
     ] = None,
     keep_reports: Annotated[
         Literal["first", "all", "none"],
@@ -60,8 +63,10 @@ def sweep(
     out: Annotated[Path | None, typer.Option(help="The sweep's folder. Default: runs/<name>-sweep-<hash>.")] = None,
     json: JsonOption = False,
     mode: Annotated[
-        Literal["virtual", "model"],
-        typer.Option(help="virtual: with the nodes' own code; model: without nodes, many times faster."),
+        Literal["virtual", "local", "model"],
+        typer.Option(
+            help="virtual: with the nodes' own code; local: on node processes, in real time; model: without nodes, many times faster."
+        ),
     ] = "virtual",
 ) -> None:
     """Run a scenario in virtual time with all combinations of settings and several seeds; report confidence intervals.
@@ -90,9 +95,10 @@ def sweep(
                 changes=change or [],
                 settings=settings_of(scenario, given),
                 engine=engine,
-                workers=workers or cores(),
+                workers=workers or (1 if mode == "local" else cores()),
                 keep_reports=keep_reports,
-                has_nodes=mode == "virtual",
+                has_nodes=mode != "model",
+                is_local=mode == "local",
                 out=out,
                 command=shlex.join(["recarga", *sys.argv[1:]]),
                 json=json,

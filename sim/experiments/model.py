@@ -116,7 +116,7 @@ class SweepReport:
     """CPU time of all replications, including reused ones."""
     cells: list[CellRow]
     mode: str = VIRTUAL
-    """``virtual``, or ``model``: without nodes."""
+    """``virtual``, ``local``, or ``model``: without nodes."""
     answer: str = ""
     """From which value on the limits hold, where one numeric setting varies; else empty."""
     warnings: list[str] = field(default_factory=list)

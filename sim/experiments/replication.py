@@ -41,6 +41,8 @@ class Task:
     """Whether to keep its report in any case. With nodes, that of a failed replication is always kept."""
     has_nodes: bool = True
     """False: a run without nodes (``sim.runs.model_run``)."""
+    is_local: bool = False
+    """True: a run on node processes of the worker's machine, in wall-clock time."""
 
     def to_line(self) -> bytes:
         """Return the task as a line of JSON."""
@@ -53,14 +55,25 @@ class Task:
         return cls(**members)
 
 
-def task_of(cell: Cell, seed: int, warm_up: WarmUp, command: str, *, with_report: bool, has_nodes: bool = True) -> Task:
+def task_of(
+    cell: Cell,
+    seed: int,
+    warm_up: WarmUp,
+    command: str,
+    *,
+    with_report: bool,
+    has_nodes: bool = True,
+    is_local: bool = False,
+) -> Task:
     """Return the task of a cell's replication. Raises ``OSError`` if a file of the scenario cannot be read."""
     loaded = cell.with_seed(seed)
     what = [RESULT_SCHEMA, VERSION, loaded.hash, warm_up, *_file_hashes(loaded.scenario)]
     if not has_nodes:
         what.append(MODEL)
+    if is_local:
+        what.append("local")
     key = sha256(orjson.dumps(what)).hexdigest()[:16]
-    return Task(key, cell.number, seed, dict(loaded.resolved), warm_up, command, with_report, has_nodes)
+    return Task(key, cell.number, seed, dict(loaded.resolved), warm_up, command, with_report, has_nodes, is_local)
 
 
 def _file_hashes(scenario: Scenario) -> list[str]:

@@ -54,6 +54,7 @@ class SweepOptions:
     command_of: Callable[[CellState, int], str]
     """Returns the command that repeats a cell's replication with that seed alone."""
     has_nodes: bool = True
+    is_local: bool = False
 
 
 def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) -> SweepReport:
@@ -86,13 +87,13 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         cpu_s=round(sum(result.cpu_s for result in results), 1),
         cells=rows,
         answer=limits_answer(axes, rows),
-        mode=VIRTUAL if options.has_nodes else MODEL,
+        mode="local" if options.is_local else VIRTUAL if options.has_nodes else MODEL,
         warnings=[
             *_notes(schedule, is_warning=True),
             *_without_revenue(results),
             *_later_energy(results, _LATER_ENERGY_MAX, 1),
             *_undecided(rows),
-            *(_untested(schedule) if options.has_nodes else ()),
+            *(_untested(schedule) if options.has_nodes and not options.is_local else ()),
         ],
         assumptions=[
             *_warm_up(results),

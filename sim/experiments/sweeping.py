@@ -25,7 +25,7 @@ from sim.experiments.schedule import CellState, Schedule, StoppingRule
 from sim.experiments.summary import SweepOptions, summarise
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import load_sweep
-from sim.scenario.modes import warnings_without_nodes, without_effect
+from sim.scenario.modes import check_local, warnings_in_mode, warnings_without_nodes, without_effect
 from sim.scenario.overridden import overriding
 from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
@@ -65,6 +65,8 @@ class SweepPlan:
     has_nodes: bool = True
     scenario_name: str = ""
     """The scenario in the commands that repeat a run; default: its path."""
+    is_local: bool = False
+    """Whether replications run on node processes, in wall-clock time."""
 
     def play(self, warn: Warn, display: Display) -> PlayedSweep:
         """Play the missing replications and write the report. Raises ``BadSweep`` and ``DocumentError`` before the
@@ -77,6 +79,7 @@ class SweepPlan:
         no_effect += self._check_effect_in_scenario(varied, cells)
         city = Fleet(cells[0].loaded.scenario).city  # reads the files that the scenario names
         ignored = [] if self.has_nodes else self._warnings_without_nodes(cells[0].loaded.scenario)
+        ignored += self._check_local(cells) if self.is_local else []
         warn([*no_effect, *repeated(self.changes), *cells[0].loaded.warnings(), *city.warnings, *ignored])
         chosen = self.settings.warm_up
         warm_up = _usual_warm_up(cells) if chosen is None else chosen
@@ -101,6 +104,19 @@ class SweepPlan:
         write_sweep(report, folder)
         return PlayedSweep(report, folder, schedule.reused)
 
+    @property
+    def _other_mode(self) -> list[str]:
+        """The mode, unless it is the default."""
+        return ["local"] if self.is_local else [] if self.has_nodes else ["model"]
+
+    def _check_local(self, cells: Sequence[Cell]) -> list[str]:
+        """Raise ``DocumentError`` if a cell can't run on real processes; return the warnings about such runs."""
+        for cell in cells:
+            check_local(cell.loaded)
+        shared = f"{self.workers} runs at a time share this machine, and slow each other down; --workers 1 avoids that"
+        is_shared = self.engine == "local" and self.workers > 1
+        return [*warnings_in_mode(cells[0].loaded.scenario, "local"), *([shared] if is_shared else [])]
+
     def _warnings_without_nodes(self, scenario: Scenario) -> list[str]:
         """Return warnings about what the scenario and the options ask for, and only nodes can give."""
         lacking = ", ".join(name for name in self.settings.measures if name in OF_NODES)
@@ -109,10 +125,11 @@ class SweepPlan:
 
     def _check_effect_in_mode(self, varied: Sequence[str]) -> Iterator[str]:
         """Raise ``BadSweep`` if a setting that varies has no effect without nodes; in virtual time, yield a warning."""
-        for path in without_effect(varied, has_nodes=self.has_nodes):
+        for path in without_effect(varied, has_nodes=self.has_nodes, is_local=self.is_local):
             where = "in virtual time" if self.has_nodes else "without nodes (--mode model)"
+            where = "in local runs" if self.is_local else where
             message = f"{path}: has no effect {where}, so all its values give the same figures"
-            if not self.has_nodes:
+            if not self.has_nodes or self.is_local:
                 raise BadSweep(message)
             yield message
 
@@ -136,7 +153,7 @@ class SweepPlan:
             cell.loaded.hash,
             [[axis.path, axis.values] for axis in axes],
             warm_up,
-            *([] if self.has_nodes else ["model"]),
+            *self._other_mode,
         ]
         return f"{cell.loaded.scenario.name}-sweep-{sha256(orjson.dumps(what)).hexdigest()[:8]}"
 
@@ -148,7 +165,7 @@ class SweepPlan:
         for axis in axes:
             if len(axis.values) > 1:
                 scenario = _without_value(scenario, axis.path.split("."))
-        what = [self.has_nodes, scenario]
+        what = [self.has_nodes, scenario, *(["local"] if self.is_local else [])]
         return sha256(orjson.dumps(what, option=orjson.OPT_SORT_KEYS)).hexdigest()
 
     def _schedule(self, cells: Sequence[Cell], warm_up: WarmUp, results: Results) -> Schedule:
@@ -156,7 +173,13 @@ class SweepPlan:
             seed = cell.loaded.scenario.seed + number
             with_report = self.keep_reports == "all" or (self.keep_reports == "first" and number == 0)
             return task_of(
-                cell, seed, warm_up, self._command_of(cell, seed), with_report=with_report, has_nodes=self.has_nodes
+                cell,
+                seed,
+                warm_up,
+                self._command_of(cell, seed),
+                with_report=with_report,
+                has_nodes=self.has_nodes,
+                is_local=self.is_local,
             )
 
         def find(task: Task) -> Result | None:
@@ -180,6 +203,7 @@ class SweepPlan:
             started,
             command_of,
             self.has_nodes,
+            self.is_local,
         )
 
     def _stopping_rule(self) -> StoppingRule:
@@ -192,7 +216,7 @@ class SweepPlan:
         words = ["recarga", "run", self.scenario_name or str(self.scenario)]
         for change in cell.changes:
             words += ["--set", change]
-        words += [] if self.has_nodes else ["--mode", "model"]
+        words += ["--mode", *self._other_mode] if self._other_mode else []
         return shlex.join([*words, "--seed", str(seed)])
 
 

@@ -1,4 +1,4 @@
-"""Runs one replication in virtual time, audits and measures it.
+"""Runs one replication, audits and measures it.
 
 ``python -m sim.experiments.worker`` does this for a task on stdin, and writes the result to stdout as a line of JSON.
 Engines whose workers have threads and sockets need such a separate process, because virtual time forbids both in the
@@ -28,6 +28,7 @@ from sim.measure.recording import SharedReading
 from sim.report.build import report_of
 from sim.report.html import render
 from sim.report.run_files import read_run_files
+from sim.runs._event_loop import run_loop
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, scenario_from_data
@@ -49,13 +50,21 @@ def play(task: Task) -> Result:
 def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: float) -> Result:
     trace_hash = None
     try:
-        if task.has_nodes:
+        if task.is_local:
+            from sim.runs.local_run import LocalRun
+
+            run_loop(LocalRun(loaded, folder, task.command, lambda _: None).play())
+        elif task.has_nodes:
             from sim.runs.virtual_run import VirtualRun  # takes half as long to import as everything else together
 
             trace_hash = VirtualRun(loaded, folder, task.command, lambda _: None).play().trace_hash
         else:
             ModelRun(loaded, folder, task.command, lambda _: None).play()
     except LaboratoryError as error:
+        if (
+            task.is_local
+        ):  # a process that didn't start says nothing about the setting, and must not be kept as its result
+            raise ExperimentError(str(error)) from None
         nothing = Measured(0.0, settled=True, figures={})
         words = f"{type(error).__name__}: {error}"
         return _result(task, loaded, nothing, started_s, verdict=MISTAKE, explanation=words, trace_hash=None)

@@ -71,9 +71,9 @@ _WHY_IGNORED = {
 }
 
 
-def without_effect(paths: Iterable[str], *, has_nodes: bool) -> list[str]:
-    """Return the settings, given by path, that change nothing in a virtual run, or in one without nodes."""
-    mode = "virtual" if has_nodes else "model"
+def without_effect(paths: Iterable[str], *, has_nodes: bool, is_local: bool = False) -> list[str]:
+    """Return the settings, given by path, that change nothing in a virtual or local run, or in one without nodes."""
+    mode = "local" if is_local else "virtual" if has_nodes else "model"
     return [path for path in paths if _is_ignored(re.sub(r"\.\d+\b", "[]", path), mode)]
 
 

@@ -42,7 +42,7 @@ print(sweep.headline, sweep.report())
         ({"set": {"fleet.vehicles": [-1, 3]}}, "^fleet.vehicles: expected at least 1, found -1$"),
         ({"set": {"fleet.vehicles": "3..1"}}, "expected a range that rises"),
         ({"replications": 0}, "^replications: expected at least 1, found 0$"),
-        ({"mode": "remote"}, "mode: expected virtual or model"),
+        ({"mode": "remote"}, "mode: expected virtual, local or model"),
     ],
 )
 def test_bad_settings_are_refused_before_the_first_run(arguments: dict[str, object], message: str) -> None:
