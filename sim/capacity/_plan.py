@@ -90,6 +90,7 @@ class CapacityPlan:
             *([] if has_cpu else ["virtual.cpu=default"]),
             f"fleet.rate_per_h={rate * 3_600 / scale:f}",
             "fleet.arrivals=[{from_s: 0, weight: 1}]",
+            "fleet.ramp=null",
             "fleet.only=null",
             f"time.duration_s={self.load_s * scale:f}",
             "time.drain_s=0",

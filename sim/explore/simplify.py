@@ -59,7 +59,7 @@ def vehicles_of(data: Json) -> list[int]:
     only = fleet.get("only")
     if only is not None:
         return list(only)
-    if not _has_sites(data) and fleet.get("rate_per_h") is None:
+    if not _has_sites(data) and fleet.get("rate_per_h") is None and fleet.get("ramp") is None:
         return list(range(fleet.get("vehicles", 100)))
     return list(range(Fleet(scenario_from_data(data, "scenario").scenario).numbers))
 

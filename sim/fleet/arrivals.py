@@ -30,7 +30,7 @@ def count_vehicles(fleet: Fleet, duration_s: float, randomness: Randomness) -> i
     Counts exponential steps up to the expected number, so that under the same seed a higher rate adds vehicles and
     keeps all others.
     """
-    if fleet.rate_per_h is None:
+    if not fleet.has_drawn_size:
         return fleet.vehicles or 0
     return draw_poisson(fleet.mean_vehicles(duration_s), randomness.stream("vehicles"))
 
@@ -48,7 +48,7 @@ def arrival_times(
 ) -> Iterator[Arrival]:
     """Yield the arrival of every vehicle of ``fleet.vehicles`` or ``fleet.rate_per_h``, sorted by time.
 
-    ``steps``: the rates over time (``Scenario.arrival_steps``); needed if the fleet's are by clock time.
+    ``steps``: the rates over time (``Scenario.arrival_steps``); needed if the fleet's are by clock time, or a ramp.
     """
     if steps is None:
         assert isinstance(fleet.arrivals, list), "rates by clock time need a start"

@@ -17,7 +17,7 @@ _LENGTHS_H = {"day": (6, 36), "week": (7 * 24, 8 * 24)}
 def vehicles_expected(scenario: Scenario) -> float | None:
     """Return the mean number of vehicles over all seeds; None if the number isn't drawn."""
     time, fleet, sites = scenario.time, scenario.fleet, scenario.visited_sites
-    if fleet.replay is not None or fleet.only is not None or (fleet.rate_per_h is None and not sites):
+    if fleet.replay is not None or fleet.only is not None or (not fleet.has_drawn_size and not sites):
         return None
     rates = (site.arrival_rates(time.start, time.duration_s, time.zone) for site in sites)
     return fleet.mean_vehicles(time.duration_s) + sum(mean_arrivals(steps, time.duration_s) for steps in rates)

@@ -20,6 +20,7 @@
       quirks: [no-stop, id-max], quirk_share: 0.3, idle_share: 0.2, idle_s: {uniform: [3600, 7200]}}
   fleet:
     vehicles: 150
+    ramp: [{at_s: 0, rate_per_s: 0}, {at_s: 3600, rate_per_s: 0.01}]
     look_radius_m: 1000
     only: [3, 17]
     classes:

@@ -47,7 +47,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network.sites[].chargers", "max_power_w connector price_per_kwh_minor count", _OWN_POINTS),
     **_each("network.sites[].chargers", "mtbf_h repair_h out_of_service", _SIMULATED),
     **_each("fleet", "vehicles rate_per_h arrivals popularity_zipf_s candidates look_radius_m meter_every_s", _ALL),
-    **_each("fleet", "classes replay only", _ALL),
+    **_each("fleet", "ramp classes replay only", _ALL),
     **_each("", "faults", _WITH_NODES - {"remote"}),
     **_each("", "random_faults", _VIRTUAL),
     **_each("virtual", "crowds_per_hour crowd_size through_api", _WITH_NODES),

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from sim.scenario.schema import Scenario
 
-_GENERATED_VEHICLES = ("vehicles", "rate_per_h", "arrivals", "classes", "candidates", "look_radius_m")
+_GENERATED_VEHICLES = ("vehicles", "rate_per_h", "ramp", "arrivals", "classes", "candidates", "look_radius_m")
 """Keys of ``fleet`` that only generated vehicles use."""
 _RESERVING = ("lead_s", "insists_share", "no_show_share", "cancel_share", "lateness_s", "overstay_share")
 """Keys of a class that, at a site, only drivers with a reservation use."""
@@ -49,6 +49,9 @@ def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
     if fleet.replay is not None:
         yield from _by_replay(scenario, has_others=has_others, has_only_files=has_only_files)
         return
+    if fleet.ramp is not None:
+        replaced = ("fleet.vehicles", "fleet.rate_per_h", "fleet.arrivals")
+        yield Overridden(replaced, "fleet.ramp takes precedence", "vary its rates, such as fleet.ramp.1.rate_per_s")
     if fleet.rate_per_h is not None:
         yield Overridden(("fleet.vehicles",), "fleet.rate_per_h takes precedence", "vary that, or remove it")
     if network.points_per_node is None and kinds:

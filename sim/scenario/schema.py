@@ -16,6 +16,7 @@ from nodes.domain.point import Terms
 from nodes.domain.tariff import CURRENCY_PATTERN
 from nodes.responses.record_models import ModelOf
 from nodes.util.time_zones import checked_time_zone, is_time_zone
+from sim.scenario._ramp import RATE_PER_S_MAX, RampPoint, steps_of_ramp, vehicles_of_ramp
 from sim.scenario.faults import BaseFault, Fault
 from sim.scenario.limits import Limit
 from sim.scenario.quantities import NOT_NODES, YEAR_S, Name, NodeId, ScenarioModel, Seconds, Share
@@ -377,8 +378,11 @@ class Fleet(ScenarioModel):
     vehicles: Annotated[int, Field(ge=1, le=VEHICLES_MAX)] | None = 100
     """Number of vehicles that arrive in ``time.duration_s``, besides those that come to a site in particular. Default
     with such sites: none. ``null`` with ``network.stations``: only stations."""
-    rate_per_h: Annotated[float, Field(gt=0, le=1_000_000, allow_inf_nan=False)] | None = None
+    rate_per_h: Annotated[float, Field(gt=0, le=3_600 * RATE_PER_S_MAX, allow_inf_nan=False)] | None = None
     """Mean arrivals per hour of ``time.duration_s``, as a Poisson process. If given, ``vehicles`` is ignored."""
+    ramp: Annotated[list[RampPoint], Field(min_length=1, max_length=1_000)] | None = None
+    """Arrivals per second over time, as a Poisson process: linear from point to point, constant before the first and after
+    the last. If given, ``vehicles``, ``rate_per_h`` and ``arrivals`` are ignored."""
     arrivals: list[RateStep] | ByTime = [RateStep(from_s=0, weight=1)]
     """Arrival rate over time, in relative weights: by weekday and clock time, such as ``{Mo-Fr 07:00-09:00: 3, Sa: 1}``,
     or in steps by seconds after the start. Within a step arrivals are uniformly distributed."""
@@ -399,8 +403,15 @@ class Fleet(ScenarioModel):
     """Numbers of the vehicles that take part, from 0; default: all. The plans of the remaining vehicles don't
     change."""
 
+    @property
+    def has_drawn_size(self) -> bool:
+        """Whether the number of vehicles follows from a rate, and so differs from seed to seed."""
+        return self.rate_per_h is not None or self.ramp is not None
+
     def mean_vehicles(self, duration_s: float) -> float:
         """Return the expected number of vehicles in ``duration_s``."""
+        if self.ramp is not None:
+            return vehicles_of_ramp(self.ramp, duration_s)
         return float(self.vehicles or 0) if self.rate_per_h is None else self.rate_per_h * duration_s / 3_600
 
     @model_validator(mode="after")
@@ -410,6 +421,8 @@ class Fleet(ScenarioModel):
         names = [each.name for each in self.classes]
         if len(set(names)) != len(names):
             raise ValueError("classes: expected different names")
+        if self.ramp is not None and (times := [each.at_s for each in self.ramp]) != sorted(times):
+            raise ValueError("ramp: expected points in rising order of at_s")
         if isinstance(self.arrivals, dict):
             return self
         starts = [step.from_s for step in self.arrivals]
@@ -477,6 +490,8 @@ class Scenario(ScenarioModel):
     def arrival_steps(self) -> list[Step]:
         """Weights of the arrivals of ``fleet.vehicles`` or ``fleet.rate_per_h``, by seconds after the start."""
         arrivals, time = self.fleet.arrivals, self.time
+        if self.fleet.ramp is not None:
+            return steps_of_ramp(self.fleet.ramp, time.duration_s)
         if isinstance(arrivals, dict):
             return steps_by_time(arrivals, time.start, time.duration_s, time.zone)
         return [(step.from_s, step.weight) for step in arrivals]
@@ -506,13 +521,16 @@ class Scenario(ScenarioModel):
         mean = fleet.mean_vehicles(time.duration_s)
         if mean and not any(weight > 0 and from_s < time.duration_s for from_s, weight in self.arrival_steps):
             raise ValueError("fleet.arrivals: expected a weight above 0 before time.duration_s")
+        if fleet.ramp is not None and not mean:
+            raise ValueError("fleet.ramp: expected a rate_per_s above 0 before time.duration_s")
         if mean > VEHICLES_MAX:
-            raise ValueError(f"fleet.rate_per_h: expected at most {VEHICLES_MAX} vehicles in time.duration_s")
+            key = "rate_per_h" if fleet.ramp is None else "ramp"
+            raise ValueError(f"fleet.{key}: expected at most {VEHICLES_MAX} vehicles in time.duration_s")
         if not mean and not visited and not self.network.stations.per_node:
             raise ValueError("fleet.vehicles: expected a whole number, found nothing (null)")
         if visited and fleet.replay is not None:
             raise ValueError("fleet.replay: expected sites without vehicles_per_day and vehicles_per_h")
-        if fleet.only and not visited and fleet.replay is None and fleet.rate_per_h is None:
+        if fleet.only and not visited and fleet.replay is None and not fleet.has_drawn_size:
             last, vehicles = max(fleet.only), fleet.vehicles or 0
             if last >= vehicles:
                 raise ValueError(f"fleet.only: there is no vehicle {last}; there are {vehicles}, from 0")
