@@ -3,11 +3,14 @@
 import os
 import shlex
 import shutil
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
+from sim._dask import LOCAL
+from sim.cli._workers import EngineOption, check_engine
 from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, stopping_in_order
 
 _ALL = "all"
@@ -25,7 +28,8 @@ def explore(
         ),
     ] = None,
     workers: Annotated[
-        int | None, typer.Option(min=1, max=1_024, help="Parallel processes. Default: one per core.")
+        int | None,
+        typer.Option(min=1, max=1_024, help="Parallel processes. Default: one per core; on a cluster, one per thread."),
     ] = None,
     keep_going: Annotated[bool, typer.Option("--keep-going", help="Continue after a seed that fails.")] = False,
     planted: Annotated[
@@ -52,6 +56,7 @@ def explore(
         str | None, typer.Option(metavar="PATH", help="With --twice: the Python interpreter for the second run.")
     ] = None,
     json: JsonOption = False,
+    engine: EngineOption = LOCAL,
 ) -> None:
     """Run a scenario in virtual time with many seeds, each with random faults and settings, and audit every run.
 
@@ -59,6 +64,7 @@ def explore(
     violation (--planted all: every bug found; --twice: no difference), 1 error, 2 bad scenario or option, 99 otherwise.
     """
     from sim.cli.exploring import Exploring
+    from sim.explore._cluster import cluster_workers
 
     with foreseen(json=json):
         if python is not None and not twice:
@@ -67,6 +73,9 @@ def explore(
             raise BadOption(f"--python {python}: there is no such program")
         if twice and planted == _ALL:
             raise BadOption("--twice and --planted all cannot be combined")
+        if python is not None and engine != LOCAL:
+            raise BadOption("--python names a program on this machine, and cannot be combined with --engine")
+        check_engine(engine)
         _check(seeds, planted)
         exploring = Exploring(
             scenario=scenario,
@@ -79,7 +88,8 @@ def explore(
             json=json,
         )
         try:
-            with stopping_in_order():
+            with stopping_in_order(), cluster_workers(engine, workers) as cluster:
+                exploring = replace(exploring, cluster=cluster)
                 if planted == _ALL:
                     code = exploring.planted_bugs(seeds)
                 elif twice:

@@ -1,7 +1,7 @@
 """A call of ``recarga explore``: plays the seeds, and keeps, shrinks and describes the lowest that failed."""
 
 from collections.abc import Mapping, Sequence
-from contextlib import closing
+from contextlib import ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -24,7 +24,7 @@ from sim.explore.outcome import SeedOutcome
 from sim.explore.planted import BugResult, BugSearch
 from sim.explore.simplify import settings_of
 from sim.explore.task import parse_seeds
-from sim.explore.workers import Interpreter, Workers
+from sim.explore.workers import Interpreter, NewWorkers, Workers
 from sim.fleet.fleet import Fleet
 from sim.history import Json
 from sim.planted_bugs import CATALOGUE, find
@@ -93,16 +93,26 @@ class Exploring:
     again: str
     """The command line without ``--seeds``."""
     json: bool
+    cluster: tuple[NewWorkers, int] | None = None
+    """What makes pools on a cluster, and their size; None: seeds run here. A failing one is always saved and shrunk here."""
+
+    @property
+    def _pools(self) -> tuple[NewWorkers, int]:
+        return self.cluster or (Workers, self.workers)
 
     def seeds(self, text: str, *, keep_going: bool, shrink_s: float | None) -> ExitCode:
         """Play all seeds; save, shrink and describe the lowest one that failed. ``shrink_s`` None: don't shrink."""
         loaded, seeds = self._load(), parse_seeds(text)
         folder = None if self.out is None else self._folder(loaded, seeds[0])
         plan = Plan(self._data(loaded), seeds, keep_going, self.through_api_share)
-        tally = Tally()
-        with Workers(self.workers, Interpreter(planted=self.planted)) as workers:
+        tally, interpreter = Tally(), Interpreter(planted=self.planted)
+        with Workers(self.workers, interpreter) as workers, ExitStack() as stack:
+            playing = workers
+            if self.cluster is not None:
+                new_workers, slots = self.cluster
+                playing = stack.enter_context(new_workers(slots, interpreter))
             try:
-                lowest = self._play(plan, workers, tally)
+                lowest = self._play(plan, playing, tally)
             finally:  # also after an interruption or error
                 self._sum_up(tally)
             if lowest is None:
@@ -128,9 +138,9 @@ class Exploring:
     def planted_bugs(self, text: str | None) -> ExitCode:
         """Search for every planted bug that fits the scenario, and print the table."""
         loaded = self._load()
-        search = BugSearch(
-            loaded.resolved, None if text is None else parse_seeds(text), self.through_api_share, self.workers
-        )
+        new_workers, slots = self._pools
+        seeds = None if text is None else parse_seeds(text)
+        search = BugSearch(loaded.resolved, seeds, self.through_api_share, slots, new_workers)
         needs = _makes_trips(loaded.scenario), loaded.scenario.network.stations.per_node > 0
         bugs = [bug for bug in CATALOGUE if (bug.needs_trips, bug.needs_stations) == needs]
         found: dict[str, BugResult] = {}
@@ -153,9 +163,10 @@ class Exploring:
         loaded, seeds = self._load(), parse_seeds(text)
         plan = Plan(self._data(loaded), seeds, through_api_share=self.through_api_share)
         differing: list[int] = []
+        new_workers, slots = self._pools
         with (
             ExplorationDisplay(json=self.json) as display,
-            closing(explore_twice(plan, self.workers, python, self.planted)) as playings,
+            closing(explore_twice(plan, slots, python, self.planted, new_workers)) as playings,
         ):
             display.phase("playing", 2 * len(seeds))
             for played in playings:

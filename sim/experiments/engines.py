@@ -4,12 +4,10 @@ from collections.abc import Callable
 from concurrent.futures import Executor, Future
 from typing import Protocol
 
+from sim._dask import LOCAL, ClusterError, connect, engine_problem
 from sim.errors import BadSweep, ExperimentError
 from sim.experiments._pool import _Pool
 from sim.experiments.replication import Result, Task
-
-_DASK = "dask://"
-_CONNECT_S = 10
 
 
 class Engine(Protocol):
@@ -81,24 +79,12 @@ def engine_of(name: str, workers: int) -> Engine:
     """Return the engine for ``--engine``: ``local``, or ``dask://host:port`` of a running scheduler. Raises
     ``BadSweep`` and ``ExperimentError``.
     """
-    if name == "local":
+    if problem := engine_problem(name):
+        raise BadSweep(problem)
+    if name == LOCAL:
         return LocalEngine(workers)
-    if name.startswith(_DASK) and ":" in name.removeprefix(_DASK):
-        return _dask(name.removeprefix(_DASK))
-    raise BadSweep(f"--engine {name}: expected local, or dask://host:port")
-
-
-def _dask(address: str) -> Engine:
     try:
-        from distributed import Client
-    except ImportError as error:
-        raise BadSweep("--engine dask://…: Dask is not installed: pip install 'recarga[dask]'") from error
-    try:
-        client = Client(f"tcp://{address}", timeout=_CONNECT_S, set_as_default=False)
-    except (OSError, ValueError) as error:
-        raise ExperimentError(f"dask://{address}: cannot be reached: {error}") from error
-    slots = sum(client.ncores().values())
-    if not slots:
-        client.close()
-        raise ExperimentError(f"dask://{address}: the cluster has no workers")
-    return ExecutorEngine(client.get_executor(pure=False), slots, client.close)
+        client, threads = connect(name)
+    except ClusterError as error:
+        raise ExperimentError(str(error)) from error
+    return ExecutorEngine(client.get_executor(pure=False), sum(threads.values()), client.close)

@@ -8,7 +8,7 @@ from typing import Any
 
 from sim.explore.outcome import SeedOutcome
 from sim.explore.task import Task
-from sim.explore.workers import Interpreter, Workers
+from sim.explore.workers import Interpreter, NewWorkers, Workers
 from sim.history import Json
 from sim.statistics.samples import percentile
 
@@ -128,17 +128,17 @@ class RepeatedSeed:
 
 
 def explore_twice(
-    plan: Plan, workers: int, python: str | None, planted: str | None
+    plan: Plan, workers: int, python: str | None, planted: str | None, new_workers: NewWorkers = Workers
 ) -> Generator[RepeatedSeed, None, None]:
     """Run all seeds, then all again with another hash seed, optionally with another interpreter (``python``). Yield
     every run as it ends.
     """
     first: dict[int, SeedOutcome] = {}
     everything = replace(plan, keep_going=True)
-    with Workers(workers, Interpreter(planted=planted, hash_seed=_HASH_SEEDS[0])) as one:
+    with new_workers(workers, Interpreter(planted=planted, hash_seed=_HASH_SEEDS[0])) as one:
         for outcome in explore_seeds(everything, one):
             first[outcome.seed] = outcome
             yield RepeatedSeed(0, outcome, same=True)
-    with Workers(workers, Interpreter(python or sys.executable, planted, _HASH_SEEDS[1])) as other:
+    with new_workers(workers, Interpreter(python or sys.executable, planted, _HASH_SEEDS[1])) as other:
         for outcome in explore_seeds(everything, other):
             yield RepeatedSeed(1, outcome, same=outcome.same_as(first[outcome.seed]))

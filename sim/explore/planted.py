@@ -10,7 +10,7 @@ from typing import Any
 from sim.errors import ExploreError
 from sim.explore.exploration import Plan, explore_seeds
 from sim.explore.outcome import SeedOutcome
-from sim.explore.workers import Interpreter, Workers
+from sim.explore.workers import Interpreter, NewWorkers, Workers
 from sim.history import Json
 from sim.planted_bugs import PlantedBug
 
@@ -42,7 +42,14 @@ class BugResult:
 class BugSearch:
     """Searches for several planted bugs at once. Each has one worker process, which runs its seeds in order."""
 
-    def __init__(self, data: Json, seeds: range | None, through_api_share: float | None, workers: int) -> None:
+    def __init__(
+        self,
+        data: Json,
+        seeds: range | None,
+        through_api_share: float | None,
+        workers: int,
+        new_workers: NewWorkers = Workers,
+    ) -> None:
         """``seeds`` replaces the budgets of all bugs; None: each has its own. ``workers``: number of parallel
         searches.
         """
@@ -50,6 +57,7 @@ class BugSearch:
         self._seeds = seeds
         self._through_api_share = through_api_share
         self._count = workers
+        self._new_workers = new_workers
         self._searching: list[Workers] = []
         self._lock = Lock()
         self._stopped = False
@@ -77,7 +85,7 @@ class BugSearch:
     def _search(self, bug: PlantedBug) -> BugResult:
         seeds = range(1, bug.budget_seeds + 1) if self._seeds is None else self._seeds
         plan = Plan(bug.provoked_in(self._data), seeds, keep_going=True, through_api_share=self._through_api_share)
-        workers = Workers(1, Interpreter(planted=bug.name))
+        workers = self._new_workers(1, Interpreter(planted=bug.name))
         with self._lock:
             if self._stopped:
                 return _result(bug, 0, 0.0, None, "stopped")

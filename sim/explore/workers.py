@@ -5,7 +5,7 @@ import signal
 import subprocess
 import sys
 import tempfile
-from collections.abc import Generator, Iterable
+from collections.abc import Callable, Generator, Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from types import TracebackType
@@ -236,3 +236,7 @@ class Workers:
             return
         self._workers.remove(worker)
         worker.end()
+
+
+NewWorkers = Callable[[int, Interpreter], Workers]
+"""Makes a pool: ``Workers`` itself, or one on a cluster."""

@@ -1,0 +1,43 @@
+"""The option ``--engine``, and the connection to a Dask cluster."""
+
+from importlib.util import find_spec
+from typing import Any
+
+from sim.errors import LaboratoryError
+
+LOCAL = "local"
+_DASK = "dask://"
+_CONNECT_S = 10
+
+
+class ClusterError(LaboratoryError):
+    """A Dask cluster cannot be used."""
+
+
+def engine_problem(engine: str) -> str | None:
+    """Return why the value of ``--engine`` can't be used, if it can't."""
+    if engine == LOCAL:
+        return None
+    if not engine.startswith(_DASK) or ":" not in engine.removeprefix(_DASK):
+        return f"--engine {engine}: expected local, or dask://host:port"
+    if find_spec("distributed") is None:
+        return "--engine dask://…: Dask is not installed: pip install 'recarga[dask]'"
+    return None
+
+
+def connect(engine: str) -> tuple[Any, dict[str, int]]:
+    """Return a client of the scheduler at ``dask://host:port``, which the caller closes, and the number of threads of each
+    of its workers, by address. Raises ``ClusterError``.
+    """
+    if problem := engine_problem(engine):
+        raise ClusterError(problem)
+    from distributed import Client
+
+    try:
+        client = Client(f"tcp://{engine.removeprefix(_DASK)}", timeout=_CONNECT_S, set_as_default=False)
+    except (OSError, ValueError) as error:
+        raise ClusterError(f"{engine}: cannot be reached: {error}") from error
+    if not (threads := client.nthreads()):
+        client.close()
+        raise ClusterError(f"{engine}: the cluster has no workers")
+    return client, threads
