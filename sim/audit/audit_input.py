@@ -60,8 +60,10 @@ class AuditInput:
 
     @property
     def has_other_clients(self) -> bool:
-        """Whether the databases may have data of requests that are not in the history: those of deployed nodes do."""
-        return self.history.metadata.mode == "remote"
+        """Whether the databases may have data of requests that the audit doesn't know: on deployed nodes, or of a lost
+        worker.
+        """
+        return self.history.metadata.mode == "remote" or bool(self.history.metadata.lost_workers)
 
     def askers(self, *subjects: str) -> list[Operation]:
         """Return the operations that created these reservations and sessions, as far as they were acknowledged."""

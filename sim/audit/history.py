@@ -1,5 +1,6 @@
 """Reads a run's history: pairs invocations with completions, and collects the views and metadata in it."""
 
+from bisect import bisect_right
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -47,6 +48,15 @@ class Operation:
     trip: str | None = None
     retry_after_s: Any = None
     """``Retry-After`` of the response, unchecked."""
+    worker: int | None = None
+    """The worker of the load generator that sent it; None: the main process."""
+    overlaps_until: int = 0
+    """The last invocation after its completion that may have come before it, by the uncertainty of workers' clocks."""
+
+    @property
+    def latest_index(self) -> int | None:
+        """The line after which all invocations certainly followed its completion: with one clock, ``end_index``."""
+        return self.overlaps_until or self.end_index
 
     @property
     def is_ok(self) -> bool:
@@ -136,7 +146,9 @@ class Pairing:
         if point is None and f not in _OF_NO_POINT:
             point = _point_in(asked)
         operation = Operation(line["index"], line["time_ns"], process, f, asked, node, point, key)
-        operation.trip = trip
+        operation.trip, operation.worker = trip, line.get("worker")
+        if operation.worker is not None and type(operation.worker) is not int:
+            raise self.error(line, f"worker {operation.worker!r} is not a number")
         self._open[process] = operation
         (self.views if operation.is_view else self.operations).append(operation)
 
@@ -264,4 +276,22 @@ def read_operations(path: Path, on_line: OnLine = lambda _: None) -> History:
     if last_ns < 0:
         raise AuditError(f"{path}: is empty")
     metadata.end_ns = last_ns
-    return History(path, pairing.operations, pairing.views, metadata)
+    return History(path, _allow_for_workers(pairing.operations, metadata), pairing.views, metadata)
+
+
+def _allow_for_workers(operations: list[Operation], metadata: RunMetadata) -> list[Operation]:
+    """Return the operations of a history that was merged from several clocks, with their ``overlaps_until``.
+
+    Those of lost workers are left out, like the requests of any other client: their last ones are not in the history, and
+    may have undone the others.
+    """
+    if not metadata.uncertainty_ns:
+        return operations
+    kept = [each for each in operations if each.worker not in metadata.lost_workers]
+    times_ns, largest_ns = [each.time_ns for each in kept], max(metadata.uncertainty_ns.values())
+    for each in kept:
+        if each.end_index is not None and each.end_ns is not None:
+            latest_ns = each.end_ns + metadata.uncertainty_ns.get(each.worker, 0) + largest_ns
+            last = kept[bisect_right(times_ns, latest_ns) - 1].index
+            each.overlaps_until = last if last > each.end_index else 0
+    return kept

@@ -128,9 +128,9 @@ def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
         for grant in grants:
             for window in held.overlapping(grant.start_ms, grant.end_ms):
                 first = by_id[window.reservation_id]
-                end_index = grant.operation.end_index
+                end_index = grant.operation.latest_index
                 assert end_index is not None
-                if first.releasable_index < end_index or grant.start_ms >= first.free_from_ms:
+                if first.releasable_index <= end_index or grant.start_ms >= first.free_from_ms:
                     held.remove(first.id)
                     continue
                 message = (

@@ -237,7 +237,7 @@ def _cancel(group: Group, request: Request, before: float) -> Tried | None:
 
 
 def _end(request: Request, before: float) -> int | None:
-    end = request.decisions[0].end_index if request.decisions else None
+    end = request.decisions[0].latest_index if request.decisions else None
     return end if end is not None and end < before else None
 
 

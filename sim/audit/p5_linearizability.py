@@ -95,7 +95,7 @@ class Answer:
     request: Request
     witness: Witness
     end_index: int
-    """The line of the response."""
+    """The line after which all requests were certainly sent after the response (``Operation.latest_index``)."""
 
 
 def check_real_time(audit_input: AuditInput, log: PointLog, answers: Sequence[Answer], findings: Findings) -> None:
@@ -117,11 +117,11 @@ def check_real_time(audit_input: AuditInput, log: PointLog, answers: Sequence[An
 def _check_answer(log: PointLog, answer: Answer, earliest: Answer | None, findings: Findings) -> None:
     """Check that no request returned an older state than a response that came before its invocation."""
     request = answer.request
-    if earliest is None or request.first_index < earliest.end_index:
+    if earliest is None or request.first_index <= earliest.end_index:
         return
     message = (
         f"the request in history {request.first_index} got version {version_text(answer.witness)}, although a response "
-        f"before it, in history {earliest.end_index}, already had the later version {version_text(earliest.witness)}"
+        f"before it, in history {earliest.operation.end_index}, already had the later version {version_text(earliest.witness)}"
     )
     operations = [earliest.operation, request.attempts[0], answer.operation]
     findings.violated("real-time", log.point_id, message, operations=operations)
@@ -138,7 +138,7 @@ def _check_cause(
     first = min(callers, key=lambda request: request.first_index)
     if earliest.end_index < first.first_index:
         message = (
-            f"the response in history {earliest.end_index}, of version {version_text(earliest.witness)}, contains "
+            f"the response in history {earliest.operation.end_index}, of version {version_text(earliest.witness)}, contains "
             f"{event.type} {version_text(event.witness)}, which was first requested in history {first.first_index}"
         )
         operations = [earliest.operation, first.attempts[0]]
@@ -209,7 +209,7 @@ def _answers(audit_input: AuditInput, findings: Findings) -> dict[str, list[Answ
     found: dict[str, list[Answer]] = defaultdict(list)
     for request in audit_input.requests:
         for operation in request.attempts:
-            witness, end_index = operation.witness, operation.end_index
+            witness, end_index = operation.witness, operation.latest_index
             if operation.outcome == "info" or operation.point is None or operation.told.get("stale"):
                 continue
             if witness is not None and end_index is not None:

@@ -78,6 +78,9 @@ class RunMetadata:
     """Whether the run said that it had ended."""
     copied: dict[str, None] = field(default_factory=dict)
     """Keys of requests that the network duplicated. The response to the copy may have been lost."""
+    uncertainty_ns: dict[int | None, int] = field(default_factory=dict)
+    """By worker of the load generator: how far its times may be from those of the main process."""
+    lost_workers: list[int] = field(default_factory=list)
 
     def civil_ms(self, time_ns: int) -> int | None:
         """Return the scenario's time at a time of the history, if known."""
@@ -111,6 +114,8 @@ class RunMetadata:
             self.agreed_views = len(_value(line).get("after_ms") or ())
         elif f == "members":
             self.members.append(_members(path, line))
+        elif f == "workers":
+            self._workers(path, line)
         elif f == "copy":
             self.copied[_text(path, line, "key") or ""] = None
         elif f == "end":
@@ -119,6 +124,13 @@ class RunMetadata:
             if not isinstance(clocks_ms, dict) or not all(type(time_ms) is int for time_ms in clocks_ms.values()):
                 raise _error(path, line, f"clocks_ms {clocks_ms!r}; expected a time for each node")
             self.clocks_ms = clocks_ms
+
+    def _workers(self, path: Path, line: Json) -> None:
+        workers = _value(line).get("workers")
+        if not isinstance(workers, list) or not all(map(_is_worker, workers)):
+            raise _error(path, line, f"workers: expected the number and uncertainty_ns of each; found {workers!r}")
+        self.uncertainty_ns = {each["worker"]: each["uncertainty_ns"] for each in workers}
+        self.lost_workers = [each["worker"] for each in workers if each.get("lost")]
 
     def _begin(self, path: Path, line: Json) -> None:
         value = _value(line)
@@ -190,6 +202,11 @@ def _text(path: Path, line: Json, name: str) -> str | None:
     if value is not None and not isinstance(value, str):
         raise _error(path, line, f"{name} {value!r} is not a string")
     return value
+
+
+def _is_worker(value: Any) -> bool:
+    names = ("worker", "uncertainty_ns")
+    return isinstance(value, dict) and all(type(value.get(name)) is int and value[name] >= 0 for name in names)
 
 
 def _is_number(value: Any) -> bool:

@@ -14,6 +14,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from sim._dask import LOCAL
+from sim.cli._workers import EngineOption, Spread, WorkersOption
 from sim.cli.progress import ProgressDisplay
 from sim.cli.terminal import (
     BadOption,
@@ -123,6 +125,8 @@ def run(
         BrokerKind, typer.Option(help="Local runs: the embedded broker, or mosquitto, which must be installed.")
     ] = BrokerKind.EMBEDDED,
     json: JsonOption = False,
+    workers: WorkersOption = None,
+    engine: EngineOption = LOCAL,
 ) -> None:
     """Run a scenario, audit every response, and write a report.
 
@@ -144,6 +148,7 @@ def run(
             raise BadOption("--through-api is for virtual runs; local runs always go through the API")
         if broker is BrokerKind.MOSQUITTO and mode is not Mode.LOCAL:
             raise BadOption("--broker is for local runs; virtual ones simulate it")
+        spread = Spread.checked(workers, engine, is_live=mode in (Mode.LOCAL, Mode.REMOTE))
         changes = [*(change or ()), *([] if seed is None else [f"seed={seed}"])]
         changes += ["virtual.through_api=true"] if through_api else []
         loaded = load_scenario(scenario, changes)
@@ -159,10 +164,11 @@ def run(
         command = rerun_command(
             scenario, change or (), seed, mode=mode, through_api=through_api, broker=broker, remote=remote
         )
+        command = " ".join([command, *map(shlex.quote, spread.words())])
         if mode is Mode.REMOTE:
-            _play_remote(scenario, changes, remote, folder, command, json=json)
+            _play_remote(scenario, changes, remote, folder, command, spread, json=json)
         else:
-            _play(loaded, folder, command, mode, broker, json=json)
+            _play(loaded, folder, command, mode, broker, spread, json=json)
         raise typer.Exit(int(report_on(folder, json=json)))
 
 
@@ -179,7 +185,14 @@ def _mode(mode: Mode, targets: Sequence[str]) -> Mode:
 
 
 def _play_remote(
-    path: Path, changes: Sequence[str], remote: RemoteOptions, folder: "RunFolder", command: str, *, json: bool
+    path: Path,
+    changes: Sequence[str],
+    remote: RemoteOptions,
+    folder: "RunFolder",
+    command: str,
+    spread: Spread,
+    *,
+    json: bool,
 ) -> None:
     from sim.runs.remote_run import RemoteRun
 
@@ -187,9 +200,19 @@ def _play_remote(
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=False) as display:
         try:
             on_warnings = partial(warn, json=json)
-            _run_loop(
-                RemoteRun(path, changes, remote.targets, folder, command, display.show, credentials, on_warnings).play()
-            )
+            with spread.workers() as workers:
+                remote_run = RemoteRun(
+                    path,
+                    changes,
+                    remote.targets,
+                    folder,
+                    command,
+                    display.show,
+                    credentials,
+                    on_warnings,
+                    workers=workers,
+                )
+                _run_loop(remote_run.play())
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
 
@@ -206,7 +229,14 @@ def _interrupted(folder: "RunFolder") -> CommandError:
 
 
 def _play(
-    loaded: "LoadedScenario", folder: "RunFolder", command: str, mode: Mode, broker: BrokerKind, *, json: bool
+    loaded: "LoadedScenario",
+    folder: "RunFolder",
+    command: str,
+    mode: Mode,
+    broker: BrokerKind,
+    spread: Spread,
+    *,
+    json: bool,
 ) -> None:
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=mode is not Mode.LOCAL) as display:
         try:
@@ -214,9 +244,10 @@ def _play(
                 from sim.runs.local_run import LocalRun
                 from sim.scenario.modes import warnings_in_mode
 
-                local_run = LocalRun(loaded, folder, command, display.show, broker)
-                warn([*local_run.warnings, *warnings_in_mode(loaded.scenario, "local")], json=json)
-                _run_loop(local_run.play())
+                with spread.workers() as workers:
+                    local_run = LocalRun(loaded, folder, command, display.show, broker, workers=workers)
+                    warn([*local_run.warnings, *warnings_in_mode(loaded.scenario, "local")], json=json)
+                    _run_loop(local_run.play())
             elif mode is Mode.MODEL:
                 from sim.runs.model_run import ModelRun
                 from sim.scenario.modes import warnings_without_nodes

@@ -1,10 +1,10 @@
 """The fleet: plans all vehicles of a run and starts each at its arrival time."""
 
 from bisect import bisect_right
-from collections.abc import Generator, Iterator
+from collections.abc import Container, Generator, Iterator
 from functools import partial
 from heapq import merge
-from itertools import islice
+from itertools import chain, islice
 from typing import TYPE_CHECKING, Any
 
 from simpy.events import AllOf, Event, Process
@@ -62,6 +62,7 @@ class Fleet:
             self.city.warnings += far_points_warnings(network.area, scenario.fleet.look_radius_m, places)
         self.departed = 0
         """Number of vehicles that have finished."""
+        self._prepared: Iterator[Plan] | None = None
 
     def _visit_bounds(self) -> VisitBounds:
         fleet, time = self._scenario.fleet, self._scenario.time
@@ -87,16 +88,27 @@ class Fleet:
         only = self._scenario.fleet.only
         return self.numbers if only is None else sum(vehicle < self.numbers for vehicle in only)
 
+    def prepare(self, index: int = 0, count: int = 1) -> None:
+        """Draw all arrival times now: at the start of a live run they would make the first vehicles late.
+
+        Only every ``count``-th vehicle will be started, from the number ``index`` on.
+        """
+        plans = _drawn_ahead(self._plans(range(index, self.numbers, count)))
+        self._prepared = chain(list(islice(plans, 1)), plans)
+
     def start(self, client: "FleetClient") -> Event:
         """Start every vehicle at its arrival time. The event triggers when all have finished."""
         return client.environment.process(self._send_off(client))
 
-    def _plans(self) -> Iterator[Plan]:
+    def _plans(self, part: range | None = None) -> Iterator[Plan]:
         """Yield the plans of the vehicles that take part, by arrival. Each depends only on the vehicle's number and
         the seed.
         """
         scenario = self._scenario
+        only: Container[int] | None
         only = None if scenario.fleet.only is None else frozenset(scenario.fleet.only)
+        if part is not None:
+            only = part if only is None else frozenset(vehicle for vehicle in only if vehicle in part)
         if scenario.fleet.replay is not None:
             plans = replay_plans(self._sessions, scenario.fleet.replay, self.city, scenario.time.start)
             taking_part = (plan for plan in plans if only is None or plan.vehicle in only)
@@ -120,7 +132,7 @@ class Fleet:
 
         environment = client.environment
         under_way: dict[int, Process] = {}
-        for plan in _drawn_ahead(self._plans()):
+        for plan in self._prepared or _drawn_ahead(self._plans()):
             if plan.arrival_s > environment.now:
                 yield environment.timeout(plan.arrival_s - environment.now)
             if client.closing.triggered:

@@ -86,6 +86,8 @@ class RunEnd:
     """Runs on real nodes: requests that waited for one of the load generator's own connections."""
     connections_max: int | None = None
     """Its connections to each node."""
+    lost_workers: list[str] = field(default_factory=list)
+    """Its workers that ended or fell silent during the run: which, and how."""
 
 
 def facts_from(kind: type[FactsT], value: Any) -> FactsT:
@@ -221,13 +223,13 @@ def generator_health(
     if end is None:
         reasons = ["the history has no end line: the run was interrupted"]
         return GeneratorHealth(INVALID, reasons, None, None, None, None)
-    reasons = []
+    reasons = [f"the load generator lost {worker}" for worker in end.lost_workers]
     if end.late_ms_p99 > end.late_ms_p99_max:
         reasons.append(
             f"1 % of the requests were sent at least {end.late_ms_p99:,.0f} ms late "
             f"(the scenario allows {end.late_ms_p99_max:,.0f} ms)"
         )
-    if end.unfinished > 0 and end.aborted_by is None:
+    if end.unfinished > 0 and end.aborted_by is None and not end.lost_workers:
         reasons.append(f"{end.unfinished:,} of {count(vehicles, 'vehicle')} had not finished when the run ended")
     if begun_share is not None and begun_share > begun_share_max:
         reasons.append(

@@ -19,12 +19,14 @@ from sim.fleet._pooled_client import PooledClient
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
-from sim.history import HistoryWriter
 from sim.runs._event_loop import uninterrupted
 from sim.runs._recent_requests import RecentRequests
+from sim.runs._split_fleet import SplitFleet, WholeFleet
+from sim.runs._worker import Assignment
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import RunFolder, RunRecord
+from sim.runs.workers import Worker
 from sim.scenario.faults import Fault, OneWay, Partition
 from sim.scenario.load import LoadedScenario
 from sim.scenario.quantities import NOT_NODES, VEHICLES
@@ -69,11 +71,12 @@ class LocalRun:
         remote: RemoteWorld | None = None,
         ignored: Sequence[str] = (),
         point_ids: Collection[str] = (),
+        workers: Sequence[Worker] | None = None,
     ) -> None:
         """Plan the fleet. Raises ``DocumentError`` for invalid files that the scenario names.
 
         For the history of a remote run: the ``ignored`` keys, which ``loaded`` no longer shows, and all ``point_ids`` of
-        the nodes.
+        the nodes. ``workers`` (``load_workers``) play the vehicles in place of this process.
         """
         self._loaded = loaded
         self._scenario = loaded.scenario
@@ -81,6 +84,7 @@ class LocalRun:
         self._command = command
         self._on_progress = on_progress
         self._fleet = Fleet(loaded.scenario)
+        self._vehicles = SplitFleet(self._fleet, loaded, workers) if workers else WholeFleet(self._fleet)
         self._recent = RecentRequests()
         self._namespaces = _namespaces(loaded)
         self._credentials = None if remote is None else remote.credentials
@@ -141,6 +145,9 @@ class LocalRun:
         target = HttpTarget(self._world.urls, self._scenario.client.connections_max, self._credentials)
         try:
             await self._world.wait_until_ready()
+            await self._vehicles.prepare(
+                Assignment(self._scenario, self._fleet, self.urls, self._credentials, self._run_id, self.driver_suffix)
+            )
             with self._folder.history.open("wb") as file:
                 await self._run_vehicles(target, file, start_ms)
         finally:
@@ -165,7 +172,7 @@ class LocalRun:
             environment=environment,
             bridge=pacer,
             target=target,
-            history=HistoryWriter(file, on_record=self._recent.observer(limits.on_record)),
+            history=self._vehicles.history(file, self._recent.observer(limits.on_record)),
             randomness=Randomness(scenario.seed),
             city=self._fleet.city,
             run_id=self._run_id,
@@ -177,28 +184,33 @@ class LocalRun:
         record = RunRecord(self._loaded, self._fleet, client)
         record.begin(command=self._command, scale=scale, **self._mode_members)
         faults = [environment.process(self._nemesis(pacer, record, fault, limits)) for fault in scenario.faults]
-        finished = environment.process(self._phases(environment, closing, client, faults, limits))
-        await asyncio.sleep(max(0.0, head_start_s))
+        fleet = self._vehicles.start(client, start_ns)
+        finished = environment.process(self._phases(fleet, client, faults, limits))
         try:
-            await self._watch(pacer, record, finished)
+            try:
+                await asyncio.sleep(max(0.0, head_start_s))
+                await self._watch(pacer, record, finished)
+            finally:
+                await uninterrupted(self._vehicles.stop())
             if self._scenario.faults:
                 record.local_convergence(await wait_for_convergence(self._world.urls, _CONVERGENCE_S))
             await self._final_reads(client)
         finally:
             pacer.close()  # also after an error: a fault that went on could restart a process that was stopped
-        record.resources(self._world.resource_usage() | {"vehicles": resource_usage(os.getpid())})
+        generator = {"vehicles": resource_usage(os.getpid())} | self._vehicles.resource_usage()
+        record.resources(self._world.resource_usage() | generator)
         record.end(
             aborted_by=limits.aborted_by,
             connection_waits=client.connection_waits,
             connections_max=scenario.client.connections_max,
+            lost_workers=self._vehicles.lost_workers(),
         )
 
     def _phases(
-        self, environment: Environment, closing: Event, client: FleetClient, faults: Sequence[Event], limits: LimitWatch
+        self, fleet: Event, client: FleetClient, faults: Sequence[Event], limits: LimitWatch
     ) -> Generator[Event, Any, None]:
         """Run vehicles and crowds until the scenario's end, then close the run and give them time to unplug."""
-        time_spec = self._scenario.time
-        fleet = self._fleet.start(client)
+        time_spec, environment, closing = self._scenario.time, client.environment, client.closing
         end = limits.or_aborted(environment.timeout(self._fleet.end_s))
         limits.start()
         crowds = Crowds.of_scenario(client)

@@ -14,6 +14,7 @@ from sim.runs._leftovers import give_back
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
+from sim.runs.workers import Worker
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_nodes, check_rate, check_remote, ignored_keys, warnings_in_mode
 from sim.worlds.credentials import Credentials
@@ -21,13 +22,15 @@ from sim.worlds.remote import RemoteError, RemoteWorld
 
 _HEAD_START_S = 5.0
 """Wall-clock seconds between reading the nodes' time and the first vehicle, in which the fleet is planned."""
+_WORKERS_S = 1.0
+"""More, to send workers the fleet and measure their clocks."""
 
 
 class RemoteRun:
     """Plays a scenario on the nodes at ``targets``. Leaves the same files as a local run.
 
     ``changes`` are overrides of the scenario, as ``load_scenario`` takes them. ``warn`` is called with warnings.
-    ``head_start_s`` replaces the time for planning the fleet, which suffices for the largest.
+    ``head_start_s`` replaces the time for planning the fleet, which suffices for the largest. ``workers``: see ``LocalRun``.
     """
 
     def __init__(
@@ -41,6 +44,7 @@ class RemoteRun:
         credentials: Credentials | None = None,
         warn: Callable[[Iterable[str]], None] = lambda _: None,
         head_start_s: float | None = None,
+        workers: Sequence[Worker] | None = None,
     ) -> None:
         """Load the scenario. Raises ``DocumentError`` if it cannot be played on remote nodes."""
         self._path = path
@@ -51,7 +55,8 @@ class RemoteRun:
         self._command = command
         self._on_progress = on_progress
         self._warn = warn
-        self._head_start_s = head_start_s or _HEAD_START_S
+        self._head_start_s = (head_start_s or _HEAD_START_S) + (_WORKERS_S if workers else 0)
+        self._workers = workers
         self._world = RemoteWorld(targets, folder.nodes, credentials or Credentials())
 
     async def play(self) -> None:
@@ -75,6 +80,7 @@ class RemoteRun:
             remote=world,
             ignored=ignored,
             point_ids=world.point_ids,
+            workers=self._workers,
         )
         self._warn([*run.warnings, *warnings_in_mode(self._loaded.scenario, "remote")])
         try:

@@ -41,6 +41,11 @@ class Credentials:
         """Whether all requests carry the same token, and so share its rate limit."""
         return self._mint is None and bool(self.operator)
 
+    @property
+    def signs(self) -> bool:
+        """Whether it makes tokens with the nodes' private keys."""
+        return self._mint is not None
+
     def of(self, request: Request) -> dict[str, str]:
         """Return the authorization header for a request."""
         driver = None if self._mint is None else self._driver_of(request)
@@ -73,5 +78,19 @@ class Credentials:
 
 def token_issuer(keys: Path, cluster: str) -> Mint:
     """Return a function that signs tokens with the nodes' own keys. Raises ``ConfigError``."""
-    kept = {role: signing_key(keys, (role, _OPERATOR)) for role in (Role.OPERATOR, Role.DRIVER)}
-    return lambda role, sub: sign(kept[role], Grant(cluster, role, sub), time.time_ns() // 1_000_000, _LIFETIME_S)
+    return _Issuer(keys.absolute(), cluster)
+
+
+class _Issuer:
+    """Signs tokens. A worker of the load generator gets the file's path, not the keys."""
+
+    def __init__(self, keys: Path, cluster: str) -> None:
+        self._path = keys
+        self._cluster = cluster
+        self._keys = {role: signing_key(keys, (role, _OPERATOR)) for role in (Role.OPERATOR, Role.DRIVER)}
+
+    def __call__(self, role: Role, sub: str) -> str:
+        return sign(self._keys[role], Grant(self._cluster, role, sub), time.time_ns() // 1_000_000, _LIFETIME_S)
+
+    def __reduce__(self) -> tuple[type["_Issuer"], tuple[Path, str]]:
+        return _Issuer, (self._path, self._cluster)

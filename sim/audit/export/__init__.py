@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 import orjson
 
 from sim.audit.audit_input import AuditInput, read_audit_input
+from sim.audit.history import Operation
 from sim.audit.p5_explanations import is_made_by
 from sim.audit.point_model import PointLog
 from sim.audit.requests import Request
@@ -51,7 +52,7 @@ def elle_lines(audit_input: AuditInput) -> Iterator[str]:
     """
     registers = _registers(audit_input)
     lines = [line for request in audit_input.requests for line in _request_lines(registers, request)]
-    lines.sort(key=lambda line: line.place)
+    lines.sort(key=lambda line: (line.place, line.kind != "invoke"))
     for index, line in enumerate([*_own_writes(audit_input, registers), *lines]):
         yield (
             f"{{:index {index}, :type :{line.kind}, :process {line.process}, :time {line.time_ns}, "
@@ -84,7 +85,7 @@ def _registers(audit_input: AuditInput) -> dict[str, _Register]:
 
 def _own_writes(audit_input: AuditInput, registers: dict[str, _Register]) -> Iterator[_Line]:
     """Yield versions that no request of the run wrote, each as the write of a process of its own without a response."""
-    process = max((operation.process for operation in audit_input.history.operations), default=0)
+    process = max((_process(operation) for operation in audit_input.history.operations), default=0)
     for point_id, register in registers.items():
         for event in register.log.events:
             if event.witness not in register.writers:
@@ -110,9 +111,14 @@ def _request_lines(registers: dict[str, _Register], request: Request) -> Iterato
         kind, answered = ("info" if request.may_have_acted else "fail"), asked
         if kind == "info" and first.f != "read":
             asked = answered = f'[[:w {_text(point_id)} "unknown-{first.index}"]]'
-    yield _Line(first.index, "invoke", first.process, first.time_ns, asked)
-    if told.end_index is not None and told.end_ns is not None:
-        yield _Line(told.end_index, kind, first.process, told.end_ns, answered)
+    yield _Line(first.index, "invoke", _process(first), first.time_ns, asked)
+    if told.latest_index is not None and told.end_ns is not None:
+        yield _Line(told.latest_index, kind, _process(first), told.end_ns, answered)
+
+
+def _process(operation: Operation) -> int:
+    """Return its process; for a worker's a new one, because by the clocks it may overlap with the vehicle's next request."""
+    return operation.process if operation.worker is None else operation.index
 
 
 def _version(log: PointLog, witness: Witness | None) -> Witness | None:
@@ -160,7 +166,7 @@ def _operation(request: Request, last: int) -> dict[str, Any]:
         "Input": {"f": first.f, "point": first.point, "key": request.key, "value": first.asked},
         "Call": first.index,
         "Output": output,
-        "Return": last if unknown or told.end_index is None else told.end_index,
+        "Return": last if unknown or told.latest_index is None else told.latest_index,
     }
 
 

@@ -1,0 +1,101 @@
+"""The load generator's workers: processes on this machine or on a Dask cluster, which share the vehicles of live runs."""
+
+import asyncio
+import socket
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from itertools import cycle, islice
+from typing import Any
+
+from nodes.version import VERSION
+from sim._dask import LOCAL, connect
+from sim.runs._worker_links import DaskLink, Link, ProcessLink, WorkerError
+
+_START_S = 120.0
+"""For a worker's start, and for planning a large fleet, on a busy machine."""
+_ANSWER_S = 15.0
+"""A worker that is silent for so long during a run is lost."""
+_CLOCK_READINGS = 16
+
+
+class Worker:
+    """A worker as the main process sees it. Its calls raise ``WorkerError``, whose text names it."""
+
+    def __init__(self, number: int, link: Link) -> None:
+        self.number = number
+        self.name = f"worker {number} ({link.where})"
+        self.is_on_this_machine = True
+        self._link = link
+        self._thread = ThreadPoolExecutor(1, f"worker-{number}")
+
+    def greet(self) -> None:
+        """Wait until it has started, and check its version."""
+        version, host = self._call("hello", (), _START_S)
+        if version != VERSION:
+            raise WorkerError(
+                f"{self.name}: has Recarga {version}, this machine {VERSION}: install the same everywhere"
+            )
+        self.is_on_this_machine = host == socket.gethostname()
+
+    async def call(self, name: str, *arguments: Any) -> Any:
+        """Call a method of ``sim.runs._worker._Worker``."""
+        timeout_s = _START_S if name == "prepare" else _ANSWER_S
+        return await asyncio.get_running_loop().run_in_executor(self._thread, self._call, name, arguments, timeout_s)
+
+    async def measure_clock(self) -> tuple[int, int]:
+        """Return bounds of how far its monotonic clock is ahead of this process's, in nanoseconds.
+
+        It reads its clock between our question and its answer (Cristian's algorithm), however long either way takes.
+        """
+        return await asyncio.get_running_loop().run_in_executor(self._thread, self._measure_clock)
+
+    def close(self) -> None:
+        """End its process."""
+        self._link.close()
+        self._thread.shutdown(wait=False, cancel_futures=True)
+
+    def _measure_clock(self) -> tuple[int, int]:
+        lows, highs = [], []
+        for _ in range(_CLOCK_READINGS):
+            asked_ns = time.monotonic_ns()
+            theirs_ns = self._call("clock", (), _ANSWER_S)
+            lows.append(theirs_ns - time.monotonic_ns())
+            highs.append(theirs_ns - asked_ns)
+        low, high = sorted((max(lows), min(highs)))  # drift may cross them
+        return low, high
+
+    def _call(self, name: str, arguments: tuple[Any, ...], timeout_s: float) -> Any:
+        try:
+            return self._link.call(name, arguments, timeout_s)
+        except WorkerError as error:
+            self._link.close()
+            raise WorkerError(f"{self.name}: {error}") from error
+
+
+@contextmanager
+def load_workers(count: int | None, engine: str = LOCAL) -> Iterator[list[Worker] | None]:
+    """Start workers for any number of runs, one after the other, and end them. Raises ``LaboratoryError``.
+
+    ``engine``: ``local``, or ``dask://host:port``. ``count`` None: one here, or one for each of the cluster's workers.
+    Yields None for one local worker: the main process then plays the vehicles itself.
+    """
+    if engine == LOCAL and count in (None, 1):
+        yield None
+        return
+    with ExitStack() as stack:
+        links: Iterator[Link]
+        if engine == LOCAL:
+            links = (ProcessLink() for _ in range(count or 1))
+        else:
+            client, threads = connect(engine)
+            stack.callback(client.close)
+            links = (DaskLink(client, address) for address in islice(cycle(sorted(threads)), count or len(threads)))
+        workers = []
+        for number, link in enumerate(links, 1):
+            workers.append(Worker(number, link))
+            stack.callback(workers[-1].close)
+        for worker in workers:
+            worker.greet()
+        yield workers
