@@ -171,14 +171,14 @@ class Pacer:
         environment, now_s = self.environment, self.now_s()
         try:
             for _ in range(_STEPS_PER_TURN):
-                if until.callbacks is None or environment.peek() > now_s:
+                if until.processed or environment.peek() > now_s:
                     break
                 environment.step()
         except Exception as error:  # noqa: BLE001 - ``run`` raises it
             ended.set_exception(error)
             return
         next_s = environment.peek()
-        if until.callbacks is None:
+        if until.processed:
             ended.set_result(None)
         elif next_s != inf:
             self._set_timer(self.due_ns(next_s))

@@ -44,7 +44,10 @@ class ProcessLink:
         self._file = self._socket.makefile("rb")
         with theirs:  # in its own session it doesn't get Ctrl-C: the main process collects its history, then ends it
             self.process = subprocess.Popen(  # noqa: S603 - ours
-                [sys.executable, "-P", "-c", _PROGRAM], stdin=theirs, env=child_environment(), start_new_session=True
+                [sys.executable, "-P", "-c", _PROGRAM],
+                stdin=theirs.fileno(),
+                env=child_environment(),
+                start_new_session=True,
             )
         self.where = f"process {self.process.pid}"
 

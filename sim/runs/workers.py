@@ -85,17 +85,20 @@ def load_workers(count: int | None, engine: str = LOCAL) -> Iterator[list[Worker
         yield None
         return
     with ExitStack() as stack:
-        links: Iterator[Link]
+        workers: list[Worker] = []
+
+        def add(link: Link) -> None:
+            workers.append(Worker(len(workers) + 1, link))
+            stack.callback(workers[-1].close)
+
         if engine == LOCAL:
-            links = (ProcessLink() for _ in range(count or 1))
+            for _ in range(count or 1):
+                add(ProcessLink())
         else:
             client, threads = connect(engine)
             stack.callback(client.close)
-            links = (DaskLink(client, address) for address in islice(cycle(sorted(threads)), count or len(threads)))
-        workers = []
-        for number, link in enumerate(links, 1):
-            workers.append(Worker(number, link))
-            stack.callback(workers[-1].close)
+            for address in islice(cycle(sorted(threads)), count or len(threads)):
+                add(DaskLink(client, address))
         for worker in workers:
             worker.greet()
         yield workers

@@ -53,8 +53,9 @@ def test_exports_for_other_checkers_allow_for_the_uncertainty(tmp_path: Path, ga
     folder = with_workers(old_version_after(gap_ms), 20).write(tmp_path)
     reserve, later = map(orjson.loads, list(export(folder, "porcupine"))[-2:])
     assert (later["Call"] <= reserve["Return"]) is overlap
-    kinds = [line.split(", ")[1] for line in export(folder, "elle")]
-    assert kinds[-3] == (":type :invoke" if overlap else ":type :ok")
+    lines = [line.split(", ")[1:3] for line in export(folder, "elle")]
+    sent, answered = [":type :invoke", f":process {later['Call']}"], [":type :ok", f":process {reserve['Call']}"]
+    assert (lines.index(sent) < lines.index(answered)) is overlap
 
 
 @pytest.mark.parametrize(("uncertainty_ms", "expected"), [(0, ["overlap-acknowledged"]), (20, [])])
