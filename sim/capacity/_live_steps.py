@@ -111,9 +111,11 @@ class LivePlayer:
                 plan.credentials,
                 self._warn,
                 head_start_s=self._head_start_s,
+                workers=plan.workers,
             )
         else:
-            run = LocalRun(load_scenario(plan.scenario, self._changes(rate)), folder, plan.command, watch)
+            loaded = load_scenario(plan.scenario, self._changes(rate))
+            run = LocalRun(loaded, folder, plan.command, watch, workers=plan.workers)
             self._warn(run.warnings)
         self._busy = Busy()
         measuring = asyncio.create_task(self._measure(run, driving))

@@ -4,6 +4,7 @@ import shlex
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from nodes.documents import DocumentError
 from sim._wording import listed, numeral
@@ -12,6 +13,9 @@ from sim.scenario.limits import COUNTS, OF_REQUESTS, Limit
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Scenario
 from sim.worlds.credentials import Credentials
+
+if TYPE_CHECKING:
+    from sim.runs.workers import Worker
 
 STEP_S = 5.0
 PRECISION = 0.1
@@ -39,7 +43,9 @@ class CapacityPlan:
     targets: Sequence[str] = ()
     credentials: Credentials = field(default_factory=Credentials)
     where_words: Sequence[str] = ()
-    """The options that name targets and credentials, for ``command``."""
+    """The options that name targets, credentials and workers, for ``command``."""
+    workers: "Sequence[Worker] | None" = None
+    """Those that play the vehicles of every step (``load_workers``); None: this process."""
     out: Path | None = None
     step_s: float = STEP_S
     """Measured time of each step."""

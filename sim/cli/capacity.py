@@ -1,10 +1,13 @@
 """The command ``recarga capacity``."""
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Literal
 
 import typer
 
+from sim._dask import LOCAL
+from sim.cli._workers import EngineOption, Spread, WorkersOption
 from sim.cli.run import CLUSTER, Mode, RemoteOptions, _mode
 from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, stopping_in_order, warn
 
@@ -45,6 +48,8 @@ def capacity(
         Path | None, typer.Option(help="Targets: the nodes' key file, to create a token for each driver.")
     ] = None,
     cluster: Annotated[str, typer.Option(help="Targets: name of the network, for these tokens.")] = CLUSTER,
+    workers: WorkersOption = None,
+    engine: EngineOption = LOCAL,
     json: JsonOption = False,
 ) -> None:
     """Raise the arrival rate until a limit fails, audit every step, and say how much the nodes take and what runs out.
@@ -60,6 +65,7 @@ def capacity(
     with foreseen(json=json):
         remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster)
         where = _mode(Mode(mode), remote.targets)
+        spread = Spread.checked(workers, engine, is_live=where is not Mode.VIRTUAL)
         if where is not Mode.REMOTE and remote != RemoteOptions():
             warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
         try:
@@ -69,15 +75,15 @@ def capacity(
                 mode=where.value,
                 targets=remote.targets,
                 credentials=remote.credentials() if remote.targets else Credentials(),
-                where_words=list(remote.words()),
+                where_words=[*remote.words(), *spread.words()],
                 out=out,
                 step_s=step_s,
                 start_rate=start_rate,
                 max_rate=max_rate,
                 precision=precision,
             )
-            with stopping_in_order(), CapacityDisplay(json=json) as display:
-                report = find_capacity(plan, display)
+            with stopping_in_order(), CapacityDisplay(json=json) as display, spread.workers() as started:
+                report = find_capacity(replace(plan, workers=started), display)
         except BadSweep as error:
             raise BadOption(str(error)) from error
         except KeyboardInterrupt:
