@@ -19,7 +19,7 @@ from sim.audit.p9_billing import check_billing
 from sim.audit.p10_bounds import check_bounds
 from sim.audit.p11_energy import check_energy
 from sim.audit.p12_privacy import check_privacy
-from sim.audit.run_metadata import has_nodes
+from sim.audit.run_metadata import has_nodes, mode_of
 from sim.audit.verdicts import Findings, PromiseResult, Verdict
 from sim.audit.violation_story import violation_story
 
@@ -42,6 +42,8 @@ CHECKS: dict[str, Check] = {
 """The check function of every promise."""
 
 _NO_NODES = "a run without nodes shows nothing about them"
+_NOT_VISIBLE = "can't be checked at another central system, whose data isn't visible"
+_NO_BILLS = "can't be checked at another central system: compare its bills with tables/transactions.csv"
 _CUT = "the history has no record 'end': it was truncated, and what is missing was not checked"
 
 
@@ -69,7 +71,10 @@ def audit(run_dir: Path, on_line: OnLine = lambda _: None) -> AuditResult:
     Raises ``AuditError`` with file and line if one of them cannot be read.
     """
     if not has_nodes(run_dir / "history.jsonl"):
-        return AuditResult({name: PromiseResult(name, Verdict.NO_DATA, 0, note=_NO_NODES) for name in CHECKS})
+        notes = dict.fromkeys(CHECKS, _NO_NODES)
+        if mode_of(run_dir / "history.jsonl") == "ocpp":
+            notes = dict.fromkeys(CHECKS, _NOT_VISIBLE) | {"P11": _NO_BILLS}
+        return AuditResult({name: PromiseResult(name, Verdict.NO_DATA, 0, note=notes[name]) for name in CHECKS})
     audit_input = read_audit_input(run_dir, on_line)
     return AuditResult({name: _result(name, check, audit_input) for name, check in CHECKS.items()})
 

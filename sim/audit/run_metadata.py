@@ -146,11 +146,16 @@ class RunMetadata:
 
 def has_nodes(path: Path) -> bool:
     """Whether nodes answered the requests of a history. Says yes if it can't be read: its reader knows why."""
+    return mode_of(path) not in ("model", "ocpp")
+
+
+def mode_of(path: Path) -> str | None:
+    """Return the mode in a history's first line; None if that can't be read."""
     try:
         first = next(read_history(path), {})
     except HistoryError:
-        return True
-    return _value(first).get("mode") != "model"
+        return None
+    return _value(first).get("mode")
 
 
 def _gauges(path: Path, line: Json) -> list[Gauge]:

@@ -7,7 +7,7 @@ import time
 from base64 import b64encode
 from collections.abc import Callable
 from contextlib import suppress
-from random import Random
+from random import uniform
 from typing import Literal
 from urllib.parse import quote
 
@@ -102,7 +102,6 @@ class Client:
         self._url = f"{url.rstrip('/')}/{quote(station.model.id, safe='')}"
         self._shown = redacted_url(self._url)
         self._tell = tell
-        self._random = Random()  # noqa: S311 - jitter
         self._socket: ClientConnection | None = None
 
     @property
@@ -134,7 +133,7 @@ class Client:
     async def _wait_and_connect(self, pause_s: float) -> ClientConnection | None:
         """Connect after a pause, when the station wants it. None: it has failed."""
         await self._station.until(lambda: self._station.wants_connection)
-        await asyncio.sleep(self._random.uniform(0.5, 1) * pause_s)
+        await asyncio.sleep(uniform(0.5, 1) * pause_s)  # noqa: S311 - jitter
         if not self._station.wants_connection:
             return None
         try:

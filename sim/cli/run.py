@@ -38,6 +38,7 @@ if TYPE_CHECKING:
 
 CLUSTER = "recarga"
 """Default name of a cluster."""
+_WEBSOCKETS = ("ws://", "wss://")
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +51,13 @@ class RemoteOptions:
     auth_keys: Path | None = None
     """The nodes' key file: with it every driver gets a token of its own."""
     cluster: str = CLUSTER
+    stations: Path | None = None
+    """File with the ids, passwords and cards that another central system knows."""
+
+    @property
+    def is_central_system(self) -> bool:
+        """Whether the target is no node, but any central system of OCPP."""
+        return any(url.startswith(_WEBSOCKETS) for url in self.targets)
 
     def words(self) -> Iterator[str]:
         """Yield the options as arguments, without defaults and secrets."""
@@ -61,6 +69,8 @@ class RemoteOptions:
             yield from ("--auth-keys", str(self.auth_keys))
         if self.cluster != CLUSTER:
             yield from ("--cluster", self.cluster)
+        if self.stations is not None:
+            yield from ("--stations", str(self.stations))
 
     def credentials(self) -> "Credentials":
         """Return the credentials for the nodes. Raises ``RemoteError`` or ``ConfigError`` for invalid files."""
@@ -103,7 +113,11 @@ def run(
     ] = Mode.VIRTUAL,
     target: Annotated[
         list[str] | None,
-        typer.Option(metavar="URL", help="A running node; one option per node of the scenario. Implies --mode remote."),
+        typer.Option(
+            metavar="URL",
+            help="A running node; one option per node of the scenario. Implies --mode remote. "
+            "ws://… or wss://…: any OCPP central system, for the scenario's stations.",
+        ),
     ] = None,
     token_file: Annotated[
         Path | None,
@@ -127,6 +141,13 @@ def run(
     json: JsonOption = False,
     workers: WorkersOption = None,
     engine: EngineOption = LOCAL,
+    stations: Annotated[
+        Path | None,
+        typer.Option(
+            help="With --target ws://…: a CSV file with the columns id, password and cards. "
+            "The variable RECARGA_CHARGER_PASSWORD is a password for all."
+        ),
+    ] = None,
 ) -> None:
     """Run a scenario, audit every response, and write a report.
 
@@ -140,8 +161,9 @@ def run(
     with foreseen(json=json):
         if scenario is None:
             raise BadOption(_HOW_TO_BEGIN)
-        remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster)
+        remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster, stations)
         mode = _mode(mode, remote.targets)
+        _check_central_system(remote)
         if mode is Mode.MODEL and (through_api or broker is BrokerKind.MOSQUITTO):
             raise BadOption(f"{'--through-api' if through_api else '--broker'} needs nodes; --mode model has none")
         if through_api and mode is not Mode.VIRTUAL:
@@ -165,7 +187,13 @@ def run(
             scenario, change or (), seed, mode=mode, through_api=through_api, broker=broker, remote=remote
         )
         command = " ".join([command, *map(shlex.quote, spread.words())])
-        if mode is Mode.REMOTE:
+        if remote.is_central_system:
+            if list(spread.words()):
+                raise BadOption(
+                    "--workers and --engine play vehicles; --target ws://… gets only stations, from one process"
+                )
+            _play_stations(scenario, changes, remote, folder, command, json=json)
+        elif mode is Mode.REMOTE:
             _play_remote(scenario, changes, remote, folder, command, spread, json=json)
         else:
             _play(loaded, folder, command, mode, broker, spread, json=json)
@@ -179,9 +207,41 @@ def _mode(mode: Mode, targets: Sequence[str]) -> Mode:
     if targets and mode in (Mode.LOCAL, Mode.MODEL):
         raise BadOption(f"--target is for remote runs, not for --mode {mode.value}")
     for url in targets:
-        if not url.startswith(("http://", "https://")) or "@" in url:
-            raise BadOption("--target: expected http://host:port or https://host:port")
+        if not url.startswith(_WEBSOCKETS) and (not url.startswith(("http://", "https://")) or "@" in url):
+            raise BadOption("--target: expected http://host:port or https://host:port, or ws://… of a central system")
     return Mode.REMOTE if targets else mode
+
+
+def _check_central_system(remote: RemoteOptions) -> None:
+    from nodes._redaction import is_http_url
+
+    if not remote.is_central_system:
+        if remote.stations is not None:
+            raise BadOption("--stations is for --target ws://…; at nodes a run registers its own stations")
+    elif len(remote.targets) > 1:
+        raise BadOption("--target: expected only one with ws:// or wss://")
+    elif "@" in remote.targets[0] or not is_http_url(remote.targets[0].replace("ws", "http", 1)):
+        expected = "ws://host:port/path or wss://host:port/path, to which stations append their id"
+        raise BadOption(f"--target: expected {expected}; passwords go into --stations or RECARGA_CHARGER_PASSWORD")
+    elif remote != RemoteOptions(remote.targets, stations=remote.stations):
+        raise BadOption("--token-file, --auth-keys and --cluster are for nodes, not for --target ws://…")
+
+
+def _play_stations(
+    path: Path, changes: Sequence[str], remote: RemoteOptions, folder: "RunFolder", command: str, *, json: bool
+) -> None:
+    from sim.runs._ocpp_run import OcppRun
+
+    password = os.environ.get("RECARGA_CHARGER_PASSWORD", "")
+    with stopping_in_order(), ProgressDisplay(json=json, time_lapse=False) as display:
+        try:
+            ocpp_run = OcppRun(
+                path, changes, remote.targets[0], folder, command, display.show, remote.stations, password
+            )
+            warn(ocpp_run.warnings, json=json)
+            _run_loop(ocpp_run.play())
+        except KeyboardInterrupt:
+            raise _interrupted(folder) from None
 
 
 def _play_remote(

@@ -9,6 +9,7 @@ from typing import Any, TypeVar
 from pydantic import TypeAdapter, ValidationError
 
 from sim._wording import count, percent
+from sim.measure._ocpp import OCPP
 from sim.statistics.samples import percentile
 
 VIRTUAL = "virtual"
@@ -57,7 +58,7 @@ class RunBegin:
     @property
     def has_nodes(self) -> bool:
         """Whether nodes answered the requests."""
-        return self.mode != MODEL
+        return self.mode not in (MODEL, OCPP)
 
 
 @dataclass(frozen=True, slots=True)

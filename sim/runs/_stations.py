@@ -11,6 +11,7 @@ from simpy.events import Event
 from sim.engine.randomness import Randomness
 from sim.fleet.city import City, CityStation, build_city
 from sim.fleet.client import FleetClient
+from sim.runs._event_loop import uninterrupted
 from sim.scenario.schema import Scenario
 from sim.worlds._live_stations import LiveStations
 from sim.worlds._station_registry import StationRegistry
@@ -56,7 +57,7 @@ async def guest_stations(
         await stations.probe()
         yield GuestStations(run_id, [each.place for each in accounts], stations)
     finally:
-        warn(await registry.remove())
+        warn(await uninterrupted(registry.remove()))
 
 
 def keep_time(client: FleetClient) -> Generator[Event, Any, None]:

@@ -4,6 +4,7 @@ import asyncio
 import os
 import time
 from collections.abc import Collection, Generator, Sequence
+from contextlib import AsyncExitStack
 from random import SystemRandom
 from typing import Any, BinaryIO
 
@@ -16,12 +17,14 @@ from nodes.util.process import allow_open_files
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.fleet._pooled_client import PooledClient
+from sim.fleet.city import CityPoint
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
 from sim.runs._event_loop import uninterrupted
 from sim.runs._recent_requests import RecentRequests
 from sim.runs._split_fleet import SplitFleet, WholeFleet
+from sim.runs._stations import GuestStations, keep_time, own_stations, with_lateness_of
 from sim.runs._worker import Assignment
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress, Progress
@@ -72,6 +75,7 @@ class LocalRun:
         ignored: Sequence[str] = (),
         point_ids: Collection[str] = (),
         workers: Sequence[Worker] | None = None,
+        guest_stations: GuestStations | None = None,
     ) -> None:
         """Plan the fleet. Raises ``DocumentError`` for invalid files that the scenario names.
 
@@ -88,7 +92,10 @@ class LocalRun:
         self._recent = RecentRequests()
         self._namespaces = _namespaces(loaded)
         self._credentials = None if remote is None else remote.credentials
-        self._run_id = f"{SystemRandom().getrandbits(32):08x}"
+        self._run_id = f"{SystemRandom().getrandbits(32):08x}" if guest_stations is None else guest_stations.run_id
+        self._stations = None if guest_stations is None else guest_stations.stations
+        if guest_stations is not None:
+            self._fleet.city.stations = guest_stations.places
         self.driver_suffix = "" if remote is None else f"-{self._run_id}"
         """Ends the ids of this run's drivers, and so tells their data on remote nodes from everybody else's."""
         self._mode_members: dict[str, Any] = {"mode": "local", "broker": broker.value}
@@ -96,7 +103,7 @@ class LocalRun:
             self._mode_members = {
                 "mode": "remote",
                 "driver_suffix": self.driver_suffix,
-                "unused_points": sorted(set(point_ids).difference(self._fleet.city.by_id)),
+                "unused_points": sorted(set(point_ids).difference(point.id for point in self._points())),
                 "ignored": list(ignored),
             }
         self._world = remote or LocalWorld(
@@ -145,6 +152,8 @@ class LocalRun:
         target = HttpTarget(self._world.urls, self._scenario.client.connections_max, self._credentials)
         try:
             await self._world.wait_until_ready()
+            if self._stations is None and self._fleet.city.stations:
+                self._stations = await own_stations(self._scenario, self._fleet.city, self._world.urls)
             await self._vehicles.prepare(
                 Assignment(self._scenario, self._fleet, self.urls, self._credentials, self._run_id, self.driver_suffix)
             )
@@ -189,7 +198,7 @@ class LocalRun:
         try:
             try:
                 await asyncio.sleep(max(0.0, head_start_s))
-                await self._watch(pacer, record, finished)
+                await self._watch_with_stations(pacer, record, finished, client)
             finally:
                 await uninterrupted(self._vehicles.stop())
             if self._scenario.faults:
@@ -200,11 +209,26 @@ class LocalRun:
         generator = {"vehicles": resource_usage(os.getpid())} | self._vehicles.resource_usage()
         record.resources(self._world.resource_usage() | generator)
         record.end(
+            **({} if self._stations is None else with_lateness_of(self._stations, client)),
             aborted_by=limits.aborted_by,
             connection_waits=client.connection_waits,
             connections_max=scenario.client.connections_max,
             lost_workers=self._vehicles.lost_workers(),
         )
+
+    async def _watch_with_stations(self, pacer: Pacer, record: RunRecord, finished: Event, client: FleetClient) -> None:
+        async with AsyncExitStack() as stack:
+            if (stations := self._stations) is not None:
+                stations.start_ms, files = client.start_ms, (self._folder.ocpp, self._folder.stations)
+                client.environment.process(keep_time(client))
+                await stack.enter_async_context(stations.playing(pacer.start_ns, *files, client))
+            await self._watch(pacer, record, finished)
+
+    def _points(self) -> list[CityPoint]:
+        """Return the points that the run may use. Remote nodes needn't have any for vehicles if there are none."""
+        city = self._fleet.city
+        has_only_stations = city.stations and not self._fleet.numbers and not self._scenario.virtual.crowds_per_hour
+        return [*(() if has_only_stations else city.points), *city.station_points]
 
     def _phases(
         self, fleet: Event, client: FleetClient, faults: Sequence[Event], limits: LimitWatch
@@ -217,10 +241,14 @@ class LocalRun:
         environment.process(crowds.run())
         last_crowd = environment.timeout(time_spec.duration_s if self._scenario.virtual.crowds_per_hour else 0)
         yield (fleet & last_crowd) | end
+        if (left_s := self._scenario.stations_until_s - environment.now) > 0:
+            yield limits.or_aborted(environment.timeout(left_s))
         closing.succeed()
         everybody = fleet if crowds.latest is None else fleet & crowds.latest
         yield everybody | environment.timeout(_UNPLUG_S * time_spec.scale)
         yield environment.all_of(faults)
+        if self._stations is not None:
+            yield client.bridge.event_of(self._stations.leave())
 
     def _nemesis(
         self, pacer: Pacer, record: RunRecord, fault: Fault, limits: LimitWatch
@@ -248,6 +276,7 @@ class LocalRun:
                 await asyncio.wait((running, failing), timeout=_PROGRESS_S, return_when=asyncio.FIRST_COMPLETED)
                 progress = record.progress("driving")
                 progress.recent = self._recent.figures(pacer.elapsed_ns())
+                progress.stations = "" if self._stations is None else self._stations.words()
                 self._on_progress(progress)
                 if failing.done():
                     failing.result()
@@ -259,7 +288,7 @@ class LocalRun:
 
     async def _final_reads(self, client: FleetClient) -> None:
         """Read every point from its owner. The audit compares the answers with the history."""
-        points = self._fleet.city.points
+        points = self._points()
         for start in range(0, len(points), _CONCURRENT_READS):
             reads = []
             for number, point in enumerate(points[start : start + _CONCURRENT_READS], start):

@@ -11,6 +11,7 @@ from nodes.documents import DocumentError
 from nodes.points import read_points_file
 from sim.runs._event_loop import uninterrupted
 from sim.runs._leftovers import give_back
+from sim.runs._stations import GuestStations, guest_stations
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
@@ -66,7 +67,15 @@ class RemoteRun:
         check_nodes(self._loaded, world.urls)
         check_rate(self._loaded, world.time.rate)
         self._folder.write_scenario(self._loaded.resolved)
-        changes = [*self._changes, *await self._points()]
+        scenario = self._loaded.scenario
+        has_drivers = scenario.fleet.mean_vehicles(scenario.time.duration_s) or scenario.network.sites
+        needs_points = has_drivers or scenario.fleet.replay or scenario.virtual.crowds_per_hour
+        changes = [*self._changes, *(await self._points() if needs_points else ())]
+        async with guest_stations(scenario, world, self._warn) as stations:
+            await self._play(changes, stations)
+
+    async def _play(self, changes: list[str], stations: GuestStations | None) -> None:
+        world = self._world
         scale = self._loaded.scenario.time.scale
         start = datetime.fromtimestamp(world.time.now_ms() / 1000 + self._head_start_s * scale, UTC)
         changes.append(f"time.start={start.isoformat(timespec='milliseconds')}")
@@ -80,6 +89,7 @@ class RemoteRun:
             remote=world,
             ignored=ignored,
             point_ids=world.point_ids,
+            guest_stations=stations,
             workers=self._workers,
         )
         self._warn([*run.warnings, *warnings_in_mode(self._loaded.scenario, "remote")])

@@ -11,10 +11,13 @@ from nodes.documents import DocumentError
 from nodes.documents.problems import Problem
 from sim._wording import listed, numeral
 from sim.scenario.faults import LOCAL_KINDS
+from sim.scenario.limits import OF_STATIONS
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Client, Scenario
 from sim.scenario.virtual import Virtual
 
+_OTHER_CONNECTIONS = 64
+"""To a node, besides those of stations and vehicles: of other nodes on the same machine, and of the run itself."""
 _ONLY_VIRTUAL = "happens in virtual runs only"
 _NO_REMOTE_FAULTS = "a remote run injects no faults: it has no control over the nodes"
 _NO_REMOTE_CHARGERS = "a remote run creates no chargers; list the nodes' own under points, instead of chargers"
@@ -40,7 +43,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network", "nodes area points_files", _ALL),
     **_each("network", "points_per_node terms currency", _OWN_POINTS),
     **_each("network", "strategy", _WITH_NODES - {"remote"}),
-    **_each("network", "stations", _VIRTUAL),
+    **_each("network", "stations", _WITH_NODES),
     **_each("network.kinds[]", "max_power_w connector price_per_kwh_minor share", _OWN_POINTS),
     **_each("network.kinds[]", "mtbf_h repair_h", _SIMULATED),
     **_each("network.sites[]", "name node location points vehicles_per_day vehicles_per_h arrivals classes", _ALL),
@@ -66,8 +69,9 @@ _OF_CLOCKS = ("time.", "generator.")
 _WHY_IGNORED = {
     "virtual": "in virtual time, which has no wall clock and no limit of connections",
     "model": "without nodes",
-    "local": "in a local run, whose network, disks and clocks are real, and which plays only vehicles and crowds",
-    "remote": "in a remote run, which begins now, takes nodes and points as they are, and plays only vehicles and crowds",
+    "local": "in a local run, whose network, disks and clocks are real, and which plays only vehicles, crowds and stations",
+    "ocpp": "at another central system, where only stations are played, from now on, and all drivers use cards",
+    "remote": "in a remote run, which begins now, takes nodes and points as they are, and plays only vehicles, crowds and stations",
 }
 
 
@@ -87,7 +91,21 @@ def _is_ignored(path: str, mode: str) -> bool:
 
 def ignored_keys(scenario: Scenario, mode: str) -> list[str]:
     """Return the keys that the scenario changes from their defaults, and that have no effect in a mode."""
+    if mode == "ocpp":
+        return _ignored_at_central_system(scenario)
     return list(dict.fromkeys(_ignored_in(scenario, "", mode)))
+
+
+def _ignored_at_central_system(scenario: Scenario) -> list[str]:
+    stations = scenario.network.stations
+    given = {
+        "fleet.vehicles": scenario.fleet.mean_vehicles(scenario.time.duration_s) or scenario.fleet.replay,
+        "network.sites": scenario.network.sites,
+        "network.stations.reserve_share": stations.reserve_share and "reserve_share" in stations.model_fields_set,
+        "network.stations.app_share": stations.app_share and "app_share" in stations.model_fields_set,
+        "virtual.crowds_per_hour": scenario.virtual.crowds_per_hour,
+    }
+    return [key for key, is_given in given.items() if is_given]
 
 
 def _ignored_in(part: BaseModel, path: str, mode: str) -> Iterator[str]:
@@ -187,10 +205,38 @@ def check_remote(loaded: LoadedScenario) -> None:
 
 
 def _stations_problems(loaded: LoadedScenario) -> list[Problem]:
-    """Return the problem of a scenario with charging stations, which are simulated in virtual time."""
-    if not loaded.scenario.network.stations.per_node:
+    """Return the problem of more stations than a real node lets connect from one machine."""
+    if not (per_node := loaded.scenario.network.stations.per_node):
         return []
-    return [loaded.problem(("network", "stations"), f"charging by OCPP {_ONLY_VIRTUAL}", on_key=True)]
+    from nodes.config import Limits
+
+    allowed = Limits().connections_per_address_max
+    room = allowed - loaded.scenario.client.connections_max - _OTHER_CONNECTIONS
+    if per_node <= room:
+        return []
+    message = f"expected at most {room}, as a node takes {allowed} connections from one address; use more nodes"
+    return [loaded.problem(("network", "stations", "per_node"), message)]
+
+
+def check_central_system(loaded: LoadedScenario) -> None:
+    """Check that a scenario can run against another central system. Raises ``DocumentError`` with every problem."""
+    scenario, problems = loaded.scenario, []
+    if not scenario.network.stations.per_node:
+        message = "a ws:// target gets only stations, and there are none: set network.stations, or run station_load"
+        problems.append(loaded.problem(("network",), message, on_key=True))
+    if scenario.time.scale != 1:
+        problems.append(loaded.problem(("time", "scale"), "a central system lives in real time; --set time.scale=1"))
+    has_faults = scenario.faults or any(rate.per_hour for _, rate in scenario.random_faults.rates())
+    if has_faults:
+        message = "a run injects no faults into another central system; network.stations.storms disconnects stations"
+        problems.append(loaded.problem(("faults" if scenario.faults else "random_faults",), message, on_key=True))
+    problems += [
+        loaded.problem(("slo", at), "at another central system only figures such as ocpp.errors are measured")
+        for at, limit in enumerate(scenario.slo)
+        if not all(figure.name in OF_STATIONS for figure in limit.comparison.figures)
+    ]
+    if problems:
+        raise DocumentError(problems)
 
 
 def _outage_problems(loaded: LoadedScenario) -> list[Problem]:

@@ -127,7 +127,6 @@ class LiveStations(StationFleet):
         self._start_ns = start_ns
         with log.open("wb") as self._log:
             try:
-                await asyncio.sleep(max(0.0, (start_ns - time.monotonic_ns()) / 1e9))
                 for number in range(len(self._stations)):
                     self._switch_on(number, client)
                 self._start_storms()
@@ -137,8 +136,10 @@ class LiveStations(StationFleet):
                     if task.done() and not task.cancelled():
                         task.result()
             finally:
-                await self._switch_off()
-                self._save(record, shows_cards=shows_cards)
+                try:
+                    await self._switch_off()
+                finally:
+                    self._save(record, shows_cards=shows_cards)
 
     async def _measure_lateness(self) -> None:
         while True:
