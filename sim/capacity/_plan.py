@@ -117,6 +117,9 @@ def check_has_rate(loaded: LoadedScenario) -> None:
         place = ("network", "sites", scenario.network.sites.index(scenario.visited_sites[0]))
         message = f"{instead} sites with a demand of their own; for the number of chargers, use recarga sweep"
         raise DocumentError([loaded.problem(place, message)])
+    if not scenario.fleet.mean_vehicles(scenario.time.duration_s):
+        message = f"{instead} a scenario without vehicles; for the number of stations, use recarga sweep"
+        raise DocumentError([loaded.problem(("fleet", "vehicles"), message)])
 
 
 def limits_of(scenario: Scenario) -> list[Limit]:
@@ -136,6 +139,6 @@ def _is_used(limit: Limit) -> bool:
 def left_out(scenario: Scenario) -> Iterator[str]:
     """Yield warnings about what the scenario has, and steps don't."""
     if unused := [limit.limit for limit in scenario.slo if not _is_used(limit)]:
-        yield f"only strict limits about requests decide the capacity, so these are left out: {listed(unused)}"
+        yield f"only strict limits about vehicles' requests decide the capacity, so these are left out: {listed(unused)}"
     if scenario.faults or any(rate.per_hour for _, rate in scenario.random_faults.rates()):
         yield "the scenario's faults are left out: capacity is measured on a network without faults"

@@ -86,6 +86,7 @@ def test_a_program_gets_a_lower_bound_and_what_was_left_out() -> None:
         (["--start-rate", "50", "--max-rate", "20"], "--start-rate: expected 1 to 20, found 50"),
         (["--mode", "remote"], "expected a --target URL"),
         (["--target", "127.0.0.1:1"], "--target: expected http://"),
+        (["station_load"], "can't use a scenario without vehicles"),
         (["supermarket"], "can't use sites with a demand of their own"),
         (["--mode", "local", "--set", "network.strategy=none"], "none happens in virtual runs only"),
     ],
