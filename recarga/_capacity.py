@@ -3,7 +3,7 @@
 import os
 import warnings
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any, Literal
@@ -14,9 +14,11 @@ from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._runs import _ONE_AT_A_TIME, TemporaryFolder
 from recarga._scenarios import ScenarioLike, overrides, scenario_file
+from sim._dask import LOCAL, engine_problem
 from sim._wording import figure
 from sim.capacity import HTML_FILE, CapacityPlan, CapacityReport, Listener, find_capacity
 from sim.runs.progress import Progress
+from sim.runs.workers import load_workers
 from sim.worlds.credentials import Credentials, token_issuer
 
 
@@ -98,6 +100,8 @@ def capacity(
     token: str | None = None,
     auth_keys: str | os.PathLike[str] | None = None,
     cluster: str = "recarga",
+    workers: int | None = None,
+    engine: str = "local",
     progress: bool = True,
 ) -> Capacity:
     """Raise the arrival rate until a limit of ``slo`` fails, narrow it down, and audit every step.
@@ -108,6 +112,7 @@ def capacity(
     ``scenario``, ``set``, ``out``: as in ``run``.
     ``step_s``: seconds for which each rate is measured. ``start_rate``, ``max_rate``: vehicles a second (25 and 10,000 per
     node). ``precision``: share by which the rates that held and failed may differ (0.1).
+    ``workers``, ``engine``: processes of the load generator for real nodes, here or on a cluster, ``dask://host:port``.
 
     Raises ``ScenarioError``, ``Error`` and ``OSError``. After a broken promise the verdict is ``FAIL``, and the figures are None.
 
@@ -123,6 +128,12 @@ def capacity(
         raise ScenarioError(f"target: expected {'none' if targets else 'a URL'} with mode {mode!r}")
     if not all(url.startswith(("http://", "https://")) and "@" not in url for url in targets):
         raise ScenarioError("target: expected http://host:port or https://host:port")
+    if problem := engine_problem(engine):
+        raise ScenarioError(problem)
+    if workers is not None and workers < 1:
+        raise ScenarioError(f"workers: expected at least 1, found {workers}")
+    if mode == "virtual" and not targets and (workers not in (None, 1) or engine != LOCAL):
+        raise ScenarioError("workers and engine are for real nodes; a run in virtual time has one process")
     temporary = TemporaryFolder() if out is None else None
     with scenario_file(scenario) as path, readable_errors(str(path) if isinstance(scenario, Mapping) else ""):
         mint = None if auth_keys is None else token_issuer(Path(auth_keys), cluster)
@@ -141,8 +152,8 @@ def capacity(
             max_rate=max_rate,
             precision=precision,
         )
-        with _ONE_AT_A_TIME, ProgressLine(is_shown=progress) as line:
-            report = find_capacity(plan, _Line(line))
+        with _ONE_AT_A_TIME, ProgressLine(is_shown=progress) as line, load_workers(workers, engine) as started:
+            report = find_capacity(replace(plan, workers=started), _Line(line))
             line.end(report.sentence)
     for message in [*report.warnings, *([] if report.verdict == "PASS" else [report.sentence])]:
         warnings.warn(message, stacklevel=2)

@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 from math import sqrt
 
 from nodes.version import VERSION
+from sim._wording import listed
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
 from sim.capacity._answer import answer_of, bracket, broken_answer, step_warnings
@@ -197,5 +198,8 @@ def _step(
     if verdict is Verdict.NO_DATA:
         raise ExperimentError(f"{run.path}: the audit could check nothing, so this step proves nothing")
     recording = history.recording or read_recording(run.history)
+    lost = [] if recording.end is None else recording.end.lost_workers
+    if lost and verdict is not Verdict.FAIL:  # the rest of the load would hold, and be taken for the whole
+        raise ExperimentError(f"{run.path}: the load generator lost {listed(lost)}, so this step proves nothing")
     step = measure_step(run, recording, rate, plan.step_s, limits, player.busy(recording))
     return replace(step, held=False, limited_by=None, evidence="", audit=FAIL) if verdict is Verdict.FAIL else step

@@ -1,16 +1,15 @@
 """The command ``recarga run``."""
 
-import asyncio
 import gc
 import os
 import shlex
-from collections.abc import Coroutine, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from enum import StrEnum
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -29,6 +28,7 @@ from sim.cli.terminal import (
     warn,
 )
 from sim.errors import LaboratoryError
+from sim.runs._event_loop import run_loop
 from sim.worlds.process import BrokerKind
 
 if TYPE_CHECKING:
@@ -239,7 +239,7 @@ def _play_stations(
                 path, changes, remote.targets[0], folder, command, display.show, remote.stations, password
             )
             warn(ocpp_run.warnings, json=json)
-            _run_loop(ocpp_run.play())
+            run_loop(ocpp_run.play())
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
 
@@ -272,7 +272,7 @@ def _play_remote(
                     on_warnings,
                     workers=workers,
                 )
-                _run_loop(remote_run.play())
+                run_loop(remote_run.play())
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
 
@@ -307,7 +307,7 @@ def _play(
                 with spread.workers() as workers:
                     local_run = LocalRun(loaded, folder, command, display.show, broker, workers=workers)
                     warn([*local_run.warnings, *warnings_in_mode(loaded.scenario, "local")], json=json)
-                    _run_loop(local_run.play())
+                    run_loop(local_run.play())
             elif mode is Mode.MODEL:
                 from sim.runs.model_run import ModelRun
                 from sim.scenario.modes import warnings_without_nodes
@@ -356,15 +356,6 @@ def report_on(folder: "RunFolder", *, json: bool) -> ExitCode:
 
 
 _EXIT_CODES = {"PASS": ExitCode.PASS, "INVALID": ExitCode.INVALID, "FAIL": ExitCode.VIOLATION}
-
-
-def _run_loop(playing: Coroutine[Any, Any, None]) -> None:
-    try:
-        import uvloop
-    except ImportError:
-        asyncio.run(playing)
-    else:
-        uvloop.run(playing)
 
 
 def rerun_command(

@@ -5,7 +5,9 @@ import json
 import signal
 import sqlite3
 from contextlib import closing
+from functools import partialmethod
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -13,6 +15,7 @@ import recarga as package
 from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import Algorithm, new_key
 from nodes.domain import tariff
+from sim.runs.run_folder import RunRecord
 from sim.worlds.process import free_port
 from tests.sim.cli.commands import command, free_ports, recarga, wait_until
 from tests.sim.report.chromium import Window, visit
@@ -106,6 +109,27 @@ def test_an_unreachable_target_is_an_error_before_any_load(tmp_path: Path) -> No
     assert not (tmp_path / "out").exists()
 
 
+@pytest.mark.parametrize(
+    ("arguments", "words"),
+    [
+        ({"mode": "model"}, "mode: expected virtual, local or remote"),
+        ({"mode": "remote"}, "target: expected a URL"),
+        ({"workers": 2}, "workers and engine are for real nodes"),
+        ({"precision": 5}, "precision: expected 0.02 to 1"),
+    ],
+)
+def test_bad_arguments_of_a_program_are_refused(arguments: dict[str, Any], words: str) -> None:
+    with pytest.raises(package.ScenarioError, match=words):
+        package.capacity(**arguments)
+
+
+def test_a_step_with_a_lost_worker_proves_nothing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(RunRecord, "end", partialmethod(RunRecord.end, lost_workers=["worker 2"]))
+    said = recarga("capacity", *SMALL, "--out", tmp_path / "out")
+    assert said.code == 1
+    assert "lost worker 2, so this step proves nothing" in said.err
+
+
 LAX = "slo=[p99(latency_ms) < 60000]"
 
 
@@ -113,7 +137,7 @@ LAX = "slo=[p99(latency_ms) < 60000]"
 @pytest.mark.system
 def test_a_notebook_measures_local_nodes() -> None:
     async def cell() -> package.Capacity:
-        return package.capacity(mode="local", set={"slo": ["p99(latency_ms) < 60000"]}, step_s=2, max_rate=2)
+        return package.capacity(mode="local", set={"slo": ["p99(latency_ms) < 60000"]}, step_s=2, max_rate=2, workers=2)
 
     found = asyncio.run(cell())
     assert (found.vehicles_per_s, found.limited_by) == (2, "none")
