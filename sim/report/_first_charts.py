@@ -4,12 +4,12 @@ from sim.report.answers import is_about_servers
 from sim.report.model import Report
 from sim.scenario.limits import parse_limit
 
-_CHARTS_MAX = 4
+_CHARTS_MIN, _CHARTS_MAX = 3, 4
 _SITES_MAX = 12
 """Rows up to which the bars by site are no taller than a chart."""
 _OF_DRIVERS = ("vehicles", "waiting", "sites", "hours", "demand", "heatmap")
 _OF_SERVERS = ("demand", "heatmap", "ways", "vehicles", "waiting")
-_OF_BOTH = ("vehicles", "demand", "heatmap", "ways", "waiting", "hours")
+_OF_BOTH = ("vehicles", "demand", "heatmap")
 
 
 def first_charts(report: Report) -> list[str]:
@@ -23,7 +23,9 @@ def first_charts(report: Report) -> list[str]:
         "heatmap": report.heatmap is not None,
         "ways": bool(report.ways),
     }
-    return [name for name in _by_interest(report) if has_data[name]][:_CHARTS_MAX]
+    first = [name for name in _by_interest(report) if has_data[name]][:_CHARTS_MAX]
+    others = [name for name in _OF_DRIVERS if has_data[name] and name not in first]
+    return [*first, *others][: max(len(first), _CHARTS_MIN)]
 
 
 def _by_interest(report: Report) -> tuple[str, ...]:

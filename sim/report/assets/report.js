@@ -141,7 +141,7 @@
     const columns = style === "stacked" ? stacked(raw) : raw;
     const options = {
       width: widthOf(place),
-      height: style === "stacked" ? 280 : 190,
+      height: style === "stacked" ? 240 : 160,
       tzDate: (seconds) => uPlot.tzDate(new Date(seconds * 1000), "Etc/UTC"),
       cursor: { sync: { key: linked.key }, drag: { x: true, y: false } },
       scales: { x: { time: true, range: (_, min, max) => (min === null ? whole : [min, max]) }, y: { range: (_, __, max) => [0, (max || 1) * 1.05] } },

@@ -79,12 +79,13 @@ def test_a_page_is_short_and_its_sections_open_by_keyboard(reported: Reported, w
 def test_a_link_opens_its_section_also_a_second_time(reported: Reported) -> None:
     path = reported("ordinary")[1] / "report.html"
     with opened(path, Window(1280)) as page:
-        page.goto(f"{path.as_uri()}#latency")
-        page.locator("#latency table").first.wait_for()
-        page.locator("#latency-title").click()
-        page.locator("#latency table").first.wait_for(state="hidden")
-        page.locator("nav").get_by_text("Latency").click()
-        page.locator("#latency table").first.wait_for()
+        page.goto(f"{path.as_uri()}#verdicts")
+        table = page.locator("#verdicts table").first
+        table.wait_for()
+        page.locator("#verdicts-title").click()
+        table.wait_for(state="hidden")
+        page.get_by_role("link", name="Promises and limits").click()
+        table.wait_for()
 
 
 @pytest.mark.long
