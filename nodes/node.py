@@ -4,7 +4,8 @@ import asyncio
 import logging
 import secrets
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
-from typing import Any
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
 
 import orjson
 
@@ -26,7 +27,6 @@ from nodes.dispatcher import Dispatcher
 from nodes.domain.ids import owner_of
 from nodes.domain.point import PointSpec
 from nodes.errors import RecargaError, StoreError
-from nodes.metrics import NodeMetrics
 from nodes.node_events import NodeBusListener, NodeEvents
 from nodes.ocpp.gateway import StationGateway
 from nodes.points.importer import PointsImporter
@@ -34,6 +34,9 @@ from nodes.points.index import Filters, PointIndex, PointSearch
 from nodes.ports import Buggify, Bus, Clock, Peers, Store, never
 from nodes.requests.request import Claim, NodeState, Request
 from nodes.responses.answer import Answer
+
+if TYPE_CHECKING:
+    from nodes.metrics import NodeMetrics
 
 _log = logging.getLogger(__name__)
 
@@ -178,11 +181,17 @@ class Node:
         self.bus_listener = NodeBusListener(
             self.actor, self.view, self.membership, self.publisher, self.point_index, self.event_stream, clock
         )
-        self.metrics = NodeMetrics(self)
 
         self._stopping_trips: asyncio.Task[None] | None = None
         self._disconnecting: asyncio.Task[None] | None = None
         self._observe(events, points_summary)
+
+    @cached_property
+    def metrics(self) -> "NodeMetrics":
+        """The node's metrics. They are created when first used: a node without HTTP API needs no Prometheus client."""
+        from nodes.metrics import NodeMetrics
+
+        return NodeMetrics(self)
 
     @property
     def id(self) -> str:

@@ -4,19 +4,20 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Generator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import partial
 
 from nodes.cluster._event_members import PUBLIC, RESTRICTED
 from nodes.cluster.gossip.view import NodeView
 from nodes.domain.events import PointChanged, PointCreated
+from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import is_trip_id, owner_of
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.ports import JournalEvent
 from nodes.responses.record_json import Json, json_bytes, public_fault, spec_json
 
 
-@dataclass(frozen=True, slots=True)
+@statically_frozen
 class StreamItem:
     """One event of the stream. ``ver`` is this node's, from which a reader can resume; None for other nodes' events."""
 

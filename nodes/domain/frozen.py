@@ -30,17 +30,18 @@ def replaced(record: T, **changes: Any) -> T:
     ``dataclasses.replace`` does the same, but takes three times as long; several copies are made for every request.
     """
     kind: Any = type(record)
-    copy: T = _copier(kind)(record)
+    values_of = _values_getter(kind)
+    copy: T = replace(record) if values_of is None else kind(*values_of(record))  # type: ignore[type-var]
     for name, value in changes.items():
         setattr(copy, name, value)
     return copy
 
 
 @cache
-def _copier(kind: Any) -> Callable[[Any], Any]:
+def _values_getter(kind: Any) -> Callable[[Any], tuple[Any, ...]] | None:
+    """Return a function that reads the arguments with which a record was made; None: they can't be given by position."""
     names = tuple(each.name for each in fields(kind))
     takes_all_by_position = names == kind.__match_args__
     if not takes_all_by_position or len(names) < 2:  # ``attrgetter`` makes no tuple of one value
-        return replace
-    values_of = attrgetter(*names)
-    return lambda record: kind(*values_of(record))
+        return None
+    return attrgetter(*names)

@@ -23,7 +23,8 @@ class Timing(NamedTuple):
 
     def forwarded(self, taken_s: float) -> "Timing":
         """Return the timing of a forwarded request that took ``taken_s`` in total."""
-        return self._replace(forward_s=max(0.0, taken_s - self.queue_s - self.decide_s - self.write_s))
+        queue_s, decide_s, write_s, _ = self
+        return Timing(queue_s, decide_s, write_s, max(0.0, taken_s - queue_s - decide_s - write_s))
 
 
 @statically_frozen

@@ -113,13 +113,29 @@ def public_fault(fault: str | None) -> str | None:
     return _STATION_FAULT + (code if code in _ERROR_CODES else "Faulted")
 
 
+_SPECS_MAX = 256
+_recent_specs: dict[int, tuple[PointSpec, Json]] = {}
+"""By ``id`` of the description, which is immutable, and is kept here so that no other gets its id."""
+
+
+def _cached_spec_json(spec: PointSpec) -> Json:
+    """Return ``spec_json`` from a cache, because searches and gossip repeat the same points."""
+    known = _recent_specs.get(id(spec))
+    if known is None:
+        if len(_recent_specs) >= _SPECS_MAX:
+            _recent_specs.clear()
+        known = _recent_specs[id(spec)] = spec, spec_json(spec)
+    json = known[1]
+    return json | {"location": json["location"].copy(), "terms": json["terms"].copy()}
+
+
 def point_json(point: Point, now_ms: int) -> Json:
     """Return a point as JSON data at ``now_ms``."""
     free = point.calendar.next_free(now_ms, point.spec.terms.min_window_s * 1000)
     return {
         "id": point.id,
         "node": owner_of(point.id),
-        **spec_json(point.spec),
+        **_cached_spec_json(point.spec),
         "status": point.status(now_ms),
         "maintenance": point.maintenance,
         "fault": public_fault(point.fault),

@@ -108,6 +108,7 @@ def main() -> None:
     """Run the command line."""
     # pyarrow imports numpy, whose BLAS starts a thread per core that waits busily for work; no command has any for it.
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "1")  # it would look for some in every installed package
     name = sys.argv[1] if len(sys.argv) > 1 else ""
     run_program(_application([name]) if name in _COMMANDS else _overview())
 

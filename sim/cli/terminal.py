@@ -58,14 +58,18 @@ _PLAIN_WIDTH = 1_000
 
 
 def console() -> "Console":
-    """Return the console for people: plain text without line breaks if the output is no terminal. Markup is off, because
-    paths contain brackets.
+    """Return the console for people: plain text without line breaks if the output is no terminal. Markup and emoji codes
+    are off, because paths and names contain brackets and colons.
     """
     from rich.console import Console
 
     is_terminal = sys.stdout.isatty()
     return Console(
-        highlight=False, markup=False, soft_wrap=not is_terminal, width=None if is_terminal else _PLAIN_WIDTH
+        highlight=False,
+        markup=False,
+        emoji=False,
+        soft_wrap=not is_terminal,
+        width=None if is_terminal else _PLAIN_WIDTH,
     )
 
 

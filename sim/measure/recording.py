@@ -17,6 +17,7 @@ from sim.scenario._visits import TERMS_BY_ERROR
 
 OnLines = Callable[[int], None]
 """Called every ``_LINES_PER_CALL`` lines, and at the end, with the number of lines read."""
+_LINES_AT_ONCE = 128
 _LINES_PER_CALL = 20_000
 _UNDECIDED = (Outcome.UNAVAILABLE, Outcome.UNKNOWN)
 _WINDOW_TAKEN = "window-taken"
@@ -85,21 +86,29 @@ class SharedReading:
     def __init__(self) -> None:
         self._recorder: Recorder | None = None
         self._is_valid = True
+        self._lines: list[Json] = []
+        """Not processed yet. It takes less time to process many in a row than to take turns with the audit."""
 
     @property
     def recording(self) -> Recording | None:
         """What the lines hold; None if none came or one was not well formed, which ``read_recording`` then reports."""
+        self._process()
         return self._recorder.recording if self._recorder is not None and self._is_valid else None
 
     def take(self, line: Json) -> None:
-        """Process the next line."""
-        if not self._is_valid:
-            return
+        """Take the next line, which must not change afterwards."""
+        self._lines.append(line)
+        if len(self._lines) >= _LINES_AT_ONCE:
+            self._process()
+
+    def _process(self) -> None:
+        lines, self._lines = self._lines, []
         try:
-            if self._recorder is None:
-                self._recorder = Recorder(line)
-            else:
-                self._recorder.take(line)
+            for line in lines if self._is_valid else ():
+                if self._recorder is None:
+                    self._recorder = Recorder(line)
+                else:
+                    self._recorder.take(line)
         except (KeyError, TypeError, ValueError, OverflowError):
             self._is_valid = False
 

@@ -5,6 +5,7 @@ import sqlite3
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
 from datetime import datetime, tzinfo
+from functools import lru_cache
 from heapq import merge
 from operator import itemgetter
 from pathlib import Path
@@ -125,7 +126,12 @@ def _write(
 
 def _local(ms: int | None, zone: tzinfo | None) -> str | None:
     """Return a time as spreadsheets and data frames read it: ``2026-05-04 16:00:00``."""
-    return None if ms is None else str(datetime.fromtimestamp(ms // 1000, zone))[:19]
+    return None if ms is None else f"{_minute(ms // 60_000, zone)}:{ms // 1000 % 60:02}"
+
+
+@lru_cache(maxsize=1_024)
+def _minute(minutes: int, zone: tzinfo | None) -> str:
+    return str(datetime.fromtimestamp(60 * minutes, zone))[:16]
 
 
 def _write_parquet(path: Path, columns: Columns) -> None:

@@ -139,7 +139,7 @@ class VirtualRun:
         self._folder.write_scenario(self._loaded.resolved)
         self._on_progress(Progress("starting the network", vehicles=self._fleet.size))
         log = node_log(self._folder.nodes / "nodes.log", self._loop)
-        with self._folder.history.open("wb") as file, log, infrequent_gc():
+        with self._folder.history.open("wb", buffering=1 << 18) as file, log, infrequent_gc():
             history = BufferedHistoryWriter(file, on_line=self._trace.note, on_record=self._limits.on_record)
             playing = self._play(history, planted)
             try:

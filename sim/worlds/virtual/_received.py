@@ -32,7 +32,8 @@ _NUMERALS = b"0123456789abcdef"
 """With those of hashes."""
 _LIVE_EVENTS_MAX = 100
 """A process's stream is followed for so many events of reservations. Its gossip is costly, and the replay has all events."""
-_LINES_AT_ONCE = 256
+_TEXTS_AT_ONCE = 256
+"""Texts that are compared and written together, which takes half as long as one at a time."""
 
 
 class ReceivedLog:
@@ -41,7 +42,8 @@ class ReceivedLog:
     def __init__(self, path: Path, now_s: Callable[[], float]) -> None:
         self._file = gzip.GzipFile(path, "wb", compresslevel=1, mtime=0)
         self._now_s = now_s
-        self._lines: list[bytes] = []
+        self._texts: list[tuple[float, bytes, str, str, bytes, bool]] = []
+        """Not written yet: the time, and the arguments of ``_add``."""
         self._alike: defaultdict[bytes, dict[bytes, int]] = defaultdict(dict)
         """By channel: how often each text, without its numerals, was recorded."""
 
@@ -52,12 +54,11 @@ class ReceivedLog:
         if driver_id is None or isinstance(action, POINT_COMMANDS):  # only operators name no driver
             return
         is_booking = driver_id and (answer.status < 400 or b'"trip_id"' in answer.body)
-        add = self._add if is_booking else self._add_if_rare
-        add(b"response", node_id, driver_id, answer.body)
+        self._add(b"response", node_id, driver_id, answer.body, if_rare=not is_booking)
 
     def on_message(self, message: Message) -> None:
         """Record a message that the broker distributes."""
-        self._add_if_rare(b"mqtt", message.topic, "", message.payload)
+        self._add(b"mqtt", message.topic, "", message.payload, if_rare=True)
 
     def watch(self, node: Node) -> None:
         """Record a node's event stream from now on."""
@@ -65,7 +66,7 @@ class ReceivedLog:
 
         def on_item(item: StreamItem) -> None:
             nonlocal left
-            self._add_if_rare(b"live", node.id, "", item.data)
+            self._add(b"live", node.id, "", item.data, if_rare=True)
             if item.source is not None and hasattr(item.source.event, "reservation_id"):
                 left -= 1
             if not left:
@@ -81,7 +82,7 @@ class ReceivedLog:
 
         requests: defaultdict[type, deque[Request]] = defaultdict(lambda: deque(maxlen=_TRIED_MAX))
         async for item in read_events(node.actor, node.store, Principal(Role.DRIVER, _STRANGER), 0, no_more):
-            self._add_if_rare(b"replay", node.id, _STRANGER, item.data)
+            self._add(b"replay", node.id, _STRANGER, item.data, if_rare=True)
             if item.source is not None and (request := _read_of(item.source)) is not None:
                 requests[type(request.action)].append(request)
         for request in (each for newest in requests.values() for each in newest):
@@ -99,23 +100,24 @@ class ReceivedLog:
         self._flush()
         self._file.close()
 
-    def _add_if_rare(self, channel: bytes, source: str, driver_id: str, text: bytes) -> None:
-        alike, letters = self._alike[channel], text.translate(None, _NUMERALS)
-        count = alike.get(letters, 0)
-        if count < _ALIKE_MAX:
-            alike[letters] = count + 1
-            self._add(channel, source, driver_id, text)
-
-    def _add(self, channel: bytes, source: str, driver_id: str, text: bytes) -> None:
-        line = b"%.3f\t%b\t%b\t%b\t%b" % (self._now_s(), channel, source.encode(), driver_id.encode(), text)
-        self._lines.append(line.replace(b"\n", b" "))
-        if len(self._lines) >= _LINES_AT_ONCE:
+    def _add(self, channel: bytes, source: str, driver_id: str, text: bytes, *, if_rare: bool = False) -> None:
+        self._texts.append((self._now_s(), channel, source, driver_id, text, if_rare))
+        if len(self._texts) >= _TEXTS_AT_ONCE:
             self._flush()
 
     def _flush(self) -> None:
-        self._lines.append(b"")
-        self._file.write(b"\n".join(self._lines))
-        self._lines.clear()
+        lines = []
+        for at_s, channel, source, driver_id, text, if_rare in self._texts:
+            if if_rare:
+                alike, letters = self._alike[channel], text.translate(None, _NUMERALS)
+                count = alike.get(letters, 0)
+                if count >= _ALIKE_MAX:
+                    continue
+                alike[letters] = count + 1
+            line = b"%.3f\t%b\t%b\t%b\t%b" % (at_s, channel, source.encode(), driver_id.encode(), text)
+            lines.append(line.replace(b"\n", b" "))
+        self._texts.clear()
+        self._file.write(b"\n".join([*lines, b""]))
 
 
 def _read_of(journal_event: JournalEvent) -> Request | None:

@@ -49,12 +49,12 @@ class Gauges:
             "gossip_backlog": limits.gossip_backlog_points,
             "trips_under_way": limits.trips_max,
         }
-        self._highest = [0] * len(self._bounds)
-        """In the order of ``_bounds``."""
+        self._readings: list[tuple[int, ...]] = []
+        """Each in the order of ``_bounds``. From time to time they are replaced by their highest values."""
 
     def update(self, point_id: str | None = None) -> None:
         """Read all values, with the mailbox of ``point_id``."""
-        node, highest = self._node, self._highest
+        node, readings = self._node, self._readings
         node_actor = node.actor
         actor = None if point_id is None else node_actor.actors.get(point_id)
         now = (
@@ -69,19 +69,23 @@ class Gauges:
             0 if node.publisher is None else node.publisher.backlog,
             len(node.trips.coordinator),
         )
-        for at, value in enumerate(now):
-            if value > highest[at]:
-                highest[at] = value
+        readings.append(now)
+        if len(readings) >= _READINGS_MAX:
+            self._readings = [self._highest()]
+
+    def _highest(self) -> tuple[int, ...]:
+        return tuple(map(max, zip(*self._readings, strict=True)))
 
     def values(self) -> list[Json]:
         """Return ``{name, value, bound}`` of each gauge."""
         self.update()
         return [
             {"name": name, "value": value, "bound": bound}
-            for (name, bound), value in zip(self._bounds.items(), self._highest, strict=True)
+            for (name, bound), value in zip(self._bounds.items(), self._highest(), strict=True)
         ]
 
 
+_READINGS_MAX = 128
 _SEGMENT_SLACK = 8
 """Records by which one command may exceed a journal segment's limit: its events and its cached response."""
 

@@ -1,10 +1,12 @@
-"""Texts that are kept take the memory that they are long."""
+"""JSON of records, and the memory that its texts take."""
 
 import tracemalloc
+from dataclasses import replace
 
 import orjson
 
-from nodes.responses.record_json import json_bytes
+from nodes.domain.point import Point, PointSpec
+from nodes.responses.record_json import json_bytes, point_json, terms_json
 
 
 def test_a_kept_text_takes_no_more_memory_than_it_is_long() -> None:
@@ -19,3 +21,13 @@ def test_a_kept_text_takes_no_more_memory_than_it_is_long() -> None:
         tracemalloc.stop()
     assert orjson.loads(texts[0]) == data
     assert after - before < 1_000 * (len(texts[0]) + 100)
+
+
+def test_the_json_of_a_point_follows_its_description_and_shares_nothing() -> None:
+    """Descriptions are cached."""
+    point = Point(id="server1.a", spec=PointSpec(name="A", max_power_w=22_000, price_per_kwh_minor=100))
+    point_json(point, 0)["terms"].clear()
+    assert point_json(point, 0)["terms"] == terms_json(point.spec.terms)
+    for price in range(600):
+        point.spec = replace(point.spec, price_per_kwh_minor=price)
+        assert point_json(point, 0)["price_per_kwh_minor"] == price
