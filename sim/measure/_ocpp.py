@@ -253,9 +253,10 @@ class _Reader:
 
 def _has_latency(line: Json) -> bool:
     """Whether a call was answered or waited in vain. A connection that ends or is refused says nothing about speed."""
+    outcome, reason = str(line["outcome"]), str(line["reason"])
     if line["action"] == CONNECT:
-        return line["outcome"] == "accepted" or line["reason"] == "timeout"
-    return line["outcome"] != "interrupted" and line["reason"] != "connection lost"
+        return outcome == "accepted" or reason == "timeout"
+    return outcome != "interrupted" and reason != "connection lost"
 
 
 def measure_stations(log: Path, record: Path) -> OcppMeasures | None:

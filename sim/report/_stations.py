@@ -128,11 +128,11 @@ def _chart(load: StationLoad, size: Size) -> Markup:
     def per_s(counts: Sequence[int]) -> list[float | None]:
         return [each / series.bucket_s for each in counts]
 
-    errors = [("unknown", per_s(series.errors))] if any(series.errors) else []
+    errors = [("unavailable", per_s(series.errors))] if any(series.errors) else []
     panels: list[tuple[str, float, Sequence[tuple[str, Sequence[float | None]]]]] = [
         ("stations", 110, [("refused", series.connected), ("accepted", series.accepted)]),
-        ("calls a second", 64, [("calls", per_s(series.calls)), *errors]),
-        ("p99 latency of calls, ms", 64, [("calls", series.p99_ms)]),
+        ("calls a second", 64, [("unknown", per_s(series.calls)), *errors]),
+        ("p99 latency of calls, ms", 64, [("unknown", series.p99_ms)]),
     ]
     parts: list[str] = []
     bottom = -_BELOW

@@ -235,7 +235,7 @@ def _sections(report: Report) -> list[str]:
     dropped = report.run.ignored and not report.run.has_nodes
     broke = report.faults or report.agreed or dropped or captions.world_words(report)
     shown = {"latency": report.run.has_nodes, "contention": reserved, "faults": broke}
-    shown["stations"] = report.stations
+    shown["stations"] = report.stations is not None
     return [name for name in order if shown.get(name, True)]
 
 

@@ -163,16 +163,17 @@ class StationRegistry:
     ) -> Any:
         """Send a request, again while the node is busy, and return the response's body. Raises ``RemoteError``."""
         url, headers = f"{self._urls[node_id]}/v1/{path}", {"Idempotency-Key": str(uuid4())}
+        status, content = 0, b""
         try:
             for _ in range(_TRIES):
                 async with session.request(method, url, json=body, headers=headers) as answer:
-                    content = await answer.read()
-                if answer.status not in _BUSY:
+                    status, content = answer.status, await answer.read()
+                if status not in _BUSY:
                     break
                 await asyncio.sleep(1)
         except (aiohttp.ClientError, TimeoutError) as error:
             raise RemoteError(f"{self._urls[node_id]}: cannot be reached: {error!s:.300}") from error
-        if answer.status >= 300 and (method, answer.status) != ("DELETE", 404):
+        if status >= 300 and (method, status) != ("DELETE", 404):
             said = content.decode(errors="replace")[:300]
-            raise RemoteError(f"the stations cannot be registered: {method} {url}: {said} ({answer.status})")
+            raise RemoteError(f"the stations cannot be registered: {method} {url}: {said} ({status})")
         return orjson.loads(content)
