@@ -118,12 +118,13 @@ class TimeLapse:
 def _text(progress: "RunProgress", speed: float | None) -> str:
     if not progress.total_s:
         return ""
+    if progress.stations and not progress.vehicles:
+        return f"{progress.civil_s:,.0f} s, {progress.stations}"
     if (recent := progress.recent) is not None:
         p99 = f"p99 {milliseconds(recent.p99_ms)} ms"
         done = f"{progress.departed:,}/{count(progress.vehicles, 'vehicle')} done"
+        done += f"; {progress.stations}" if progress.stations else ""
         return f"{recent.requests_per_s:,.0f} requests/s, {p99}, {count(recent.errors, 'error')}, {done}"
-    if progress.stations and not progress.vehicles:
-        return f"{progress.civil_s:,.0f} s, {progress.stations}"
     hours, minutes = divmod(int(progress.civil_s) // 60, 60)
     parts = [
         f"{hours}:{minutes:02d} h",
@@ -133,8 +134,6 @@ def _text(progress: "RunProgress", speed: float | None) -> str:
         f"{progress.reserved:,} reserved",
         f"{progress.refused:,} refused",
     ]
-    if progress.stations:
-        parts.append(progress.stations)
     if progress.unknown:
         parts.append(f"{progress.unknown:,} unanswered")
     return ", ".join(parts)

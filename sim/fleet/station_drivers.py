@@ -22,7 +22,7 @@ _LOOK_S = 30.0
 """How often a driver looks at the vehicle."""
 _APP_S = 240.0
 """How long a driver who has started by app waits for the energy."""
-_CARD_S = 0.1
+_CARD_S = 0.25
 """Shortest time between two drivers with cards."""
 _CARD_TRIES = 3
 _REQUEST_TRIES = 8
@@ -82,6 +82,8 @@ class StationDrivers:
 
     async def run(self) -> None:
         """Visit all connectors until ``close``."""
+        while not self._uses_api and not self._station.uplink.is_online and not self._closing.done():
+            await self.pause(_CARD_S * self._scale)  # until then it would refuse every card
         await asyncio.gather(*(self._use(connector) for connector in self._station.connectors.values()))
 
     async def _use(self, connector: Connector) -> None:
