@@ -1,6 +1,7 @@
 """The result of a search, in figures and in words."""
 
 from collections.abc import Iterator, Sequence
+from math import floor, log10
 from typing import TypedDict
 
 from nodes.config import Limits
@@ -35,6 +36,11 @@ class Answer(TypedDict):
     limited_by: Cause | None
     is_lower_bound: bool
     explanation: str
+
+
+def rounded(rate: float) -> float:
+    """Return a rate with three significant digits: no step measures more."""
+    return round(rate, 2 - floor(log10(rate))) if rate else 0.0
 
 
 def counted(steps: Sequence[Step]) -> list[Step]:
@@ -75,7 +81,7 @@ def answer_of(steps: Sequence[Step], nodes: Sequence[str], cpu: str | None = Non
         words = f"No capacity: the limits fail even {_at(failed)}; {beyond}"
     else:
         verdict, capacity = PASS, Rates(held.goodput_per_s, held.vehicles_per_s)
-        requests = f"{figure(float(f'{held.goodput_per_s:.3g}'))} requests a second"
+        requests = f"{figure(rounded(held.goodput_per_s))} requests a second"
         words = f"{'At least ' if is_lower_bound else ''}{requests}, {_vehicles(held)}; {beyond}"
     return Answer(
         verdict=verdict,

@@ -59,7 +59,7 @@ class CapacityPlan:
         bounds = [(0.5, 3_600), (LOWEST_RATE, 1e6), (LOWEST_RATE, self.max_rate or 1e6), (0.02, 1)]
         for (option, value), (low, high) in zip(self._numbers.items(), bounds, strict=True):
             if value is not None and not low <= value <= high:
-                raise BadSweep(f"{option}: expected {numeral(low)} to {numeral(high)}, found {value:g}")
+                raise BadSweep(f"{option}: expected {numeral(low)} to {numeral(high)}, found {numeral(value)}")
 
     @property
     def command(self) -> str:

@@ -12,7 +12,7 @@ from nodes.version import VERSION
 from sim._wording import listed
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
-from sim.capacity._answer import answer_of, bracket, broken_answer, step_warnings
+from sim.capacity._answer import answer_of, bracket, broken_answer, rounded, step_warnings
 from sim.capacity._causes import SATURATED
 from sim.capacity._measuring import BACKLOG_LIMIT, measure_step
 from sim.capacity._model import CapacityReport, Step
@@ -84,17 +84,13 @@ def next_rate(steps: Sequence[Step], rates: Range) -> float | None:
     held, failed = bracket(steps)
     if held is None:
         lowest = min(tried)
-        return None if lowest <= LOWEST_RATE else max(LOWEST_RATE, _rounded(lowest / _GROWTH_MAX))
+        return None if lowest <= LOWEST_RATE else max(LOWEST_RATE, rounded(lowest / _GROWTH_MAX))
     low = held.vehicles_per_s
     if failed is None:
         growth = max(_GROWTH_MIN, _AIM / max(held.busy.highest, _AIM / _GROWTH_MAX))
-        return None if low >= rates.highest else min(rates.highest, _rounded(low * growth))
+        return None if low >= rates.highest else min(rates.highest, rounded(low * growth))
     high = failed.vehicles_per_s
-    return None if high <= low * (1 + rates.precision) else _rounded(sqrt(low * high))
-
-
-def _rounded(rate: float) -> float:
-    return float(f"{rate:.3g}")
+    return None if high <= low * (1 + rates.precision) else rounded(sqrt(low * high))
 
 
 def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> CapacityReport:

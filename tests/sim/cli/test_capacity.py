@@ -85,7 +85,7 @@ def test_a_program_gets_a_lower_bound_and_what_was_left_out() -> None:
     ("arguments", "words"),
     [
         (["--step-s", "0"], "--step-s: expected 0.5 to 3,600, found 0"),
-        (["--max-rate", "nan"], "--max-rate: expected 1 to 1,000,000, found nan"),
+        (["--max-rate", "nan"], "--max-rate: expected 1 to 1,000,000, found NaN"),
         (["--start-rate", "50", "--max-rate", "20"], "--start-rate: expected 1 to 20, found 50"),
         (["--mode", "remote"], "expected a --target URL"),
         (["--target", "127.0.0.1:1"], "--target: expected http://"),
