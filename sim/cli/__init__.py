@@ -50,6 +50,7 @@ _COMMANDS = {
     ),
     "audit": ("sim.cli.run_folders:audit", "Check every promise against the history and the databases of a run."),
     "report": ("sim.cli.run_folders:report", "Audit a run again, and rewrite report.html, report.json and the tables."),
+    "trace": ("sim.cli._trace:trace", "Write the requests of a run as a trace that Perfetto opens."),
     "show": (
         "sim.cli.run_folders:show",
         "Show what a file says: a scenario with all defaults, charging points, recorded sessions, or the summary of a run.",

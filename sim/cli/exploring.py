@@ -215,6 +215,8 @@ class Exploring:
             return kept
         console().print(f"seed {failed.seed} fails: {failed.first_failure}")
         console().print(f"  its run is in {folder.path}; replay it: recarga replay {folder.path}")
+        for line in _picture_line(folder.path):
+            console().print(line)
         if not same:
             console().print(
                 f"  a second run differs (trace hash {kept.outcome.trace_hash}): the run is not deterministic"
@@ -262,9 +264,16 @@ def shrunk_lines(kept: KeptRun, small: Shrunk) -> list[str]:
         f"  shrunk in {count(small.tries, 'try', 'tries')}: {sizes}",
         *settings_line(small.run.data),
         f"  the smallest run is in {folder}; replay it: recarga replay {folder}",
+        *_picture_line(folder),
         "",
         *small.story,
     ]
+
+
+def _picture_line(folder: Path) -> list[str]:
+    """Return where a failing run's report is, if it got one."""
+    page = RunFolder(folder).report_html
+    return [f"  see what happened: {page}"] if page.is_file() else []
 
 
 def _table(rows: Sequence[BugResult]) -> Table:

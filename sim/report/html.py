@@ -25,6 +25,7 @@ from sim.report import _key_figures, _stations, answers, captions, wording
 from sim.report._first_charts import first_charts
 from sim.report.captions import WAY_PARTS
 from sim.report.charts import chart_data, drawings
+from sim.report.figures._sequence import sequence_figures, step_time
 from sim.report.model import Report
 from sim.report.random_day import random_day
 from sim.report.verdict import PROMISES, limit_value, story_of
@@ -120,6 +121,7 @@ _TITLES = {
     "drivers": "Drivers",
     "occupancy": "Chargers",
     "contention": "Reservations",
+    "races": "Races",
     "latency": "Latency",
     "stations": "Stations",
     "faults": "Faults",
@@ -127,7 +129,17 @@ _TITLES = {
     "appendix": "Appendix",
 }
 """Sections in the order for planners, who ask about drivers and chargers."""
-_SERVERS_FIRST = ("verdicts", "stations", "latency", "faults", "contention", "drivers", "occupancy", "appendix")
+_SERVERS_FIRST = (
+    "verdicts",
+    "stations",
+    "latency",
+    "faults",
+    "contention",
+    "races",
+    "drivers",
+    "occupancy",
+    "appendix",
+)
 _ASSETS = files("sim.report") / "assets"
 
 
@@ -176,6 +188,8 @@ def _environment() -> Environment:
         "limit_margin": _limit_margin,
         "fate_parts": _fate_parts,
         "way_bar": _way_bar,
+        "sequence_figures": sequence_figures,
+        "step_time": step_time,
         "paid": lambda currency, minor: wording.money({currency: minor}) if currency else wording.NOTHING,
     }
     environment.globals |= {
@@ -236,6 +250,7 @@ def _sections(report: Report) -> list[str]:
     broke = report.faults or report.agreed or dropped or captions.world_words(report)
     shown = {"latency": report.run.has_nodes, "contention": reserved, "faults": broke}
     shown["stations"] = report.stations is not None
+    shown["races"] = any(diagram.kind in ("race", "trip") for diagram in report.diagrams)
     return [name for name in order if shown.get(name, True)]
 
 
@@ -294,7 +309,7 @@ def _states(report: Report) -> Mapping[str, str]:
 
 
 def _assets(report: Report) -> Mapping[str, object]:
-    named = {"style": "report.css", "script": "report.js"}
+    named = {"script": "report.js"}
     named |= {
         "chart_style": "uplot/uPlot.min.css",
         "chart_script": "uplot/uPlot.iife.min.js",
@@ -302,6 +317,7 @@ def _assets(report: Report) -> Mapping[str, object]:
     }
     return {
         "series": chart_data(report),
+        "style": Markup(_asset("report.css") + _asset("sequence.css")),  # noqa: S704 - files of ours
         **{name: Markup(_asset(path)) for name, path in named.items()},  # noqa: S704 - files of ours
     }
 

@@ -21,6 +21,7 @@ from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHea
 from sim.measure.staleness import RefusedByView, StalenessFigures
 from sim.measure.timeline import Heatmap, Timeline
 from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
+from sim.report._diagram import Diagram
 from sim.report.verdict import Promise
 from sim.report.wording import clock
 
@@ -157,6 +158,8 @@ class Report(BaseModel):
     """What charging stations saw of their central system; None: there were none."""
     notes: list[Note] = []
     """Limits and defaults that changed the figures, warnings first."""
+    diagrams: list[Diagram] = []
+    """Sequence diagrams: violations, the fiercest races, a trip."""
 
     def to_json(self) -> dict[str, Any]:
         """Return the content of ``report.json``."""

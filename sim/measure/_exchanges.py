@@ -1,0 +1,259 @@
+"""Single requests of a history with their responses, and when they were at the nodes.
+
+The history has the times at the client, and ``Server-Timing`` has durations at the nodes. Their place in between is not
+recorded: it is inferred, with the way there as long as the way back.
+"""
+
+import sys
+from bisect import bisect_left
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from pathlib import Path
+from typing import BinaryIO
+
+import orjson
+
+from sim.history import Json
+from sim.measure.columns import outcome_of
+
+BUSY = "point-busy"
+TAKEN = "window-taken"
+
+
+@dataclass(slots=True)
+class Exchange:
+    """A request and its response. Times are the history's, durations those of ``Server-Timing``; 0 without it."""
+
+    invoke: Json
+    completion: Json
+    """Empty if the history has none."""
+    queue_ns: int = 0
+    decide_ns: int = 0
+    write_ns: int = 0
+    forward_ns: int = 0
+    arrived_ns: int = 0
+    """Inferred: when the node that decided got it."""
+    latest_arrival_ns: int = 0
+    """The latest arrival that the recorded times allow."""
+
+    def __post_init__(self) -> None:
+        parts_us = self.completion.get("way_us") or (0, 0, 0, 0)
+        self.queue_ns, self.decide_ns, self.write_ns, self.forward_ns = (1000 * part for part in parts_us)
+        self.left_by(self.done_ns)
+
+    def left_by(self, at_ns: int) -> None:
+        """Infer the arrival, given that the response had left the node by that time."""
+        self.latest_arrival_ns = max(self.sent_ns, at_ns - self.stay_ns)
+        self.arrived_ns = (self.sent_ns + self.latest_arrival_ns) // 2
+
+    @property
+    def has_timing(self) -> bool:
+        """Whether the response had ``Server-Timing``."""
+        return "way_us" in self.completion
+
+    @property
+    def sent_ns(self) -> int:
+        """When the client sent the request."""
+        return int(self.invoke["time_ns"])
+
+    @property
+    def done_ns(self) -> int:
+        """When the client got the response or gave up; without a completion, when it sent the request."""
+        return int(self.completion.get("time_ns", self.sent_ns))
+
+    @property
+    def stay_ns(self) -> int:
+        """Time at the node that decided. Of a trip, this includes the wait for the owners of its stops."""
+        waited_ns = 0 if self.point else self.forward_ns
+        return self.queue_ns + self.decide_ns + self.write_ns + waited_ns
+
+    @property
+    def left_ns(self) -> int:
+        """Inferred: when the response left the node that decided."""
+        return self.arrived_ns + self.stay_ns
+
+    @property
+    def asked(self) -> Json:
+        """The request's parameters."""
+        return self.invoke.get("value") or {}
+
+    @property
+    def point(self) -> str:
+        """Empty for trips and searches."""
+        return str(self.invoke.get("point") or "")
+
+    @property
+    def node(self) -> str:
+        """The node to which the client sent it."""
+        return str(self.invoke.get("node", ""))
+
+    @property
+    def decider(self) -> str | None:
+        """The node that made the response; None if the history doesn't show that the request reached one."""
+        if "status" not in self.completion:
+            return None
+        was_decided = self.has_timing or "witness" in self.completion or self.error == BUSY
+        subject = self.point or self.completion.get("trip")
+        is_for_owner = subject and was_decided and self.asked.get("what") != "view"
+        return str(subject).partition(".")[0] if is_for_owner else self.node
+
+    @property
+    def client(self) -> str:
+        """The driver's id, or else the vehicle or the class of the laboratory's client."""
+        vehicle = self.invoke.get("vehicle", -1)
+        other = f"vehicle {vehicle}" if vehicle >= 0 else self.invoke.get("class", "client")
+        return str(self.asked.get("driver_id") or other)
+
+    @property
+    def is_accepted(self) -> bool:
+        """Whether the node carried it out."""
+        return self.completion.get("type") == "ok"
+
+    @property
+    def error(self) -> str:
+        """The problem type; empty if it was accepted."""
+        return str(self.completion.get("error", "")) if self.completion else "no-completion"
+
+    @property
+    def outcome(self) -> str:
+        """``accepted``, ``refused``, ``unavailable`` or ``unknown``."""
+        return outcome_of(self.completion.get("type", "info"), self.completion.get("status")).word
+
+    @property
+    def version(self) -> tuple[int, ...]:
+        """The point's version in the response; empty if it has none."""
+        return tuple(self.completion.get("witness") or ())
+
+    def overlaps(self, other: "Exchange") -> bool:
+        """Whether both ask for windows, and these overlap."""
+        start, end = self.asked.get("start_ms"), self.asked.get("end_ms")
+        other_start, other_end = other.asked.get("start_ms"), other.asked.get("end_ms")
+        if start is None or end is None or other_start is None or other_end is None:
+            return False
+        return bool(start < other_end and other_start < end)
+
+
+def exchanges_of(lines: Iterable[Json], on_other: Callable[[Json], None] = lambda _: None) -> Iterator[Exchange]:
+    """Yield requests in the order of their completions, then those without one. ``on_other`` gets the lines of the run
+    and of faults.
+    """
+    under_way: dict[tuple[object, ...], Json] = {}
+    for line in lines:
+        identity = (line["process"], line["f"], line.get("point"), line.get("key"))
+        if line["process"] in ("run", "nemesis"):
+            on_other(line)
+        elif line["type"] == "invoke":
+            under_way[identity] = line
+        elif identity in under_way:
+            yield Exchange(under_way.pop(identity), line)
+    yield from (Exchange(line, {}) for line in under_way.values())
+
+
+def lines_between(history: Path, member: str, first: int, last: int, containing: str = "") -> Iterator[Json]:
+    """Yield the lines whose ``index`` or ``time_ns`` is from ``first`` to ``last``, and that contain a text.
+
+    Both members rise, so the ends are found by bisection, and the rest of the file isn't read.
+    """
+    with history.open("rb") as file:
+        offsets = range(history.stat().st_size)
+        begin, end = (bisect_left(offsets, at, key=lambda each: _next(file, each, member)) for at in (first, last + 1))
+        _seek_line(file, begin)
+        offset, wanted = file.tell(), containing.encode()
+        for text in file:
+            if offset >= end or not text.endswith(b"\n"):
+                return
+            offset += len(text)
+            if wanted in text:
+                yield orjson.loads(text)
+
+
+def _seek_line(file: BinaryIO, offset: int) -> None:
+    """Go to the first line that begins at or after the offset."""
+    file.seek(max(0, offset - 1))
+    if offset:
+        file.readline()
+
+
+def _next(file: BinaryIO, offset: int, member: str) -> int:
+    _seek_line(file, offset)
+    text = file.readline()
+    return sys.maxsize if not text.endswith(b"\n") else int(orjson.loads(text)[member])
+
+
+def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
+    """Move inferred arrivals, within what the recorded times allow, until they agree with what else is known; return
+    the requests in the order of their decisions.
+
+    A point decides in the order of its versions. With a row lock, reservations hold it one after the other, and one
+    that is refused as busy arrives meanwhile. Without any control, the second of two that got the same window has read
+    before the first was committed.
+    """
+    has_lock = strategy == "row_lock"
+    for point in {each.point for each in exchanges}:
+        versioned = [each for each in exchanges if each.point == point and each.version and each.has_timing]
+        # A version is made by one request, and then seen by those that change nothing.
+        versioned.sort(key=lambda each: (each.version, not _is_change(each), each.arrived_ns + each.queue_ns))
+        gaps_ns = [_gap_ns(before, after, has_lock) for before, after in pairwise(versioned)]
+        latest_ns = [each.latest_arrival_ns for each in versioned]
+        for at in reversed(range(len(gaps_ns))):
+            latest_ns[at] = min(latest_ns[at], latest_ns[at + 1] - gaps_ns[at])
+        for at, each in enumerate(versioned):
+            wanted_ns = max(each.arrived_ns, versioned[at - 1].arrived_ns + gaps_ns[at - 1]) if at else each.arrived_ns
+            each.arrived_ns = max(each.sent_ns, min(wanted_ns, latest_ns[at]))
+        if strategy == "none":
+            for before, after in pairwise(each for each in versioned if each.is_accepted):
+                if before.overlaps(after) and after.sent_ns < before.done_ns:
+                    _overlap(before, after)
+    for each in exchanges:
+        if has_lock and each.error == BUSY and (holder := lock_holder(each, exchanges)) is not None:
+            margin_ns = holder.stay_ns // 10
+            locked_ns = max(holder.arrived_ns + margin_ns, min(each.arrived_ns, holder.left_ns - margin_ns))
+            each.arrived_ns = max(each.sent_ns, min(locked_ns, each.done_ns))
+    return sorted(exchanges, key=lambda each: each.arrived_ns + each.queue_ns)
+
+
+def lock_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | None:
+    """Return the reservation that probably held the row lock when another one was refused as busy."""
+    holders = (
+        each
+        for each in exchanges
+        if each.stay_ns and each.invoke["f"] == "reserve" and each.point == refused.point
+        if each.arrived_ns <= refused.done_ns and refused.sent_ns <= each.left_ns
+    )
+    at_ns = refused.arrived_ns
+    return min(holders, key=lambda each: max(each.arrived_ns - at_ns, at_ns - each.left_ns), default=None)
+
+
+def window_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | None:
+    """Return the latest reservation that was granted before a refusal, for a window that overlaps the refused one."""
+    holders = (
+        each
+        for each in exchanges
+        if each.is_accepted and each.point == refused.point and each.version <= refused.version
+        if each.overlaps(refused)
+    )
+    return max(holders, key=lambda each: each.version, default=None)
+
+
+def _overlap(before: Exchange, after: Exchange) -> None:
+    """Move a request's decision before the commit of the previous one; if it was sent too late, move that one too."""
+    early_ns = after.queue_ns + before.write_ns // 4
+    after.arrived_ns = max(after.sent_ns, min(after.arrived_ns, before.left_ns - early_ns))
+    before.arrived_ns = min(
+        before.latest_arrival_ns, max(before.arrived_ns, after.arrived_ns + early_ns - before.stay_ns)
+    )
+
+
+def _is_change(exchange: Exchange) -> bool:
+    return exchange.is_accepted and exchange.invoke["f"] != "read"
+
+
+def _gap_ns(before: Exchange, after: Exchange, has_lock: bool) -> int:
+    """Return the least time between the arrivals of two requests that were decided in this order."""
+    if has_lock and before.invoke["f"] == after.invoke["f"] == "reserve":
+        return before.stay_ns + 1
+    gap_ns = before.queue_ns + before.decide_ns - after.queue_ns
+    if after.write_ns:  # commits are in the order of decisions, too
+        gap_ns = max(gap_ns, before.stay_ns - after.stay_ns)
+    return gap_ns + 1

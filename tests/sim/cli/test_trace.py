@@ -1,0 +1,99 @@
+"""``recarga trace``, against the rules of the Trace Event Format."""
+
+import gzip
+from collections import defaultdict
+from pathlib import Path
+from typing import Any
+
+import orjson
+import pytest
+from typer.testing import CliRunner, Result
+
+from sim.cli import app
+from sim.history import read_history
+from tests.sim.cli.conftest import FinishedRun
+from tests.sim.measure.made_run import MadeRun
+
+
+def _trace(*arguments: object) -> Result:
+    return CliRunner().invoke(app, ["trace", *map(str, arguments)])
+
+
+def _slices(content: bytes) -> list[dict[str, Any]]:
+    """Return the slices, after checking that they nest on every thread, and that flows lead forward from one start."""
+    events = orjson.loads(content)["traceEvents"]
+    slices = sorted((event for event in events if event["ph"] == "X"), key=lambda event: (event["ts"], -event["dur"]))
+    named = {event["tid"] for event in events if event["name"] == "thread_name"}
+    ends: defaultdict[int, list[int]] = defaultdict(list)
+    flows: set[str] = set()
+    for event in slices:
+        assert event["tid"] in named
+        assert event["dur"] >= 0
+        around = [end for end in ends[event["tid"]] if end > event["ts"]]
+        assert all(event["ts"] + event["dur"] <= end for end in around)
+        ends[event["tid"]] = [*around, event["ts"] + event["dur"]]
+        if event.get("flow_in"):
+            flows.remove(event["bind_id"])
+        if event.get("flow_out"):
+            flows.add(event["bind_id"])
+    assert not flows
+    return slices
+
+
+@pytest.fixture
+def folder(tmp_path: Path) -> Path:
+    run = MadeRun()
+    run.request(1, 0.012, point="server2.p1", way_us=(1000, 0, 3000, 4000))
+    run.refused(2, 0.010, way_us=(0, 0, 1000, 0))
+    run.refused(2.001, 0.010, way_us=(0, 0, 4000, 0))
+    run.request(3, None)
+    run.fault("crash", "server1", 4, 5, 6)
+    return run.write(tmp_path / "run")
+
+
+def test_every_request_of_a_run_is_in_the_trace(smoke: FinishedRun, tmp_path: Path) -> None:
+    assert _trace(smoke.folder, "--out", tmp_path / "t.json").exit_code == 0
+    lines = [event["args"]["line"] for event in _slices((tmp_path / "t.json").read_bytes()) if event["pid"] == 1]
+    history = read_history(smoke.folder / "history.jsonl")
+    assert sorted(lines) == [line["index"] + 1 for line in history if line["type"] == "invoke"]
+
+
+def test_a_forwarded_request_has_its_parts_at_the_owner(folder: Path) -> None:
+    assert _trace(folder, "--from-s", 1, "--to-s", 1.5).exit_code == 0
+    assert [(each["name"], each["ts"], each["dur"]) for each in _slices((folder / "trace.json").read_bytes())] == [
+        ("reserve", 1_000_000, 12_000),
+        ("forward reserve", 1_002_000, 8_000),
+        ("reserve", 1_004_000, 4_000),
+        ("queue", 1_004_000, 1_000),
+        ("write", 1_005_000, 3_000),
+    ]
+
+
+def test_a_compressed_trace_has_faults_and_requests_without_a_response(folder: Path) -> None:
+    for _ in range(2):  # a trace is replaced
+        result = _trace(folder, "--out", folder / "t.json.gz", "--json")
+        assert orjson.loads(result.stdout)["requests"] == 4
+    names = {each["name"] for each in _slices(gzip.decompress((folder / "t.json.gz").read_bytes()))}
+    assert names >= {"crash of server1: broken", "reserve: no-completion", "reserve: window-taken"}
+
+
+def test_other_files_are_not_overwritten(folder: Path) -> None:
+    before = (folder / "history.jsonl").read_bytes()
+    result = _trace(folder, "--out", folder / "history.jsonl")
+    assert (result.exit_code, (folder / "history.jsonl").read_bytes()) == (1, before)
+    assert "is not a trace" in result.stderr
+
+
+def test_a_damaged_history_is_named_and_leaves_no_file(folder: Path) -> None:
+    history = folder / "history.jsonl"
+    history.write_bytes(history.read_bytes().replace(b'{"index":3,', b"{", 1))
+    result = _trace(folder)
+    assert result.exit_code == 1
+    assert "history.jsonl:4" in result.stderr
+    assert not list(folder.glob("trace*"))
+
+
+def test_bad_arguments_are_explained(folder: Path) -> None:
+    assert "not a run folder" in _trace(folder / "nodes").stderr
+    assert _trace(folder, "--from-s", 5, "--to-s", 1).exit_code == 2
+    assert "no requests" in _trace(folder, "--from-s", 1000).stderr
