@@ -30,7 +30,7 @@ _COMMANDS = {
     ),
     "sweep": (
         "sim.cli.sweep:sweep",
-        "Run a scenario in virtual time with all combinations of settings and several seeds; report confidence intervals.",
+        "Run a scenario with all combinations of settings and several seeds; report confidence intervals.",
     ),
     "calibrate": (
         "sim.cli._calibrate:calibrate",

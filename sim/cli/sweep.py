@@ -69,7 +69,7 @@ def sweep(
         ),
     ] = "virtual",
 ) -> None:
-    """Run a scenario in virtual time with all combinations of settings and several seeds; report confidence intervals.
+    """Run a scenario with all combinations of settings and several seeds; report confidence intervals.
 
     The same command resumes an interrupted sweep. Exit code: 0 pass, 1 error (some replications could not be run), 2 bad
     scenario or option, 3 a run proves nothing, 99 a promise was broken or a limit failed.

@@ -166,6 +166,6 @@ def test_a_node_with_tokens_is_left_without_bookings_after_ctrl_c(tmp_path: Path
             query = "SELECT status FROM reservation UNION SELECT status FROM session"
             statuses = {status for (status,) in database.execute(query)}
     assert (said.code, said.events[-1]["message"]) == (1, "interrupted before the capacity was found")
-    assert first["audit"] == "PASS"
+    assert (first["audit"], first["busy"]["node_id"]) == ("PASS", "shop")
     assert "CANCELED" in statuses
     assert not statuses & {"RESERVED", "ACTIVE"}
