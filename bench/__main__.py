@@ -21,6 +21,7 @@ BENCHMARKS = {
     "node": "a node compared with an empty POST, with itself under load on one point, and with row locks (4 min)",
     "size": "memory and start time of a node with up to 10,000 points and 200,000 reservations (1 min)",
     "stations": "OCPP messages a second, compared with a server that only answers; 1,000 stations (2 min)",
+    "generator": "requests per CPU second of the load generator, beside Locust and k6 (1 min)",
     "virtual": "speed of virtual time, compared with real time and with runs without nodes, --mode model (6 min)",
     "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",
@@ -104,7 +105,9 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument("--without-nodes", action="store_true", help="scale: leave out the runs with nodes")
     option("--nodes", _numbers, defaults.nodes, "gossip: numbers of nodes")
     parser.add_argument(
-        "--install", action="store_true", help="simulators: install missing ones from PyPI, in build/simulators"
+        "--install",
+        action="store_true",
+        help="simulators, generator: install missing ones from PyPI, in build/simulators",
     )
     arguments = parser.parse_args(argv)
     unknown = set(arguments.names) - set(BENCHMARKS)

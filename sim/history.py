@@ -11,7 +11,7 @@ never invokes again; the vehicle continues under a new process number.
                     itself, ``"nemesis"`` for faults
 ``type``            ``invoke``, ``ok``, ``fail``, ``info``
 ``f``               ``reserve cancel start meter stop trip cancel_trip operate read``; of the run ``begin heal
-                    gauges copy fate members agreement calm resources end``; of faults their kind
+                    gauges copy fate members agreement calm workers resources end``; of faults their kind
 ``value``           parameters of the request, or content of the response
 ``error``           problem type (``window-taken``), ``timeout`` or ``disconnected``
 ``status``          HTTP status of a completion
@@ -27,6 +27,7 @@ never invokes again; the vehicle continues under a new process number.
 ``seen``            of the invoke of a ``reserve``: ``[epoch, seq, civil_ms]`` of the view by which the driver chose the
                     point
 ``way_us``          of a completion: latency breakdown by the nodes, ``[queue, decide, write, forward]`` in microseconds
+``worker``          number of the load generator's worker that wrote the line; absent for the main process
 ==================  ================================================================================================
 """
 

@@ -9,6 +9,7 @@ from contextlib import suppress
 from typing import Any, Protocol
 from uuid import uuid4
 
+from nodes.version import VERSION
 from sim.child_python import child_environment
 from sim.errors import LaboratoryError
 
@@ -101,8 +102,10 @@ class DaskLink:
 
         try:
             answer = self._client.sync(relayed, callback_timeout=timeout_s + _RELAY_S)[self._address]
+        except OSError as error:  # also a timeout
+            raise WorkerError("Dask's worker is gone, or does not answer") from error
         except Exception as error:  # Dask raises whatever happened there, such as a missing module
-            raise WorkerError(f"Dask's worker is gone, or has no Recarga: {error!r:.200}") from error
+            raise WorkerError(f"Dask's worker cannot run Recarga {VERSION}: {error!r:.200}") from error
         problem, result = pickle.loads(answer)  # noqa: S301 - as all that a Dask cluster sends
         if problem is not None:
             raise WorkerError(problem)
