@@ -23,7 +23,9 @@ def first_charts(report: Report) -> list[str]:
         "heatmap": report.heatmap is not None,
         "ways": bool(report.ways),
     }
-    first = [name for name in _by_interest(report) if has_data[name]][:_CHARTS_MAX]
+    are_stations_load = report.stations is not None and (is_about_servers(report) or not report.run.vehicles)
+    first = ["connections"] if are_stations_load else []
+    first = [*first, *(name for name in _by_interest(report) if has_data[name])][:_CHARTS_MAX]
     others = [name for name in _OF_DRIVERS if has_data[name] and name not in first]
     return [*first, *others][: max(len(first), _CHARTS_MIN)]
 

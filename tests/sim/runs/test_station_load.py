@@ -14,6 +14,8 @@ import pytest
 from ocpp import exceptions, v16
 from typer.testing import CliRunner
 
+from nodes.auth.key_file import write_key_file
+from nodes.auth.keys import Algorithm, new_key
 from nodes.documents import DocumentError
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
@@ -29,6 +31,7 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.limits import parse_limit
 from sim.scenario.load import load_scenario
+from sim.worlds.credentials import Credentials, token_issuer
 from sim.worlds.local import LocalWorld
 from sim.worlds.process import free_port
 from tests.sim.runs.central_system import central_system, now
@@ -251,14 +254,20 @@ async def test_a_local_run_audits_the_bills_of_stations_whose_drivers_use_cards_
 
 @pytest.mark.long
 @pytest.mark.system
-async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again(tmp_path: Path) -> None:
+async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The node wants tokens, so the stations get passwords."""
+    write_key_file(tmp_path / "keys.json", [new_key(Algorithm.EDDSA)], is_new=True)
+    monkeypatch.setenv("RECARGA_AUTH_KEYS", str(tmp_path / "keys.json"))
+    tokens = Credentials(None, token_issuer(tmp_path / "keys.json", "recarga"))
     world = LocalWorld(
         Fleet(load_scenario(SCENARIO, ["network.stations.per_node=0", "fleet.vehicles=1"]).scenario).city, tmp_path
     )
     await world.start()
     url = world.urls["server1"]
     try:
-        async with aiohttp.ClientSession(url, raise_for_status=True) as session:
+        async with aiohttp.ClientSession(url, headers=tokens.operator, raise_for_status=True) as session:
 
             async def listed(what: str) -> Any:
                 items = (await (await session.get(f"/v1/{what}")).json())["items"]
@@ -274,7 +283,7 @@ async def test_remote_runs_leave_what_others_have_and_use_their_own_points_again
             for name in ("first", "second"):
                 changes = short("per_node=2", "ocpp201_share=0.5")
                 folder = RunFolder(tmp_path / name)
-                await RemoteRun(SCENARIO, changes, [url], folder, "test", lambda _: None, head_start_s=1).play()
+                await RemoteRun(SCENARIO, changes, [url], folder, "test", lambda _: None, tokens, head_start_s=1).play()
                 report = await asyncio.to_thread(audit_and_report, tmp_path / name)
                 assert (report.verdict, report.promises["P11"].verdict) == ("PASS", "PASS"), report.explanation
                 assert report.stations is not None

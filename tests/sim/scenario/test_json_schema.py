@@ -36,7 +36,8 @@ def test_every_scenario_of_the_project_is_valid_and_names_its_schema(path: Path,
     loaded = load_scenario(path, changes)
     assert loaded.scenario.name == path.stem
     assert loaded.scenario.description
-    assert Fleet(loaded.scenario).size >= 1
+    fleet = Fleet(loaded.scenario)
+    assert fleet.size + len(fleet.city.stations) >= 1
 
 
 @pytest.mark.parametrize("path", COMMITTED, ids=lambda path: path.stem)
