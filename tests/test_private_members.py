@@ -16,7 +16,7 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
 from uvicorn.server import ServerState
 
-from sim.engine.loop import LightHandle, LightTimerHandle
+from sim.engine.loop import VirtualLoop
 
 UVICORN = f"uvicorn {version('uvicorn')}"
 SIMPY = f"SimPy {version('simpy')}"
@@ -133,10 +133,10 @@ def test_simpys_queue_and_clock_can_be_used_directly() -> None:
     assert environment._now == 3, f"{SIMPY}: Environment.step does not set Environment._now"
 
 
-async def test_asyncios_handles_have_the_attributes_that_are_set() -> None:
-    """``Ready`` and ``Timer`` set them without the constructors of ``asyncio``, which would take longer."""
-    loop = asyncio.get_running_loop()
-    for handle in (LightHandle(print, (), loop, None), LightTimerHandle(1, print, (), loop, None)):
+def test_asyncios_handles_have_the_attributes_that_are_set() -> None:
+    """``VirtualLoop`` sets them without the constructors of ``asyncio``, which would take longer."""
+    loop = VirtualLoop(Environment())
+    for handle in (loop.call_soon(print), loop.call_later(0, print), loop.call_later(1, print)):
         names = {name for owner in type(handle).__mro__ for name in getattr(owner, "__slots__", ())} - {"__weakref__"}
         unset = {name for name in names if not hasattr(handle, name)}
         assert names, f"{ASYNCIO}: handles have no slots"

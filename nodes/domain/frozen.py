@@ -1,7 +1,7 @@
 """A decorator for records whose immutability is checked statically instead of at run time."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import dataclass, field, fields
 from functools import cache
 from operator import attrgetter
 from typing import Any, TypeVar, dataclass_transform
@@ -30,18 +30,21 @@ def replaced(record: T, **changes: Any) -> T:
     ``dataclasses.replace`` does the same, but takes three times as long; several copies are made for every request.
     """
     kind: Any = type(record)
-    values_of = _values_getter(kind)
-    copy: T = replace(record) if values_of is None else kind(*values_of(record))  # type: ignore[type-var]
+    names, values_of = _getter(kind)
+    if values_of is None:
+        copy: T = kind(**{name: getattr(record, name) for name in names})
+    else:
+        copy = kind(*values_of(record))
     for name, value in changes.items():
         setattr(copy, name, value)
     return copy
 
 
 @cache
-def _values_getter(kind: Any) -> Callable[[Any], tuple[Any, ...]] | None:
-    """Return a function that reads the arguments with which a record was made; None: they can't be given by position."""
-    names = tuple(each.name for each in fields(kind))
-    takes_all_by_position = names == kind.__match_args__
-    if not takes_all_by_position or len(names) < 2:  # ``attrgetter`` makes no tuple of one value
-        return None
-    return attrgetter(*names)
+def _getter(kind: Any) -> tuple[tuple[str, ...], Callable[[Any], tuple[Any, ...]] | None]:
+    """Return the names of a record's arguments, and a function that reads them if they can be given by position."""
+    names = tuple(each.name for each in fields(kind) if each.init)
+    takes_all_by_position = (
+        names == kind.__match_args__ and len(names) > 1
+    )  # ``attrgetter`` makes no tuple of one value
+    return names, attrgetter(*names) if takes_all_by_position else None

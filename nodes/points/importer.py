@@ -9,7 +9,6 @@ from nodes.domain.commands import ChangePoint, CreatePoint
 from nodes.domain.ids import point_id
 from nodes.domain.point import PointSpec
 from nodes.errors import DeadlineExceeded, NodeBusy, PointBusy
-from nodes.points.points_file import digest_of
 from nodes.ports import Clock
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
@@ -75,6 +74,8 @@ def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) ->
     it is, including what the API changed. Files of OCPI had time zones before points did.
     """
     for reading in (former, replace(former, time_zone=None)):
+        from nodes.points.points_file import digest_of  # the readers of all formats take long to import
+
         if known.file_digest == digest_of(slug, reading):
             names = (field.name for field in fields(PointSpec))
             changed = {name: value for name in names if (value := getattr(entry, name)) != getattr(reading, name)}

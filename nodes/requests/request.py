@@ -3,8 +3,9 @@ trips, lists).
 """
 
 from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import field
+from dataclasses import field, fields
 from enum import StrEnum
+from functools import cache
 from hashlib import sha256
 from typing import Annotated, Any, ClassVar, get_args
 
@@ -349,12 +350,22 @@ class Request:
         if isinstance(self.action, PlanTrip):
             return f"PlanTrip {self.point_id} {sha256(orjson.dumps(self.action)).hexdigest()}"
         witness = "" if self.if_match is None else f" if {self.if_match[0]}-{self.if_match[1]}"
-        asked = _as_released(self.action) if isinstance(self.action, _EXTENDED) else self.action
+        asked = _as_released(self.action) if isinstance(self.action, _EXTENDED) else _as_dict(self.action)
         return f"{type(self.action).__name__} {self.point_id} {orjson.dumps(asked).decode()}{witness}"
 
 
 _EXTENDED = (Cancel, CreatePoint, ChangePoint, PlugIn)
 """Commands that later versions have added fields to."""
+
+
+def _as_dict(action: Any) -> dict[str, Any]:
+    """Return the fields of an action. orjson writes the same of a dataclass with slots, but takes twice as long."""
+    return {name: getattr(action, name) for name in _field_names(action.__class__)}
+
+
+@cache
+def _field_names(kind: type) -> list[str]:
+    return [each.name for each in fields(kind)]
 
 
 def _as_released(command: Cancel | CreatePoint | ChangePoint | PlugIn) -> object:

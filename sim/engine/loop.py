@@ -29,52 +29,22 @@ from sim.engine.trace import Trace
 from sim.errors import LaboratoryError
 
 _new = object.__new__
-"""Creates handles. Calling their class would enter the interpreter anew for ``__init__`` (before Python 3.13)."""
+"""Creates handles, whose attributes are then set in place: a call of ``__init__`` would double their cost."""
 
 
 class LightHandle(asyncio.Handle):
     """A ready callback. One is created per callback, so it omits what ``asyncio.Handle`` does for debug mode."""
 
     __slots__ = ()
-
-    def __init__(
-        self,
-        callback: Callable[..., object],
-        args: tuple[Any, ...],
-        loop: asyncio.AbstractEventLoop,
-        context: Context | None,
-    ) -> None:
-        self._context = copy_context() if context is None else context
-        self._loop = loop
-        self._callback = callback
-        self._args = args
-        self._cancelled = False
-        self._repr = None
-        self._source_traceback = None
+    _repr = _source_traceback = None
 
 
 class LightTimerHandle(asyncio.TimerHandle):
     """A callback with a due time, also without the work for debug mode."""
 
     __slots__ = ()
-
-    def __init__(
-        self,
-        when: float,
-        callback: Callable[..., object],
-        args: tuple[Any, ...],
-        loop: asyncio.AbstractEventLoop,
-        context: Context | None,
-    ) -> None:
-        self._context = copy_context() if context is None else context
-        self._loop = loop
-        self._callback = callback
-        self._args = args
-        self._cancelled = False
-        self._repr = None
-        self._source_traceback = None
-        self._when = when
-        self._scheduled = True
+    _repr = _source_traceback = None
+    _scheduled = True
 
     def cancel(self) -> None:
         """Cancel the callback. The handle stays in the heap and is skipped when it is due."""
@@ -165,10 +135,12 @@ class VirtualLoop(RealIOGuard):
         self, callback: Callable[[Unpack[Ts]], object], *args: *Ts, context: Context | None = None
     ) -> asyncio.Handle:
         """See ``asyncio``."""
-        handle = _new(LightHandle)
-        LightHandle.__init__(handle, callback, args, self, context)
+        handle: Any = _new(LightHandle)
+        handle._callback, handle._args, handle._loop = callback, args, self
+        handle._context = copy_context() if context is None else context
+        handle._cancelled = False
         self._ready.append(handle)
-        return handle
+        return handle  # type: ignore[no-any-return]
 
     def call_later(
         self,
@@ -195,14 +167,17 @@ class VirtualLoop(RealIOGuard):
     ) -> asyncio.TimerHandle:
         environment = self.environment
         now: float = environment._now
-        timer = _new(LightTimerHandle)
+        timer: Any = _new(LightTimerHandle)
+        timer._callback, timer._args, timer._loop = callback, args, self
+        timer._context = copy_context() if context is None else context
+        timer._cancelled = False
         if when <= now:  # already due: queue it behind the ready callbacks, as the standard loop does
-            LightTimerHandle.__init__(timer, now, callback, args, self, context)
+            timer._when = now
             self._ready.append(timer)
         else:
-            LightTimerHandle.__init__(timer, when, callback, args, self, context)
-            heappush(environment._queue, (when, NORMAL, next(environment._eid), timer))  # type: ignore[misc] # SimPy's own event heap
-        return timer
+            timer._when = when
+            heappush(environment._queue, (when, NORMAL, next(environment._eid), timer))  # SimPy's own event heap
+        return timer  # type: ignore[no-any-return]
 
     def schedule(self, delay_s: float, function: Callable[[Unpack[Ts]], object], *arguments: *Ts) -> None:
         """Call a function after a delay, outside of every process and without passing through the ready queue.

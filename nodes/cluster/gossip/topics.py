@@ -41,6 +41,7 @@ def point_topic(point_id: str, kind: Kind) -> str:
     return f"pontos/{point_id}/{kind}"
 
 
+@lru_cache(maxsize=64)
 def node_topic(cluster: str, node_id: str, kind: Kind) -> str:
     """Return ``recarga/{cluster}/{node}/{kind}``."""
     assert kind in NODE_KINDS
