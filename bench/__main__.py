@@ -22,6 +22,7 @@ BENCHMARKS = {
     "size": "memory and start time of a node with up to 10,000 points and 200,000 reservations (1 min)",
     "stations": "OCPP messages a second, compared with a server that only answers; 1,000 stations (2 min)",
     "generator": "requests per CPU second of the load generator, beside Locust and k6 (1 min)",
+    "station_load": "memory and CPU time of 5,000 simulated stations in one process (1 min)",
     "virtual": "speed of virtual time, compared with real time and with runs without nodes, --mode model (6 min)",
     "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",

@@ -13,6 +13,10 @@ from sim.measure.points import demand_by_point, point_figures, use_by_point
 from sim.measure.vehicle_outcomes import VehicleOutcomes
 from sim.report.model import Report
 from sim.report.run_files import RunFiles
+from sim.scenario.limits import OF_STATIONS
+
+_WITHOUT_WARM_UP = ("staleness_ms", *OF_STATIONS)
+"""Figures that are of the whole run."""
 
 
 @dataclass(slots=True)
@@ -38,7 +42,7 @@ def margins_of(report: Report, files: RunFiles, records: Records, from_s: float)
     measured = _measured(files, records, from_s)
     margins = {
         limit.limit: verdict.margin
-        if any(figure.name == "staleness_ms" for figure in limit.comparison.figures)  # views have no warm-up
+        if any(figure.name in _WITHOUT_WARM_UP for figure in limit.comparison.figures)
         else judge_limit(limit, measured).margin
         for limit, verdict in judged
     }

@@ -56,7 +56,7 @@ def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
         yield Overridden(("fleet.vehicles",), "fleet.rate_per_h takes precedence", "vary that, or remove it")
     if network.points_per_node is None and kinds:
         yield Overridden(kinds, "sites have their own chargers", "vary those, such as network.sites.0.chargers")
-    if not fleet.mean_vehicles(scenario.time.duration_s):
+    if not fleet.mean_vehicles(scenario.time.duration_s) and scenario.visited_sites:
         yield from _by_sites(scenario, () if has_others else ("network.points_per_node", *kinds))
 
 

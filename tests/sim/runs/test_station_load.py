@@ -31,6 +31,7 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.limits import parse_limit
 from sim.scenario.load import load_scenario
+from sim.scenario.overridden import overriding
 from sim.worlds.credentials import Credentials, token_issuer
 from sim.worlds.local import LocalWorld
 from sim.worlds.process import free_port
@@ -233,6 +234,10 @@ def test_stations_connect_along_the_ramp_and_come_back_after_a_storm_in_virtual_
     assert (report.stations.lost, report.stations.errors) == (0, 0)
     assert (storm.from_s, storm.to_s, storm.stations, storm.back) == (50, 60, 5, 5)
     assert next(each.calls for each in report.stations.actions if each.action == "BootNotification") == 15
+
+
+def test_a_sweep_may_vary_the_number_of_stations_without_vehicles() -> None:
+    assert overriding(load_scenario(SCENARIO).scenario, "network.stations.per_node", has_nodes=True) is None
 
 
 @pytest.mark.long
