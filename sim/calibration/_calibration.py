@@ -205,7 +205,9 @@ def _measure_fsync(folder: Path) -> Distribution:
             os.fsync(file.fileno())
             waits_ms.append(max(0.001, 1_000 * (asleep_s() - before_s)))
     low, median, high = quantiles(waits_ms)
-    return Distribution(lognormal=(round(median, 3), round(math.log(high / low) / _QUARTILES_IN_SIGMAS, 2)))
+    sigma = math.log(high / low) / _QUARTILES_IN_SIGMAS
+    # The bound keeps the tail from having waits that never occurred.
+    return Distribution(lognormal=(round(median, 3), round(sigma, 2)), at_most=round(max(waits_ms), 3))
 
 
 def _in_us(costs_s: dict[str, float]) -> dict[str, float]:

@@ -109,6 +109,7 @@ class Loads:
             Load("forwarded requests", _CLIENTS, partial(self._refuse, PEER)),
             Load("short trips", _CLIENTS, lambda _: self._plan_trip(1)),
             Load("long trips", _CLIENTS, lambda _: self._plan_trip(4)),
+            Load("trips over two nodes", _FEW_CLIENTS, lambda _: self._plan_trip(1, at_peer=2)),
             Load("queries of one row", _FEW_CLIENTS, partial(self._query, 0, 1), has_reads=True),
             Load("queries of many rows", _FEW_CLIENTS, partial(self._query, _FEW_CLIENTS, _ROWS), has_reads=True),
             Load("stations", len(self._stations), self._report_meter),
@@ -155,16 +156,19 @@ class Loads:
         self._count(MAIN, "search", await self._target.search_points(MAIN, search, _TIMEOUT_MS), 200)
         self.work[MAIN]["search_point"] += points
 
-    async def _plan_trip(self, stops: int) -> None:
-        """Plan a trip over points of the coordinator. Calls to other nodes cost what forwarded requests do."""
+    async def _plan_trip(self, stops: int, at_peer: int = 0) -> None:
+        """Plan a trip with so many stops at its coordinator, and so many at another node."""
         points = self._rng.sample(self._points[MAIN], stops)
+        points += self._rng.sample(self._points[PEER][:_FEW_CLIENTS], at_peer)
         slot = max(self._windows[point_id] for point_id in points)
         wishes = []
         for number, point_id in enumerate(points):
             self._windows[point_id] = slot + number
             wishes.append(StopWish(*self._next_window(point_id), (point_id,)))
         await self._ask(MAIN, "trip", MAIN, PlanTrip(f"driver-{next(self._serial)}", tuple(wishes)), 201)
-        self.work[MAIN]["trip_stop"] += stops
+        self.work[MAIN]["trip_stop"] += len(points)
+        self.work[MAIN]["forward"] += 2 * at_peer  # to prepare, and to commit
+        self.work[PEER]["stop_call"] += 2 * at_peer
 
     async def _report_meter(self, client: int) -> None:
         socket, transaction_id = self._stations[client]

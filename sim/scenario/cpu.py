@@ -28,7 +28,7 @@ class LoopCosts(ScenarioModel):
     read: Microseconds
     """A request that changes nothing: a point, a ping."""
     reserve: Microseconds
-    """A request to reserve, granted or not, or to prepare a stop of a trip."""
+    """A request to reserve, granted or not."""
     change: Microseconds
     """Any other command: start, meter reading, stop, cancellation."""
     search: Microseconds
@@ -39,6 +39,8 @@ class LoopCosts(ScenarioModel):
     """A request to plan or cancel a trip, at its coordinator."""
     trip_stop: Microseconds
     """Each stop of a planned trip."""
+    stop_call: Microseconds
+    """A coordinator's call to prepare, commit or abort a stop, for the stop's owner."""
     response_kb: Microseconds
     """Each 1,000 bytes of a response."""
     forward: Microseconds

@@ -2,25 +2,26 @@
 version: 1
 name: Intel(R) Xeon(R) Processor @ 2.60GHz, Python 3.11.7
 loop_us:
-  wake: 124.19
-  read: 293.58
-  reserve: 127.23
-  change: 120.43
-  search: 444.37
-  search_point: 2.23
-  trip: 175.56
-  trip_stop: 222.75
-  response_kb: 32.06
-  forward: 242.32
-  query: 1025.18
-  row: 25.34
+  wake: 171.32
+  read: 246.33
+  reserve: 105.94
+  change: 108.52
+  search: 441.2
+  search_point: 2.41
+  trip: 256.16
+  trip_stop: 126.79
+  stop_call: 191.41
+  response_kb: 30.71
+  forward: 345.97
+  query: 1008.22
+  row: 30.79
   gossip_sent: 0.0
-  gossip_sent_kb: 220.87
-  gossip_received: 60.35
-  gossip_received_kb: 114.85
-  ocpp: 187.93
-  batch: 149.35
-  record: 29.51
+  gossip_sent_kb: 227.61
+  gossip_received: 41.95
+  gossip_received_kb: 141.63
+  ocpp: 185.25
+  batch: 300.22
+  record: 43.68
 writer_us:
-  batch: 262.85
-  record: 20.42
+  batch: 362.06
+  record: 18.2

@@ -124,8 +124,8 @@
       version: 1
       name: A small server
       loop_us:
-        {wake: 30, read: 100, reserve: 120, change: 120, search: 200, search_point: 0.5, trip: 500, trip_stop: 100, response_kb: 10,
-        forward: 300, query: 400, row: 20, gossip_sent: 80, gossip_sent_kb: 10, gossip_received: 30, gossip_received_kb: 30,
+        {wake: 30, read: 100, reserve: 120, change: 120, search: 200, search_point: 0.5, trip: 500, trip_stop: 100, stop_call: 300,
+        response_kb: 10, forward: 300, query: 400, row: 20, gossip_sent: 80, gossip_sent_kb: 10, gossip_received: 30, gossip_received_kb: 30,
         ocpp: 200, batch: 150, record: 25}
       writer_us: {batch: 200, record: 50}
       fsync_ms: {lognormal: [0.3, 0.2]}

@@ -17,7 +17,7 @@ from functools import cache
 from typing import Any
 
 from nodes.cluster.gossip.topics import is_watched
-from nodes.domain.commands import PrepareStop, Reserve, ReserveNow
+from nodes.domain.commands import AbortStop, CommitStop, PrepareStop, Reserve, ReserveNow
 from nodes.ports import Message
 from nodes.requests.request import CancelTrip, PlanTrip, TripQuery, is_query
 from sim.engine.loop import VirtualLoop
@@ -34,8 +34,10 @@ SEARCHED_POINTS_MAX = 512
 
 def _kind_of(action: Any) -> str:
     """Return the cost of ``LoopCosts`` that the action of a request has."""
-    if isinstance(action, Reserve | ReserveNow | PrepareStop):
+    if isinstance(action, Reserve | ReserveNow):
         return "reserve"
+    if isinstance(action, PrepareStop | CommitStop | AbortStop):
+        return "stop_call"
     if isinstance(action, PlanTrip | CancelTrip):
         return "trip"
     return "read" if action is None or is_query(action) or isinstance(action, TripQuery) else "change"
