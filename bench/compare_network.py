@@ -31,6 +31,11 @@ def run(options: Options) -> Result:
             found = find_capacity(plan)
         rate = found.capacity.requests_per_s or 0
         rows.append(
-            {"nodes": nodes, "requests/s": round(rate), "per node": round(rate / nodes), "limit": found.limited_by}
+            {
+                "nodes": nodes,
+                "requests/s": round(rate),
+                "per node": round(rate / nodes),
+                "limit": found.limited_by or "-",
+            }
         )
     return Result("Capacity of a network in virtual time", rows)

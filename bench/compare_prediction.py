@@ -145,6 +145,6 @@ def _row(name: str, predicted: CapacityReport, live: CapacityReport) -> Row:
         "predicted requests/s": round(_rate(predicted)),
         "live requests/s": round(_rate(live)),
         "predicted / live": round(_rate(predicted) / _rate(live), 2) if _rate(live) else "-",
-        "predicted limit": predicted.limited_by,
-        "live limit": live.limited_by,
+        "predicted limit": predicted.limited_by or "-",
+        "live limit": live.limited_by or "-",
     }

@@ -5,8 +5,6 @@ import json
 from collections import Counter
 from pathlib import Path
 
-import pytest
-
 from nodes.domain.commands import Reserve
 from nodes.requests.request import Action, ReadPoint, Request
 from sim.fleet.target import NoAnswerError
@@ -79,8 +77,8 @@ def test_the_reader_thread_runs_one_query_at_a_time(tmp_path: Path) -> None:
     settings = [ONE, profile(query=10_000, row=1_000), "network.strategy=optimistic"]
     # The second one reads after the first, and once more if that has committed meanwhile; then it finds a row.
     first, second = play(tmp_path, settings, [0, 1], reserves=True)
-    assert first == (201, pytest.approx(20))
-    assert second == (201, pytest.approx(31))
+    assert first == (201, 20)
+    assert second == (201, 31)
 
 
 def test_a_turn_with_more_requests_than_a_mailbox_holds_refuses_the_rest(tmp_path: Path) -> None:
