@@ -105,8 +105,8 @@ def run(options: Options) -> Result:
 
 
 def figures(world: type[VirtualRun | ModelRun], data: dict[str, Any]) -> dict[str, float]:
-    """Play a scenario in one of the worlds; return its figures."""
-    loaded = scenario_from_data({"name": "worlds", "time": _HOUR} | data, "worlds")
+    """Play a scenario in one of the worlds; return its figures. In neither does computing take time."""
+    loaded = scenario_from_data({"name": "worlds", "time": _HOUR, "virtual": {"cpu": "none"}} | data, "worlds")
     with TemporaryDirectory(prefix="recarga-bench-") as path:
         world(loaded, RunFolder(Path(path)), "bench", lambda _: None).play()
         records = read_records(Path(path))

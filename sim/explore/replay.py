@@ -18,8 +18,8 @@ from sim.planted_bugs import CATALOGUE
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 
-_MAY_DIFFER = ("command", "started_ms", "versions")
-"""Members of the history's first record that depend on when, where and how it was run."""
+_MAY_DIFFER = ("command", "started_ms", "versions", "scenario_hash")
+"""Members of the history's first record that depend on when, where and how it was run. ``read_recorded`` checks the hash."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,6 +99,8 @@ def read_recorded(path: Path) -> RecordedRun:
     loaded = _scenario(folder)
     if begin.get("scenario_hash") not in (None, loaded.hash):
         raise ReplayError(f"{folder.scenario}: has the hash {loaded.hash}, the run's was {begin['scenario_hash']}")
+    if "cpu" not in begin and loaded.scenario.virtual.cpu != "none":  # of a version in which computing took no time
+        loaded = load_scenario(folder.scenario, ["virtual.cpu=none"])
     trace_hash = (end or {}).get("trace_hash")
     if end is not None and not isinstance(trace_hash, str):
         raise ReplayError(f"{folder.history}:{len(lines)}: the last line has no trace_hash")

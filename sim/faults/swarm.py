@@ -154,6 +154,8 @@ def swarm(data: Json, seed: int) -> Json:
     scenario = Scenario.model_validate_json(json.dumps(drawn))
     for name, value in _world(randomness, scenario.network.node_ids).items():
         virtual.setdefault(name, value)
+    if scenario.virtual.cores is None:
+        virtual.setdefault("cpu", "none")  # tiny limits fill the queues, and the planted bugs' budgets rely on them
     faults = [plain_fault(fault) for fault in plan_faults(scenario)]
     is_unrestricted = not (data.get("virtual") or data.get("random_faults") or scenario.faults)
     has_peers = len(scenario.network.node_ids) > 1  # which tell a node that its database is an old copy

@@ -26,14 +26,15 @@ _SLOWER = 2.0
 _DRAWS = 1_000
 
 
-def has_fixed_latency(scenario: Scenario) -> bool:
+def has_fixed_latency(scenario: Scenario, *, has_cpu: bool | None = None) -> bool:
     """Whether a request in virtual time takes no longer than the default network and disk, whatever the load.
 
     Without a CPU profile requests don't wait for each other, except under the strategies with locks and retries.
     Only what makes requests slower tests a limit then: a faster disk or network leaves it as untested as before.
+    ``has_cpu``: whether a run had a profile, as its history says; default: as the scenario says.
     """
     virtual = scenario.virtual
-    if virtual.cpu != "none":
+    if virtual.cpu != "none" if has_cpu is None else has_cpu:
         return False
     kinds: set[str] = {fault.kind for fault in scenario.faults}
     kinds |= {kind for kind, rate in scenario.random_faults.rates() if rate.per_hour}

@@ -87,7 +87,8 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         recording.vehicle_outcomes.service(),
     )
     measured = Measured(recording, points, sorted(view_staleness.behind_ms), ocpp=files.ocpp)
-    is_valid, is_fixed = generator.verdict != INVALID, recording.begin.mode == VIRTUAL and has_fixed_latency(scenario)
+    is_valid = generator.verdict != INVALID
+    is_fixed = recording.begin.mode == VIRTUAL and has_fixed_latency(scenario, has_cpu=recording.begin.cpu is not None)
     limits = [judge_limit(limit, measured, valid=is_valid, has_fixed_latency=is_fixed) for limit in scenario.slo]
     run, zone = (
         _run(scenario, recording, played, len(databases), ignored_in_run(files)),

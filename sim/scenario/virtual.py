@@ -36,9 +36,10 @@ class Link(ScenarioModel):
 class Virtual(ScenarioModel):
     """The simulated world of a virtual run. Local and remote runs play only its crowds, and name the keys that they ignore."""
 
-    cpu: Annotated[str, Field(min_length=1)] | CpuProfile = "none"
+    cpu: Annotated[str, Field(min_length=1)] | CpuProfile = "default"
     """What the nodes' work costs: ``default`` for the profile that comes with Recarga, a file that ``recarga calibrate`` wrote
-    (relative to the scenario file) or its content, or ``none``: computing takes no time."""
+    (relative to the scenario file) or its content, or ``none``: computing takes no time. Explorations default
+    to ``none``."""
     cores: Annotated[float, Field(ge=0.01, le=10_000, allow_inf_nan=False)] | None = None
     """Cores that all nodes and their writer processes share, as in a local run. Default: each process has its own."""
     latency_ms: DurationMs = Distribution(lognormal=(2, 0.5))

@@ -342,7 +342,7 @@ def test_undecided_requests_make_no_figure_better(tmp_path: Path) -> None:
 
 def test_a_sweep_says_that_its_latency_limit_was_not_tested(tmp_path: Path) -> None:
     """Also with a faster disk; a slower one tests it."""
-    path = scenario_file(tmp_path, f"{QUICK}slo: ['p99(reserve.latency_ms) < 250']\n")
+    path = scenario_file(tmp_path, f"{QUICK}virtual: {{cpu: none}}\nslo: ['p99(reserve.latency_ms) < 250']\n")
     schedule = Schedule(
         cells_of(path, [Axis("virtual.fsync_ms", [0.1, 1, 50])]), StoppingRule(2), task_for, lambda _: None
     )

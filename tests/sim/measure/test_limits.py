@@ -164,4 +164,5 @@ def test_faults_and_slower_disks_can_break_a_latency_limit_in_virtual_time(
     changes: dict[str, Any], is_fixed: bool
 ) -> None:
     scenario = scenario_from_data({"name": "any", "time": {"duration_s": 60}, **changes}, "test").scenario
-    assert has_fixed_latency(scenario) == is_fixed
+    assert has_fixed_latency(scenario, has_cpu=False) == is_fixed
+    assert not has_fixed_latency(scenario)

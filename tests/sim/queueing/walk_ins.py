@@ -70,6 +70,7 @@ def scenario(site: Site, seed: int, vehicles: int) -> LoadedScenario:
         },
         "fleet": {"rate_per_h": rate_per_h, "meter_every_s": 1e6, "look_radius_m": 1_000, "classes": [patient]},
         "virtual": {
+            "cpu": "none",  # the formulae know of no time for requests
             "view_reads_per_hour": 0,
             "latency_ms": 1,
             "fsync_ms": 1,

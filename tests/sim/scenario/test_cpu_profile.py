@@ -1,13 +1,16 @@
 """CPU profiles in scenarios, run folders and reports."""
 
 import json
-import shutil
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from nodes.documents import DocumentError
 from sim.explore.replay import read_recorded, replay
+from sim.report.audited import audit_and_report
+from sim.runs.run_folder import RunFolder
+from sim.runs.virtual_run import VirtualRun
 from sim.scenario.cpu import default_profile
 from sim.scenario.distribution import Distribution
 from sim.scenario.load import load_scenario
@@ -36,7 +39,7 @@ def test_a_run_names_its_profile_tests_latency_and_replays_without_the_file(scen
     for used in report["resources"]:
         assert used["busy_share"] == pytest.approx(used["cpu_s"] / 60, abs=1e-6)
         assert used["cpu_s"] > 0
-    assert replay(read_recorded(shutil.move(out, out.with_name("moved")))).same
+    assert replay(read_recorded(out.rename(out.with_name("moved")))).same
 
 
 def test_a_measured_disk_replaces_only_the_defaults(scenario: Path) -> None:
@@ -69,3 +72,13 @@ def test_a_missing_profile_is_reported_where_it_is_named(scenario: Path) -> None
 def test_shared_cores_need_a_profile(scenario: Path) -> None:
     with pytest.raises(DocumentError, match="has no effect with cpu: none"):
         load_scenario(scenario, ["virtual.cpu=none", "virtual.cores=2"])
+
+
+def test_a_run_of_a_version_without_profiles_is_reported_and_replayed_without_one(scenario: Path) -> None:
+    scenario.write_text(scenario.read_text().replace("virtual: {cpu: machine.yaml}\n", ""))
+    out, loaded = RunFolder(scenario.with_name("run")), load_scenario(scenario)
+    assert loaded.scenario.virtual.cpu_profile() == default_profile()
+    as_then = replace(loaded, scenario=load_scenario(scenario, ["virtual.cpu=none"]).scenario)
+    VirtualRun(as_then, out, "test", lambda _: None).play()
+    assert [limit.tested for limit in audit_and_report(out.path).slo] == [False]
+    assert replay(read_recorded(out.path)).same
