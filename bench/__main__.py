@@ -24,6 +24,8 @@ BENCHMARKS = {
     "generator": "requests per CPU second of the load generator, beside Locust and k6 (1 min)",
     "station_load": "memory and CPU time of 5,000 simulated stations in one process (1 min)",
     "virtual": "speed of virtual time, compared with real time and with runs without nodes, --mode model (6 min)",
+    "prediction": "capacity that virtual time predicts after a calibration, beside that of real processes (7 min)",
+    "network": "capacity of 3, 10 and 50 nodes in virtual time (10 min)",
     "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",
     "trip": "a trip of three stops on three nodes, compared with a single reservation (2 min)",
@@ -50,6 +52,7 @@ def main(argv: Sequence[str] | None = None) -> None:
         nodes=arguments.nodes,
         install=arguments.install,
         without_nodes=arguments.without_nodes,
+        cases=arguments.cases,
     )
     console = Console(stderr=arguments.json, width=None if sys.stdout.isatty() else 140)
     machine = facts()
@@ -104,7 +107,13 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
     )
     option("--sizes", _numbers, defaults.sizes, "scale: numbers of vehicles")
     parser.add_argument("--without-nodes", action="store_true", help="scale: leave out the runs with nodes")
-    option("--nodes", _numbers, defaults.nodes, "gossip: numbers of nodes")
+    option("--nodes", _numbers, defaults.nodes, "gossip, network: numbers of nodes")
+    parser.add_argument(
+        "--cases",
+        type=lambda text: tuple(text.split(",")),
+        default=defaults.cases,
+        help="prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations (default: all)",
+    )
     parser.add_argument(
         "--install",
         action="store_true",
