@@ -107,7 +107,7 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
     )
     option("--sizes", _numbers, defaults.sizes, "scale: numbers of vehicles")
     parser.add_argument("--without-nodes", action="store_true", help="scale: leave out the runs with nodes")
-    option("--nodes", _numbers, defaults.nodes, "gossip, network: numbers of nodes")
+    option("--nodes", _numbers, defaults.nodes, "gossip, network: nodes")
     parser.add_argument(
         "--cases",
         type=lambda text: tuple(text.split(",")),
