@@ -242,6 +242,7 @@ def _play_stations(
             run_loop(ocpp_run.play())
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
+    gc.collect()  # stations refer to themselves: the report can use their memory
 
 
 def _play_remote(
