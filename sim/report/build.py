@@ -32,6 +32,7 @@ from sim.measure.staleness import refused_by_view, staleness, staleness_figures
 from sim.measure.timeline import heatmap, timeline
 from sim.report._mode_notes import ignored_in_run
 from sim.report._notes import notes_of
+from sim.report._sequences import diagrams
 from sim.report._stations import judge_central_system
 from sim.report.model import SCHEMA_VERSION, Report, Run
 from sim.report.random_day import sweep_command, vehicles_expected
@@ -54,12 +55,11 @@ def build_report(
     if not run_dir.is_dir():
         raise ReportError(f"{run_dir}: there is no such folder")
     try:
-        files = read_run_files(run_dir, on_lines, recording)
+        return report_of(read_run_files(run_dir, on_lines, recording), promises)
     except (MeasureError, OSError) as error:
         raise ReportError(str(error)) from error
     except DocumentError as error:
         raise ReportError(str(error.problems[0])) from error
-    return report_of(files, promises)
 
 
 def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
@@ -102,6 +102,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         explanation = explain(promises, generator, reserve, len(use), trips, limits, run.aborted_by, service)
     else:
         explanation = explain_model(generator, service, limits, run.aborted_by, run.ignored)
+    faults = recording.faults.with_requests(operations, view_staleness)
     return Report(
         schema_version=SCHEMA_VERSION,
         run=run,
@@ -129,7 +130,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         service_by_hour=recording.vehicle_outcomes.by_hour(run.civil_start.utcoffset() or timedelta()),
         points=points,
         nodes=node_figures(databases, points, requests_by_node(operations)),
-        faults=recording.faults.with_requests(operations, view_staleness),
+        faults=faults,
         occupancy=occupancy(points, use, played),
         drivers=drivers(
             recording.vehicle_outcomes,
@@ -143,6 +144,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         scenario=files.scenario_text,
         stations=stations,
         notes=notes_of(files),
+        diagrams=diagrams(files, promises, faults),
     )
 
 
