@@ -8,7 +8,7 @@ _CHARTS_MIN, _CHARTS_MAX = 3, 4
 _SITES_MAX = 12
 """Rows up to which the bars by site are no taller than a chart."""
 _OF_DRIVERS = ("vehicles", "waiting", "sites", "hours", "demand", "heatmap")
-_OF_SERVERS = ("demand", "heatmap", "ways", "vehicles", "waiting")
+_OF_SERVERS = ("demand", "heatmap", "ways")
 _OF_BOTH = ("vehicles", "demand", "heatmap")
 
 
