@@ -11,6 +11,7 @@ import asyncio
 import time
 from collections import Counter
 from collections.abc import Coroutine
+from functools import partial
 from math import ceil, inf
 from typing import Any
 
@@ -113,6 +114,8 @@ class Pacer:
         self.scale = scale
         self.start_ns = start_ns
         self._tasks: dict[asyncio.Task[Any], Event] = {}
+        self._awaited: dict[Event, asyncio.Future[Any]] = {}
+        """What each coroutine without a task waits for."""
         self._running: tuple[Event, asyncio.Future[None]] | None = None
         """While ``run`` waits: its event and its future."""
         self._timer: asyncio.Handle | None = None
@@ -139,6 +142,15 @@ class Pacer:
         task.add_done_callback(self._on_task_done)
         return event
 
+    def event_without_task(self, coroutine: Coroutine[Any, Any, Any]) -> Event:
+        """Like ``event_of``, but run the coroutine up to its first wait now, which spares two turns of the loop.
+
+        It may only await futures, and can't use ``asyncio.timeout``. For SimPy processes only.
+        """
+        event = self.environment.event()
+        self._advance(coroutine, event)
+        return event
+
     async def run(self, until: Event) -> None:
         """Process SimPy events when they are due, until ``until`` has been processed. Raises what a SimPy process
         raised.
@@ -158,6 +170,8 @@ class Pacer:
         """Cancel the coroutines that are still running."""
         for task in list(self._tasks):
             task.cancel()
+        while self._awaited:
+            self._awaited.popitem()[1].cancel()
 
     def _turn(self) -> None:
         """Process the events that are due, and set the timer for the next one.
@@ -182,7 +196,7 @@ class Pacer:
             ended.set_result(None)
         elif next_s != inf:
             self._set_timer(self.due_ns(next_s))
-        elif not self._tasks:
+        elif not self._tasks and not self._awaited:
             ended.set_exception(RuntimeError("deadlock: no SimPy event is scheduled and no coroutine is running"))
 
     def _set_timer(self, due_ns: int) -> None:
@@ -202,16 +216,41 @@ class Pacer:
         self._turn()
 
     def _on_task_done(self, task: asyncio.Task[Any]) -> None:
-        """Trigger the task's event at the simulated time that corresponds to now."""
         event = self._tasks.pop(task)
         if task.cancelled():
             return
-        error = task.exception()
-        event._ok = error is None
-        if error is None:
-            event._value = task.result()
+        if (error := task.exception()) is None:
+            self._trigger(event, task.result(), is_ok=True)
         else:
-            event._value = error if isinstance(error, Exception) else RuntimeError(repr(error))
+            self._trigger(event, error if isinstance(error, Exception) else RuntimeError(repr(error)), is_ok=False)
+        self._turn_unless_overdue()
+
+    def _advance(self, coroutine: Coroutine[Any, Any, Any], event: Event) -> None:
+        """Run a coroutine without a task up to its next wait."""
+        try:
+            future = coroutine.send(None)
+        except StopIteration as end:
+            self._trigger(event, end.value, is_ok=True)
+        except Exception as error:  # noqa: BLE001 - the SimPy process gets it
+            self._trigger(event, error, is_ok=False)
+        else:
+            future._asyncio_future_blocking = False  # as a task does
+            future.add_done_callback(partial(self._resume, coroutine, event))
+            self._awaited[event] = future
+
+    def _resume(self, coroutine: Coroutine[Any, Any, Any], event: Event, future: asyncio.Future[Any]) -> None:
+        if self._awaited.pop(event, None) is None or future.cancelled():
+            coroutine.close()
+            return
+        self._advance(coroutine, event)
+        self._turn_unless_overdue()
+
+    def _trigger(self, event: Event, value: Any, *, is_ok: bool) -> None:
+        """Trigger a coroutine's event at the simulated time that corresponds to now."""
+        event._ok, event._value = is_ok, value
         self.environment.schedule(event, delay=max(0.0, self.now_s() - self.environment._now))
-        if self._timer is None or self._timer_ns:  # else events are overdue, and the loop's next turn continues
+
+    def _turn_unless_overdue(self) -> None:
+        """Overdue events continue in the loop's next turn, after the responses that have come."""
+        if self._timer is None or self._timer_ns:
             self._turn()

@@ -5,9 +5,12 @@ from collections.abc import Coroutine
 from dataclasses import dataclass, field
 from typing import Any
 
+from simpy.events import Event
+
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from sim.fleet.client import FleetClient, Identity
+from sim.engine.pacing import Pacer
+from sim.fleet.client import FleetClient, Identity, ObservedVersion
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
 
@@ -23,6 +26,13 @@ class PooledClient(FleetClient):
     connection_waits: int = field(init=False, default=0)
     """Number of scheduled requests that found no free connection."""
     _connections: dict[str, asyncio.Semaphore] = field(init=False, default_factory=dict)
+
+    def request(
+        self, caller: Identity, f: str, node_id: str, request: Request, value: Json, seen: ObservedVersion | None = None
+    ) -> Event:
+        """See ``FleetClient.request``. The target must await only futures, as ``HttpTarget`` does."""
+        sending, bridge = self.send(caller, f, node_id, request, value, seen=seen), self.bridge
+        return bridge.event_without_task(sending) if isinstance(bridge, Pacer) else bridge.event_of(sending)
 
     async def _send_and_record(
         self,

@@ -16,7 +16,7 @@ from yarl import URL
 from nodes.documents import DocumentError
 from sim.fleet._pooled_client import PooledClient
 from sim.fleet.fleet import Fleet
-from sim.history import HistoryWriter, Json
+from sim.history import BufferedHistoryWriter, HistoryWriter, Json
 from sim.runs._worker import Assignment, Update
 from sim.runs._worker_links import WorkerError
 from sim.runs.workers import Worker
@@ -40,8 +40,8 @@ class WholeFleet:
         assignment.fleet.prepare()
 
     def history(self, file: BinaryIO, on_record: OnRecord) -> HistoryWriter:
-        """Return the writer of the run's history."""
-        return HistoryWriter(file, on_record=on_record)
+        """Return the writer of the run's history. Call its ``flush`` at the end."""
+        return BufferedHistoryWriter(file, on_record=on_record)
 
     def start(self, client: PooledClient, start_ns: int) -> Event:
         """Start the vehicles at that monotonic time. The event triggers when all have finished."""

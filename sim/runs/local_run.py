@@ -206,6 +206,7 @@ class LocalRun:
             await self._final_reads(client)
         finally:
             pacer.close()  # also after an error: a fault that went on could restart a process that was stopped
+            client.history.flush()
         generator = {"vehicles": resource_usage(os.getpid())} | self._vehicles.resource_usage()
         record.resources(self._world.resource_usage() | generator)
         record.end(
@@ -215,6 +216,7 @@ class LocalRun:
             connections_max=scenario.client.connections_max,
             lost_workers=self._vehicles.lost_workers(),
         )
+        client.history.flush()
 
     async def _watch_with_stations(self, pacer: Pacer, record: RunRecord, finished: Event, client: FleetClient) -> None:
         async with AsyncExitStack() as stack:
@@ -222,7 +224,7 @@ class LocalRun:
                 stations.start_ms, files = client.start_ms, (self._folder.ocpp, self._folder.stations)
                 client.environment.process(keep_time(client))
                 await stack.enter_async_context(stations.playing(pacer.start_ns, *files, client))
-            await self._watch(pacer, record, finished)
+            await self._watch(pacer, record, finished, client)
 
     def _points(self) -> list[CityPoint]:
         """Return the points that the run may use. Remote nodes needn't have any for vehicles if there are none."""
@@ -267,13 +269,14 @@ class LocalRun:
         yield pacer.event_of(self._world.inject(fault, hold))
         record.fault(fault, "mended", pacer.now_s())
 
-    async def _watch(self, pacer: Pacer, record: RunRecord, finished: Event) -> None:
+    async def _watch(self, pacer: Pacer, record: RunRecord, finished: Event, client: FleetClient) -> None:
         """Report progress until the run has finished. Raises the error that ends it early."""
         running = asyncio.ensure_future(pacer.run(finished))
         failing = asyncio.ensure_future(self._world.failed())
         try:
             while not running.done():
                 await asyncio.wait((running, failing), timeout=_PROGRESS_S, return_when=asyncio.FIRST_COMPLETED)
+                client.history.flush()
                 progress = record.progress("driving")
                 progress.recent = self._recent.figures(pacer.elapsed_ns())
                 progress.stations = "" if self._stations is None else self._stations.words()

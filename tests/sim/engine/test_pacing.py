@@ -208,3 +208,30 @@ def test_results_and_errors_reach_the_process_in_virtual_time(kind: type[Virtual
         return (yield bridge.event_of(divide(3))), bridge.elapsed_ns()
 
     assert loop.run_until_complete(loop.future_of(loop.environment.process(process()))) == (2, 6_000_000_000)
+
+
+async def test_a_coroutine_without_a_task_begins_at_once_and_ends_with_the_pacer() -> None:
+    async with pacing() as pacer:
+        futures = [asyncio.get_running_loop().create_future() for _ in range(3)]
+        steps: list[str] = []
+
+        async def wait(number: int) -> Any:
+            steps.append(f"sent {number}")
+            try:
+                return await futures[number]
+            finally:
+                steps.append(f"ended {number}")
+
+        def process() -> Steps:
+            answered, failed, _ = [pacer.event_without_task(wait(number)) for number in range(3)]
+            assert steps == ["sent 0", "sent 1", "sent 2"]
+            futures[0].set_result("reserved")
+            result = yield answered
+            futures[1].set_exception(LookupError())
+            with pytest.raises(LookupError):
+                yield failed
+            return result
+
+        assert await run(pacer, process()) == "reserved"
+    await asyncio.sleep(0)
+    assert steps[3:] == ["ended 0", "ended 1", "ended 2"]
