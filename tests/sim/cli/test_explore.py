@@ -66,6 +66,8 @@ def test_a_planted_bug_is_found_kept_shrunk_and_told(tiny: Path, tmp_path: Path)
     assert "seed 1 fails: P9 cost: session " in said.out
     assert "vehicles 12 -> 1, faults " in said.out
     assert "P9 cost: session " in said.out.partition("recarga replay found/shrunk")[2]
+    assert "see what happened: found/shrunk/report.html" in said.out
+    assert "How P9 was broken" in Path("found/shrunk/report.html").read_text()
     for folder in ("found", "found/shrunk"):
         replayed = recarga("replay", folder)
         assert (replayed.code, replayed.err) == (0, "")
