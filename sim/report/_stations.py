@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from markupsafe import Markup
 
-from sim._wording import count, duration, energy, listed, milliseconds, sentence, share
+from sim._wording import count, duration, energy, listed, milliseconds, numeral, sentence, share
 from sim.measure._ocpp import OcppAction, OcppStorm, StationLoad
 from sim.measure.limits import LimitVerdict
 from sim.measure.run_metadata import FAIL, INVALID, PASS, GeneratorHealth
@@ -144,7 +144,7 @@ def _chart(load: StationLoad, size: Size) -> Markup:
         parts += [text(name, 0, top - 12, "axis-name"), *(_band(storm, x, top, height) for storm in load.storms)]
         for tick in ticks:
             parts.append(line(x.at_low, y(tick), x.at_high, y(tick), "axis" if tick == 0 else "grid"))
-            parts.append(text(f"{tick:,g}", x.at_low - 6, y(tick) + 4, "tick", "end"))
+            parts.append(text(numeral(tick), x.at_low - 6, y(tick) + 4, "tick", "end"))
         parts += [_curve(values, series.bucket_s, x, y, ink) for ink, values in curves]
     step_s = time_step_s(x.high, 8 if size.wide else 4)
     for at_s in (step_s * each for each in range(int(x.high / step_s) + 1)):

@@ -10,6 +10,7 @@ from typing import Any, Protocol
 from uuid import uuid4
 
 from nodes.version import VERSION
+from sim._wording import numeral
 from sim.child_python import child_environment
 from sim.errors import LaboratoryError
 
@@ -59,7 +60,7 @@ class ProcessLink:
             self._socket.sendall(pickle.dumps((name, arguments)))
             problem, result = pickle.load(self._file)  # noqa: S301 - from our own process
         except TimeoutError:
-            raise WorkerError(f"it did not answer for {timeout_s:g} s") from None
+            raise WorkerError(f"it did not answer for {numeral(timeout_s)} s") from None
         except (EOFError, OSError, ValueError, pickle.UnpicklingError):
             raise WorkerError(self._exit_reason()) from None
         if problem is not None:
