@@ -118,8 +118,8 @@ def test_what_was_not_exercised_is_named(audit_input: AuditInput) -> None:
 @pytest.mark.parametrize(
     ("content", "words"),
     [
-        (gzip.compress(b"a\tb\n"), ":1: expected five"),
-        (gzip.compress(b"")[:-4], "truncated"),
+        (gzip.compress(b"a\tb\n", mtime=0), ":1: expected five"),
+        (gzip.compress(b"", mtime=0)[:-4], "truncated"),
         (b"text", "cannot be read"),
     ],
 )
