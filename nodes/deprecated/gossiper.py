@@ -44,7 +44,7 @@ class Gossiper(GossipPublisher, metaclass=_AnyPublisher):
         self._late = _LateActor(node_id)
         super().__init__(cast("NodeActor", self._late), cluster, url, clock, bus, limits, buggify)
 
-    def start(self, server: NodeActor) -> None:  # type: ignore[override]
+    def start(self, server: NodeActor) -> None:  # type: ignore[override] # the released signature
         """Begin to publish the points of that actor."""
         self._late.actor = server
         super().start()

@@ -125,7 +125,7 @@ class BrokerConnection:
                 with suppress(OSError):  # also TimeoutError
                     async with asyncio.timeout(_CLOSE_S):
                         await asyncio.wait([self.ended])
-                        while await self._loop.sock_recv(self._socket, 65_536):  # noqa: ASYNC110
+                        while await self._loop.sock_recv(self._socket, 65_536):  # noqa: ASYNC110 - it discards data, and is no polling
                             await asyncio.sleep(0)  # sock_recv doesn't yield while data is there
         finally:
             self.abort()

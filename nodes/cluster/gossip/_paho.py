@@ -82,7 +82,7 @@ class BoundedPaho(Client):
 class _WebSocket(_WebsocketWrapper):
     """paho's WebSocket with bounded memory, valid pongs, and partial writes."""
 
-    def _create_frame(self, opcode: int, data: bytearray, do_masking: int = 1) -> bytearray:  # noqa: ARG002
+    def _create_frame(self, opcode: int, data: bytearray, do_masking: int = 1) -> bytearray:  # noqa: ARG002 - the signature of paho
         """Mask every frame: a server closes the connection for paho's unmasked pongs (RFC 6455, 5.1)."""
         return bytearray(Frame(Opcode(opcode), data).serialize(mask=True))
 
