@@ -23,7 +23,7 @@ import orjson
 from prometheus_client.parser import text_string_to_metric_families
 
 from nodes.cluster.gossip.topics import subscriptions
-from sim.calibration._fit import Observation, fit_costs, misfit
+from sim.calibration._fit import Observation, fit_costs, misfit, scaled_to
 from sim.calibration._loads import LOCKING, PEER, CalibrationError, Load, Loads, calibration_city
 from sim.calibration._processes import asleep_s, child_pids, process_cpu_s, wakes
 from sim.fleet.city import City
@@ -41,6 +41,8 @@ _JOURNAL = {"recarga_journal_commits_total": "batch", "recarga_journal_records_t
 _FSYNCS = 200
 _QUARTILES_IN_SIGMAS = 1.349
 """Distance between the quartiles of a normal distribution."""
+_Totals = list[defaultdict[str, float]]
+"""Work and CPU time of a node under a load, for several of them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +51,7 @@ class Calibration:
 
     profile: CpuProfile
     misfit: float
-    """Share of the event loops' CPU time by which the profile misses the loads."""
+    """Share of the event loops' CPU time by which the fitted costs miss the loads that repeat one step."""
 
 
 def calibrate(folder: Path, seconds: float, on_progress: Callable[[float], None] = lambda _: None) -> Calibration:
@@ -62,25 +64,27 @@ def calibrate(folder: Path, seconds: float, on_progress: Callable[[float], None]
     with TemporaryDirectory(prefix=".recarga-calibration-", dir=folder) as name:
         fsync_ms = _measure_fsync(Path(name))
         try:
-            loops, writers = asyncio.run(_observe(Path(name), seconds, on_progress))
+            alike, mixes = asyncio.run(_observe(Path(name), seconds, on_progress))
         except (NotSentError, NoAnswerError, TimeoutError, aiohttp.ClientError, aiomqtt.MqttError) as error:
             raise CalibrationError(f"a node or the broker has stopped answering ({error}); try again") from error
-    loop_s = fit_costs(loops, list(LoopCosts.model_fields))
-    writer_s = fit_costs(writers, list(WriterCosts.model_fields))
+    loop_s = fit_costs(_times(alike, "loop_s"), list(LoopCosts.model_fields))
+    writer_s = fit_costs(_times(alike, "writer_s"), list(WriterCosts.model_fields))
     profile = CpuProfile(
         version=PROFILE_VERSION,
         name=f"{_processor()}, Python {platform.python_version()}",
-        loop_us=LoopCosts(**_in_us(loop_s)),
-        writer_us=WriterCosts(**_in_us(writer_s)),
+        loop_us=LoopCosts(**_in_us(scaled_to(_times(mixes, "loop_s"), loop_s))),
+        writer_us=WriterCosts(**_in_us(scaled_to(_times(mixes, "writer_s"), writer_s))),
         fsync_ms=fsync_ms,
     )
-    return Calibration(profile, misfit(loops, loop_s))
+    return Calibration(profile, misfit(_times(alike, "loop_s"), loop_s))
 
 
-async def _observe(
-    folder: Path, seconds: float, on_progress: Callable[[float], None]
-) -> tuple[list[Observation], list[Observation]]:
-    """Return what each node's process, and each writer, did under each load."""
+def _times(totals: _Totals, process: str) -> list[Observation]:
+    return [(work, work[process]) for work in totals]
+
+
+async def _observe(folder: Path, seconds: float, on_progress: Callable[[float], None]) -> tuple[_Totals, _Totals]:
+    """Return what each node did under each load that repeats one step, and under each mix."""
     city = calibration_city()
     async with AsyncExitStack() as stack:
         broker_port, urls, pids = await _start_processes(city, folder, stack)
@@ -99,8 +103,10 @@ async def _observe(
         for number, load in enumerate(turns):
             on_progress(number / len(turns))
             await meter.measure(load, seconds / len(turns))
-    totals = meter.totals.values()
-    return [(work, work["loop_s"]) for work in totals], [(work, work["writer_s"]) for work in totals]
+    return (
+        [meter.totals[load.name, node_id] for load in each if not load.is_mix for node_id in urls],
+        [meter.totals[load.name, node_id] for load in each if load.is_mix for node_id in urls],
+    )
 
 
 async def _start_processes(

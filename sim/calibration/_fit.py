@@ -25,6 +25,16 @@ def fit_costs(observations: Sequence[Observation], kinds: Sequence[str]) -> dict
     return dict(zip(kinds, costs, strict=True))
 
 
+def scaled_to(mixes: Sequence[Observation], costs: Mapping[str, float]) -> dict[str, float]:
+    """Return the costs, all raised by the factor that makes them add up to the CPU time of these observations.
+
+    Work that is repeated stays in the processor's caches. Among other work the same request takes about a quarter longer.
+    """
+    fitted_s = sum(work.get(kind, 0) * costs[kind] for work, _ in mixes for kind in costs)
+    factor = sum(cpu_s for _, cpu_s in mixes) / fitted_s
+    return {kind: cost_s * factor for kind, cost_s in costs.items()}
+
+
 def misfit(observations: Sequence[Observation], costs: Mapping[str, float]) -> float:
     """Return the share of all CPU time by which the costs miss the observations."""
     errors_s = (sum(work.get(kind, 0) * costs[kind] for kind in costs) - cpu_s for work, cpu_s in observations)

@@ -1,5 +1,6 @@
 """The loads of a calibration. Each has another mix of work, and counts it as ``sim.worlds.virtual._cpu`` charges it."""
 
+import asyncio
 import time
 from collections import defaultdict
 from collections.abc import Awaitable, Callable
@@ -29,6 +30,11 @@ _POINTS = {MAIN: 400, PEER: 32, LOCKING: 32}
 """Together fewer than ``SEARCHED_POINTS_MAX``."""
 _CLIENTS = 32
 _FEW_CLIENTS = 16
+_PAUSE_S = 0.02
+"""Mean pause of a client of a mix. It keeps a node busy most of the time, but not saturated."""
+_BOOKINGS = ("refusals", "reservations of many points", "cancellations at few points")
+_VISITS = (*_BOOKINGS, "reads", "sessions", "long searches", "trips over two nodes", "stations")
+"""The loads of which the two mixes consist."""
 _ROWS = 30
 """Reservations on half of the locking node's points; the others have one."""
 _WINDOW_MS = 600_000
@@ -49,6 +55,8 @@ class Load:
     step: Callable[[int], Awaitable[object]]
     has_reads: bool = False
     """Whether the reader thread works. The event loop then also sleeps for the interpreter lock, which is no ``wake``."""
+    is_mix: bool = False
+    """Whether it takes turns among the steps of other loads, as real traffic does."""
 
 
 def calibration_city() -> City:
@@ -95,7 +103,7 @@ class Loads:
     def all(self) -> list[Load]:
         """Return the loads. Those with one client tell what a wake and a batch cost, which many clients share."""
         hot, everywhere_m = self._points[MAIN][-4:], 4 * self._area.radius_m
-        return [
+        alike = [
             Load("reads, one client", 1, partial(self._read, MAIN)),
             Load("reads", _CLIENTS, partial(self._read, MAIN)),
             Load("refusals, one client", 1, partial(self._refuse, MAIN)),
@@ -114,6 +122,15 @@ class Loads:
             Load("queries of many rows", _FEW_CLIENTS, partial(self._query, _FEW_CLIENTS, _ROWS), has_reads=True),
             Load("stations", len(self._stations), self._report_meter),
         ]
+        steps = {load.name: load.step for load in alike}
+        return alike + [
+            Load(name, _FEW_CLIENTS, partial(self._mix, [steps[part] for part in parts]), is_mix=True)
+            for name, parts in (("a mix of bookings", _BOOKINGS), ("a mix of visits", _VISITS))
+        ]
+
+    async def _mix(self, steps: list[Callable[[int], Awaitable[object]]], client: int) -> None:
+        await asyncio.sleep(self._rng.expovariate(1 / _PAUSE_S))
+        await self._rng.choice(steps)(client)
 
     def _any_point(self) -> str:
         return self._rng.choice(self._points[MAIN])

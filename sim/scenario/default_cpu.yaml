@@ -2,26 +2,26 @@
 version: 1
 name: Intel(R) Xeon(R) Processor @ 2.60GHz, Python 3.11.7
 loop_us:
-  wake: 67.21
-  read: 239.87
-  reserve: 151.71
-  change: 165.8
-  search: 402.59
-  search_point: 2.09
-  trip: 507.63
-  trip_stop: 181.47
-  stop_call: 282.56
-  response_kb: 21.66
-  forward: 299.56
-  query: 1264.46
-  row: 37.51
-  gossip_sent: 64.81
-  gossip_sent_kb: 89.43
-  gossip_received: 183.0
-  gossip_received_kb: 10.19
-  ocpp: 262.21
-  batch: 15.13
-  record: 20.66
+  wake: 78.96
+  read: 257.1
+  reserve: 176.29
+  change: 191.82
+  search: 441.25
+  search_point: 2.3
+  trip: 440.73
+  trip_stop: 228.68
+  stop_call: 275.39
+  response_kb: 20.68
+  forward: 247.71
+  query: 1177.15
+  row: 31.62
+  gossip_sent: 0.0
+  gossip_sent_kb: 377.67
+  gossip_received: 37.76
+  gossip_received_kb: 189.96
+  ocpp: 255.94
+  batch: 35.15
+  record: 9.46
 writer_us:
-  batch: 178.47
-  record: 24.1
+  batch: 216.12
+  record: 28.79

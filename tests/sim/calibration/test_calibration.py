@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.calibration._fit import fit_costs, misfit
+from sim.calibration._fit import fit_costs, misfit, scaled_to
 from sim.scenario.cpu import read_profile
 from tests.sim.cli.commands import recarga
 
@@ -25,6 +25,11 @@ def test_noise_makes_no_cost_negative() -> None:
     found = fit_costs(observations, ["request", "row"])
     assert found == {"request": pytest.approx(0.0945, abs=1e-4), "row": 0}
     assert misfit(observations, found) == pytest.approx(0.1 / 1.9)
+
+
+def test_costs_are_raised_to_what_mixed_work_takes() -> None:
+    mixes = [({"request": 10.0, "row": 10.0}, 4.0), ({"request": 5.0}, 1.0)]
+    assert scaled_to(mixes, {"request": 0.2, "row": 0.1}) == pytest.approx({"request": 0.25, "row": 0.125})
 
 
 @pytest.mark.parametrize(
