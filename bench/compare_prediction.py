@@ -2,11 +2,15 @@
 
 The load generator needs about as much CPU time as a node. So that it takes none from them, all nodes and their writers get one
 core, and the generator and the broker the others. The prediction knows of that core (``virtual.cores``).
+
+A shared machine changes its speed between the calibration and a step. A probe measures by how much, and each step's rate is
+corrected by that factor.
 """
 
 from __future__ import annotations
 
 import os
+import time
 from concurrent.futures import ProcessPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass
@@ -16,14 +20,17 @@ from tempfile import TemporaryDirectory
 
 from bench.interleave import ratio
 from bench.result import Options, Result, Row
+from bench.speed_probe import SpeedProbe, probing
 from sim.calibration._calibration import calibrate
 from sim.calibration._processes import child_pids
 from sim.capacity import CapacityPlan, CapacityReport, Listener, find_capacity
 from sim.runs.progress import Progress
 
 SCENARIOS = Path(__file__).with_name("prediction")
-_CALIBRATION_S = 30
+_CALIBRATION_S = 45
 _STEP_S = 3.0
+_LOAD_S = 1 + _STEP_S
+"""With the warm-up."""
 _LOOPBACK = ("virtual.cores=1", "virtual.latency_ms=0.05")
 _FIRST_SHARE = 0.8
 """The live search begins at this share of the predicted rate. That only saves steps."""
@@ -38,13 +45,20 @@ class Case:
     strategy: str = "mailbox"
 
 
+@dataclass(frozen=True, slots=True)
+class _Live:
+    report: CapacityReport
+    rate: float
+    """Requests a second, at the speed which the machine had during the calibration."""
+
+
 CASES = {
-    "mailbox": Case("hot_points", 400),
+    "mailbox": Case("hot_points", 1_200),
     "row_lock": Case("hot_points", 50, "row_lock"),
     "optimistic": Case("hot_points", 100, "optimistic"),
-    "many_points": Case("many_points", 100),
-    "trips": Case("trips", 40),
-    "stations": Case("stations", 80),
+    "many_points": Case("many_points", 200),
+    "trips": Case("trips", 80),
+    "stations": Case("stations", 150),
 }
 _STRATEGIES = ("mailbox", "row_lock", "optimistic")
 
@@ -57,22 +71,27 @@ def run(options: Options) -> Result:
     names = list(options.cases or CASES)
     if unknown := [name for name in names if name not in CASES]:
         raise SystemExit(f"--cases: there is no {', '.join(unknown)}; there are {', '.join(CASES)}")
-    with TemporaryDirectory(prefix="recarga-") as name:
-        folder = Path(name)
+    cores = os.sched_getaffinity(0)
+    with TemporaryDirectory(prefix="recarga-") as name, probing(cores, folder := Path(name)) as probe:
+        began_s = time.monotonic()
         calibration = calibrate(folder, _CALIBRATION_S)
+        calibrated = probe.slowness(cores, began_s, time.monotonic())
         changes = [f"virtual.cpu={calibration.profile.model_dump_json(exclude_none=True)}", *_LOOPBACK]
         plans = [_plan(name, folder, "virtual", CASES[name].start_rate, changes) for name in names]
-        with ProcessPoolExecutor(len(os.sched_getaffinity(0)), get_context("spawn")) as pool:
+        with ProcessPoolExecutor(len(cores), get_context("spawn")) as pool:
             predicted = dict(zip(names, pool.map(find_capacity, plans), strict=True))
-        live = {name: _measure(name, folder, predicted[name]) for name in names}
+        live = {name: _measure(name, folder, predicted[name], probe, calibrated) for name in names}
+    rates = {name: _rate(report) for name, report in predicted.items()}
     ratios = [
-        ratio(f"requests a second, {name}: predicted / live (aim 0.75 to 1.25)", [_rate(predicted[name])], [rate])
+        ratio(f"requests a second, {name}: predicted / live (aim 0.75 to 1.25)", [rates[name]], [live[name].rate])
         for name in names
-        if (rate := _rate(live[name]))
+        if live[name].rate
     ]
     notes = [f"profile: {calibration.profile.name}; it misses its own loads by {100 * calibration.misfit:.0f} %"]
     if all(name in names for name in _STRATEGIES):
-        notes.append(f"strategies, best first: predicted {_order(predicted)}; live {_order(live)}")
+        live_order = _order({name: each.rate for name, each in live.items()})
+        notes.append(f"strategies, best first: predicted {_order(rates)}; live {live_order}")
+    notes.append("live: the most that held, at the speed which the machine had during the calibration")
     notes.append("each search ends within 10 %; where the generator is the limit, the live figure is too low")
     return Result(title, [_row(name, predicted[name], live[name]) for name in names], ratios, notes)
 
@@ -90,38 +109,47 @@ def _plan(name: str, folder: Path, mode: str, start_rate: float, changes: list[s
     )
 
 
-def _measure(name: str, folder: Path, predicted: CapacityReport) -> CapacityReport:
+def _measure(name: str, folder: Path, predicted: CapacityReport, probe: SpeedProbe, calibrated: float) -> _Live:
+    """``calibrated``: the probe's slowness during the calibration."""
     rate = max(1.0, round(_FIRST_SHARE * (predicted.capacity.vehicles_per_s or CASES[name].start_rate)))
-    pinning = _Pinning()
+    pinning = _Pinning(probe)
     try:
-        return find_capacity(_plan(name, folder, "local", rate, []), pinning)
+        report = find_capacity(_plan(name, folder, "local", rate, []), pinning)
     finally:
         pinning.release()
+    steps = [(step, slowness / calibrated) for step, slowness in zip(report.steps, pinning.slowness, strict=True)]
+    return _Live(report, max((step.goodput_per_s * factor for step, factor in steps if step.held), default=0.0))
 
 
 class _Pinning(Listener):
     """While vehicles drive, keeps the nodes and their writers on one core, and this process and the broker off it."""
 
-    def __init__(self) -> None:
+    def __init__(self, probe: SpeedProbe) -> None:
+        self.slowness: list[float] = []
+        """Of the nodes' core, in each step."""
+        self._probe = probe
         self._cores = os.sched_getaffinity(0)
-        self._is_pinned = False
+        self._of_nodes = {max(self._cores)}
+        self._pinned_s: float | None = None
 
     def progress(self, rate: float, progress: Progress) -> None:
         del rate
         if progress.phase == "audit":
+            assert self._pinned_s is not None
+            self.slowness.append(self._probe.slowness(self._of_nodes, self._pinned_s, self._pinned_s + _LOAD_S))
             self.release()
-        elif progress.phase == "driving" and not self._is_pinned:
-            self._is_pinned = True
-            of_nodes = {max(self._cores)}
-            _pin(os.getpid(), self._cores - of_nodes)
+        elif progress.phase == "driving" and self._pinned_s is None:
+            self._pinned_s = time.monotonic()
+            _pin(os.getpid(), self._cores - self._of_nodes)
             for child in child_pids(os.getpid()):
-                is_node = b"\0node\0" in Path(f"/proc/{child}/cmdline").read_bytes()
-                for pid in (child, *child_pids(child)):
-                    _pin(pid, of_nodes if is_node else self._cores - of_nodes)
+                command = Path(f"/proc/{child}/cmdline").read_bytes()
+                if b"speed_probe" not in command:
+                    for pid in (child, *child_pids(child)):
+                        _pin(pid, self._of_nodes if b"\0node\0" in command else self._cores - self._of_nodes)
 
     def release(self) -> None:
         """Give this process, and so the next step's starting nodes, all cores again."""
-        self._is_pinned = False
+        self._pinned_s = None
         _pin(os.getpid(), self._cores)
 
 
@@ -135,16 +163,17 @@ def _rate(report: CapacityReport) -> float:
     return report.capacity.requests_per_s or 0.0
 
 
-def _order(reports: dict[str, CapacityReport]) -> str:
-    return ", ".join(sorted(_STRATEGIES, key=lambda name: -_rate(reports[name])))
+def _order(rates: dict[str, float]) -> str:
+    return ", ".join(sorted(_STRATEGIES, key=lambda name: -rates[name]))
 
 
-def _row(name: str, predicted: CapacityReport, live: CapacityReport) -> Row:
+def _row(name: str, predicted: CapacityReport, live: _Live) -> Row:
     return {
         "case": name,
         "predicted requests/s": round(_rate(predicted)),
-        "live requests/s": round(_rate(live)),
-        "predicted / live": round(_rate(predicted) / _rate(live), 2) if _rate(live) else "-",
+        "live requests/s": round(live.rate),
+        "live, as measured": round(_rate(live.report)),
+        "predicted / live": round(_rate(predicted) / live.rate, 2) if live.rate else "-",
         "predicted limit": predicted.limited_by or "-",
-        "live limit": live.limited_by or "-",
+        "live limit": live.report.limited_by or "-",
     }
