@@ -1,6 +1,7 @@
 """The command ``recarga trace``."""
 
 import gzip
+import zlib
 from math import inf
 from pathlib import Path
 from typing import Annotated, BinaryIO, cast
@@ -28,16 +29,17 @@ def trace(
     from sim.runs.run_folder import RunFolder
 
     with foreseen(json=json):
-        history, path, until_s = (
-            RunFolder(run_dir).history,
-            out or run_dir / "trace.json",
-            inf if to_s is None else to_s,
-        )
+        folder = RunFolder(run_dir)
+        history = folder.history
+        path = out or run_dir / "trace.json"
+        until_s = inf if to_s is None else to_s
         if not 0 <= from_s <= until_s:
             raise BadOption("--from-s and --to-s: expected seconds since the run began, the first not above the second")
         if not history.is_file():
             raise CommandError(f"{run_dir}: not a run folder: it has no {history.name}")
         requests = _write(history, path, from_s, until_s)
+        if folder.ocpp.exists():
+            warn([f"the stations' OCPP calls are not in the trace, but in {folder.ocpp}"], json=json)
         if not requests:
             warn(["the trace has no requests: none was sent in that period"], json=json)
         elif requests > _REQUESTS_MANY:
@@ -55,19 +57,13 @@ def trace(
 
 def _write(history: Path, path: Path, from_s: float, to_s: float) -> int:
     """Write the file whole or not at all; return the number of requests. It replaces nothing but a trace."""
-    from sim.report._perfetto import BEGINNING, write_trace
+    from sim.report._perfetto import write_trace
 
     opened = gzip.open if path.suffix == ".gz" else open
     if not path.parent.is_dir():
         raise CommandError(f"{path.parent}: there is no such folder")
-    if path.exists():
-        try:
-            with opened(path, "rb") as old:
-                is_trace = old.read(len(BEGINNING)) in (BEGINNING, b"")
-        except (gzip.BadGzipFile, EOFError):
-            is_trace = False
-        if not is_trace or not path.is_file():
-            raise CommandError(f"{path}: exists and is not a trace; choose another file with --out")
+    if path.exists() and not _is_trace(path):
+        raise CommandError(f"{path}: exists and is not a trace; choose another file with --out")
     written = path.with_name(f"{path.name}.new")
     try:
         with opened(written, "wb") as file:
@@ -76,3 +72,16 @@ def _write(history: Path, path: Path, from_s: float, to_s: float) -> int:
     finally:
         written.unlink(missing_ok=True)
     return requests
+
+
+def _is_trace(path: Path) -> bool:
+    """Whether a file is empty or one of our traces."""
+    from sim.report._perfetto import BEGINNING
+
+    if not path.is_file():  # reading a pipe or a terminal would wait forever
+        return False
+    try:
+        with (gzip.open if path.suffix == ".gz" else open)(path, "rb") as file:
+            return file.read(len(BEGINNING)) in (BEGINNING, b"")
+    except (gzip.BadGzipFile, EOFError, zlib.error):
+        return False

@@ -81,9 +81,10 @@ class _Trace:
         there = flow | {"flow_in": True, "args": {"client": exchange.client, "start": _INFERRED}}
         if exchange.point and exchange.forward_ns:
             half_us = exchange.forward_ns // 2000
-            begin_us = max(sent_us, arrived_us - half_us)
+            # Of slices that begin together Perfetto reads the longer first, and a flow must begin before its next step.
+            begin_us, end_us = max(sent_us, arrived_us - half_us), min(done_us, left_us + half_us)
             forward = there | {"flow_out": True}
-            self._slice(f"node {exchange.node}", "forwarding", f"forward {name}", begin_us, left_us + half_us, forward)
+            self._slice(f"node {exchange.node}", "forwarding", f"forward {name}", begin_us, end_us, forward)
         group = exchange.point or ("trips" if "trip" in exchange.completion else "searches")
         if not exchange.point and decider != exchange.node:
             there["args"] = {

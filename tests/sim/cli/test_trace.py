@@ -1,6 +1,7 @@
 """``recarga trace``, against the rules of the Trace Event Format."""
 
 import gzip
+import os
 from collections import defaultdict
 from pathlib import Path
 from typing import Any
@@ -82,6 +83,28 @@ def test_other_files_are_not_overwritten(folder: Path) -> None:
     result = _trace(folder, "--out", folder / "history.jsonl")
     assert (result.exit_code, (folder / "history.jsonl").read_bytes()) == (1, before)
     assert "is not a trace" in result.stderr
+
+
+def test_a_pipe_and_a_damaged_archive_are_refused(folder: Path) -> None:
+    os.mkfifo(folder / "pipe")
+    (folder / "t.gz").write_bytes(gzip.compress(b"")[:10] + b"\xff" * 20)
+    for name in ("pipe", "t.gz"):
+        assert "is not a trace" in _trace(folder, "--out", folder / name).stderr
+
+
+def test_the_forwarding_never_outlasts_its_request(tmp_path: Path) -> None:
+    """The node's clock is fast. Perfetto would read the longer slice first, and drop the flow."""
+    run = MadeRun()
+    run.request(1, 0.008, point="server2.p1", way_us=(1000, 0, 3000, 4010))
+    folder = run.write(tmp_path / "run")
+    assert _trace(folder).exit_code == 0
+    request, forwarding, *_ = _slices((folder / "trace.json").read_bytes())
+    assert (request["name"], forwarding["dur"]) == ("reserve", 8_000)
+
+
+def test_a_run_with_stations_is_told_where_their_calls_are(folder: Path) -> None:
+    (folder / "ocpp.jsonl").touch()
+    assert "OCPP calls are not in the trace" in _trace(folder).stderr
 
 
 def test_a_damaged_history_is_named_and_leaves_no_file(folder: Path) -> None:
