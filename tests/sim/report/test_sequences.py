@@ -203,6 +203,7 @@ def test_a_double_booking_is_drawn_with_both_winners(tmp_path: Path) -> None:
     assert kinds == ["request", "request", "response", "response"], "the second reads before the first is on disk"
     (section,) = (each for each in read_page(render(report)).all("section") if each.attributes["id"] == "violations")
     assert diagram.title in section.text
+    assert not [each for each in section.all("details") if "open" in each.attributes], "the stories open on demand"
 
 
 def test_a_trip_is_prepared_at_every_owner_before_its_decision(tmp_path: Path) -> None:
