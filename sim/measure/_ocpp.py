@@ -4,12 +4,12 @@ from array import array
 from collections import Counter, defaultdict, deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from datetime import UTC, datetime
 from math import ceil
 from pathlib import Path
 
 import orjson
 
+from sim.charger.times import to_text
 from sim.errors import MeasureError
 from sim.history import Json
 from sim.scenario.limits import FUNCTIONS, Figure
@@ -139,8 +139,9 @@ class OcppMeasures:
         if name == "lost_connections":
             return load.lost
         if name == "recovery_s":
-            times = [storm.recovery_s for storm in load.storms if storm.recovery_s is not None]
-            return max(times) if times and len(times) == len(load.storms) else None
+            storms = [storm for storm in load.storms if storm.stations]
+            times = [storm.recovery_s for storm in storms if storm.recovery_s is not None]
+            return max(times) if times and len(times) == len(storms) else None
         if figure.function is None:
             return sum(getattr(each, name) for each in chosen) if chosen else None
         ordered = sorted(ms for each in chosen for ms in self.latencies_ms[each.action])
@@ -224,6 +225,8 @@ class _Reader:
         number = line["number"]
         if line["outcome"] == "ended":
             self.storms[number].to_s = line["at_s"]
+            for station in self._away[number] & self.connected & self.registered:  # the end of another outage freed it
+                self._take_return(station, line["at_s"])
             return
         away = self._away[number] = self.registered.intersection(line["stations"])
         self.storms[number] = OcppStorm(line["at_s"], None, len(away))
@@ -303,15 +306,11 @@ def _transactions(stations: list[Json]) -> Iterator[OcppTransaction]:
                 station["protocol"],
                 each["connector"],
                 each["id"] if has_id else None,
-                _time(each["start_ms"]),
-                _time(each["end_ms"]) if has_ended else None,
+                to_text(each["start_ms"]),
+                to_text(each["end_ms"]) if has_ended else None,
                 each["start_wh"],
                 each["end_wh"],
                 each["end_wh"] - each["start_wh"] if has_ended else None,
                 each["reason"],
                 each["is_confirmed"],
             )
-
-
-def _time(ms: int) -> str:
-    return datetime.fromtimestamp(ms / 1000, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -60,6 +60,8 @@ def energy_words(load: StationLoad) -> str:
 
 def storm_words(storm: OcppStorm) -> str:
     """Return how the stations came back."""
+    if not storm.stations:
+        return f"the storm at {duration(storm.from_s)} hit no station that had been accepted"
     began = f"after the storm at {duration(storm.from_s)}"
     if storm.recovery_s is None:
         return f"{began}, {storm.back:,} of {count(storm.stations, 'station')} came back"
@@ -103,17 +105,15 @@ def station_notes(load: StationLoad | None) -> Iterator[Note]:
             f"{share(load.errors, load.calls)} of the OCPP calls failed" if load.errors else "",
             "" if load.transactions else "no transaction began",
         )
-        text = (
-            f"{sentence(listed(found))} The most frequent errors and refusals: {named}."
-            if named
-            else sentence(listed(found))
-        )
-        if not load.transactions and not named:
-            text += " Drivers come after network.stations.pause_s."
-        yield Note(key="network.stations", text=text)
+        words = sentence(listed(found))
+        if named:
+            words += f" The most frequent errors and refusals: {named}."
+        elif not load.transactions:
+            words += " Drivers come after network.stations.pause_s."
+        yield Note(key="network.stations", text=words)
     if load.undelivered:
-        text = f"Stations still had {count(load.undelivered, 'message')} about transactions when the run ended"
-        yield Note(key="network.stations.delivery_s", text=f"{text}; network.stations.delivery_s gives them longer.")
+        words = f"Stations still had {count(load.undelivered, 'message')} about transactions when the run ended"
+        yield Note(key="network.stations.delivery_s", text=f"{words}; network.stations.delivery_s gives them longer.")
 
 
 def chart(load: StationLoad) -> Markup:

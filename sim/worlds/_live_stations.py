@@ -1,6 +1,7 @@
 """The charging stations of a run in real time, each with a WebSocket to its central system."""
 
 import asyncio
+import resource
 import ssl
 import time
 from collections.abc import AsyncIterator, Mapping, Sequence
@@ -22,6 +23,7 @@ from sim.charger._measuring import MessageLog
 from sim.charger.client import Client, ConnectError
 from sim.charger.station import Station
 from sim.engine.pacing import Lateness
+from sim.errors import LaboratoryError
 from sim.fleet.client import FleetClient
 from sim.scenario.schema import Scenario
 from sim.worlds._stations import StationAccount, StationFleet
@@ -30,6 +32,7 @@ _TICK_S = 0.05
 _CLOSE_S = 2.0
 """Time for the closing handshakes at the end."""
 _OTHER_FILES = 256
+_OTHER_FILES_MIN = 32
 
 
 class _UniqueStation(Station):
@@ -80,6 +83,16 @@ class _StationTime:
         return max(0.001, (when_ms - self.now_ms()) / 1000 / self.scale)
 
 
+def _check_open_files(stations: int) -> None:
+    """Sockets that can't be opened would count as errors of the central system."""
+    allowed, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if allowed != resource.RLIM_INFINITY and allowed < stations + _OTHER_FILES_MIN:
+        raise LaboratoryError(
+            f"this process may open {allowed:,} files, too few for {count(stations, 'station')}: "
+            "raise ulimit -Hn, or lower network.stations.per_node"
+        )
+
+
 class LiveStations(StationFleet):
     """All stations of a run. Create them before the run's clock starts, because thousands take a second.
 
@@ -89,9 +102,13 @@ class LiveStations(StationFleet):
     """
 
     def __init__(self, scenario: Scenario, accounts: Sequence[StationAccount], urls: Mapping[str, str]) -> None:
-        """``urls``: by node, the address to which a station appends its id."""
+        """``urls``: by node, the address to which a station appends its id.
+
+        Raises ``LaboratoryError`` if the process may not open a socket for each.
+        """
         super().__init__(scenario, MessageLog(self._write, self.elapsed_s), scenario.time.scale)
-        self.messages = self._messages
+        allow_open_files(len(accounts) + len(urls) * scenario.client.connections_max + _OTHER_FILES)
+        _check_open_files(len(accounts))
         self.lateness = Lateness()
         """Of this process's event loop: latencies are too high by as much."""
         self.start_ms = int(scenario.time.start.timestamp() * 1000)
@@ -103,8 +120,7 @@ class LiveStations(StationFleet):
         self._clients: dict[str, _MeasuredClient] = {}
         for account in accounts:
             station, url = self._new_station(account, _UniqueStation), urls[account.place.node_id]
-            self._clients[account.name] = _MeasuredClient(station, url, self._messages, trust)
-        allow_open_files(len(accounts) + len(urls) * scenario.client.connections_max + _OTHER_FILES)
+            self._clients[account.name] = _MeasuredClient(station, url, self.messages, trust)
 
     def elapsed_s(self) -> float:
         """Return the history's time."""
@@ -149,7 +165,7 @@ class LiveStations(StationFleet):
 
     def words(self) -> str:
         """Return the state of the stations, for the terminal."""
-        log = self._messages
+        log = self.messages
         connected = f"{log.connected:,}/{count(len(self._stations), 'station')} connected"
         return f"{connected}, {count(log.calls, 'OCPP call')}, {log.errors:,} failed"
 
@@ -169,14 +185,14 @@ class LiveStations(StationFleet):
 
     def _has_finished(self, station: Station, visiting: asyncio.Task[None]) -> bool:
         """Disconnect a station if it has nothing more to say, and return whether that is so."""
-        if not visiting.done() or not station.uplink.is_idle or station.model.id in self._messages.calling:
+        if not visiting.done() or not station.uplink.is_idle or station.model.id in self.messages.calling:
             return False
         station.has_network = False
         station.uplink.disconnect()
         return True
 
     async def _switch_off(self) -> None:
-        self._messages.is_over = True
+        self.messages.is_over = True
         for station in self._stations:
             station.has_network = False
             station.uplink.disconnect()

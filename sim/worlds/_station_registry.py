@@ -5,7 +5,7 @@ import secrets
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import count
-from typing import Any, TypeVar
+from typing import TypeVar
 from urllib.parse import quote
 from uuid import uuid4
 
@@ -41,7 +41,7 @@ class StationRegistry:
         self._made: list[tuple[str, str]] = []
         """Node and path of the stations and cards that may exist."""
         self._points: list[str] = []
-        """Points that have been put into service."""
+        """Points that may have been put into service."""
 
     @property
     def endpoints(self) -> dict[str, str]:
@@ -95,7 +95,7 @@ class StationRegistry:
         """Return an endless iterator of point ids, each with whether it exists: first those that earlier runs have left."""
         points = {each["id"]: each for each in await _points_of(session, node_id, self._urls[node_id])}
         self.point_ids.update(points)
-        stations = (await self._send(session, node_id, "GET", "stations"))["items"]
+        stations = orjson.loads(await self._send(session, node_id, "GET", "stations"))["items"]
         taken = {each["point_id"] for station in stations for each in station["connectors"].values()}
         left = {name for name, each in points.items() if each["name"] == POINT_NAME and each["maintenance"]} - taken
         names = (f"{node_id}.loadtest-{number}" for number in count(1))
@@ -106,11 +106,17 @@ class StationRegistry:
         point_id, exists, entry = change
         if exists:
             body = {"maintenance": False, "price_per_kwh_minor": entry["price_per_kwh_minor"], "terms": entry["terms"]}
-            await self._send(session, owner_of(point_id), "PATCH", f"points/{point_id}", body)
+            method, path = "PATCH", f"points/{point_id}"
         else:
             body = entry | {"id": point_id, "name": POINT_NAME, "location": {}}
-            await self._send(session, owner_of(point_id), "POST", "points", body)
-        self._points.append(point_id)
+            method, path = "POST", "points"
+        self._points.append(point_id)  # a request that is interrupted may have had its effect
+        try:
+            await self._send(session, owner_of(point_id), method, path, body)
+        except RemoteError as error:
+            if error.__cause__ is None:  # refused: the point may be somebody else's
+                self._points.remove(point_id)
+            raise
 
     async def remove(self) -> list[str]:
         """Delete the stations and cards, and put the points into maintenance. Return warnings about what stays."""
@@ -160,7 +166,7 @@ class StationRegistry:
 
     async def _send(
         self, session: aiohttp.ClientSession, node_id: str, method: str, path: str, body: Json | None = None
-    ) -> Any:
+    ) -> bytes:
         """Send a request, again while the node is busy, and return the response's body. Raises ``RemoteError``."""
         url, headers = f"{self._urls[node_id]}/v1/{path}", {"Idempotency-Key": str(uuid4())}
         status, content = 0, b""
@@ -172,8 +178,10 @@ class StationRegistry:
                     break
                 await asyncio.sleep(1)
         except (aiohttp.ClientError, TimeoutError) as error:
-            raise RemoteError(f"{self._urls[node_id]}: cannot be reached: {error!s:.300}") from error
-        if status >= 300 and (method, status) != ("DELETE", 404):
+            reason = str(error) or f"no response within {_TIMEOUT_S:.0f} s"
+            raise RemoteError(f"{self._urls[node_id]}: cannot be reached: {reason:.300}") from error
+        has_nothing_to_remove = status == 404 and method in ("DELETE", "PATCH")
+        if status >= 300 and not has_nothing_to_remove:
             said = content.decode(errors="replace")[:300]
             raise RemoteError(f"the stations cannot be registered: {method} {url}: {said} ({status})")
-        return orjson.loads(content)
+        return content

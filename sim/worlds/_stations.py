@@ -74,7 +74,7 @@ class StationFleet(ABC):
         self._scenario = scenario
         self._settings = scenario.network.stations
         self._randomness = Randomness(scenario.seed)
-        self._messages = messages
+        self.messages = messages
         self._scale = scale
         self._accounts: list[StationAccount] = []
         self._stations: list[Station] = []
@@ -119,7 +119,7 @@ class StationFleet(ABC):
         clock = self._clock(rng, 1000 * self._settings.clock_skew_s.draw(rng))
         station = kind(model, clock, Dialect201 if is_201 else Dialect16, partial(self._tell, place.id))
         station.configuration["MeterValueSampleInterval"] = str(round(self._scenario.fleet.meter_every_s))
-        station.uplink.new_connection = partial(MeasuredConnection, self._messages, place.id, station.dialect)
+        station.uplink.new_connection = partial(MeasuredConnection, self.messages, place.id, station.dialect)
         self._stations.append(station)
         return station
 
@@ -180,14 +180,14 @@ class StationFleet(ABC):
         rng = self._randomness.stream("station_storm", number)
         hit = rng.sample(self._stations, round(storm.share * len(self._stations)))
         ids = [station.model.id for station in hit]
-        self._messages.add("storm", "", "began", number=number, restart=storm.restart, stations=ids)
+        self.messages.add("storm", "", "began", number=number, restart=storm.restart, stations=ids)
         for station in hit:
             if storm.restart:
                 station.lose_power()
             else:
                 station.lose_network()
         await self._sleep(storm.for_s)
-        self._messages.add("storm", "", "ended", number=number)
+        self.messages.add("storm", "", "ended", number=number)
         for station in hit:
             if storm.restart:
                 station.regain_power()
@@ -217,7 +217,7 @@ class StationFleet(ABC):
                 case "offline":
                     station.lose_network()
                     await asyncio.sleep(settings.offline_s.draw(rng) / self._scale)
-                    if not station.has_network:
+                    if not station.has_network and not self._is_healed:  # after that, it has finished for good
                         station.regain_network()
                 case "failure":
                     number = rng.choice(list(station.connectors))

@@ -2,6 +2,7 @@
 
 import asyncio
 import csv
+import resource
 import shutil
 import sqlite3
 from collections import Counter
@@ -21,7 +22,9 @@ from sim.audit import audit
 from sim.audit.verdicts import Verdict
 from sim.charger.client import ConnectError
 from sim.cli import app
+from sim.errors import LaboratoryError
 from sim.fleet.fleet import Fleet
+from sim.report._stations import storm_words
 from sim.report.audited import audit_and_report
 from sim.report.model import Report
 from sim.runs._ocpp_run import OcppRun
@@ -185,6 +188,15 @@ async def test_a_target_that_refuses_stations_gets_no_load(tmp_path: Path, setti
     assert (system.paths, (tmp_path / "run").exists()) == (["/csms/LOAD00001"], False)
 
 
+async def test_too_few_open_files_are_named_before_any_load(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    async with central_system() as system:
+        monkeypatch.setattr(resource, "getrlimit", lambda _: (64, 64))
+        monkeypatch.setattr(resource, "setrlimit", lambda *_: None)
+        with pytest.raises(LaboratoryError, match="may open 64 files, too few for 60 stations"):
+            await play(tmp_path, system.url, short("per_node=60"))
+    assert system.paths == []
+
+
 @pytest.mark.parametrize(
     ("arguments", "code", "message"),
     [
@@ -234,6 +246,23 @@ def test_stations_connect_along_the_ramp_and_come_back_after_a_storm_in_virtual_
     assert (report.stations.lost, report.stations.errors) == (0, 0)
     assert (storm.from_s, storm.to_s, storm.stations, storm.back) == (50, 60, 5, 5)
     assert next(each.calls for each in report.stations.actions if each.action == "BootNotification") == 15
+
+
+@pytest.mark.parametrize(
+    ("storms", "expected"),
+    [
+        ("{at_s: 5, share: 0.1}, {at_s: 20}", "hit no station that had been accepted"),
+        ("{at_s: 5, for_s: 5}, {at_s: 6, for_s: 20}", "2 stations came back within 0 s"),
+    ],
+)
+def test_recovery_is_right_after_storms_that_hit_nobody_or_overlap(tmp_path: Path, storms: str, expected: str) -> None:
+    changes = short("per_node=2", f"storms=[{storms}]", "pause_s={constant: 100}", duration_s=30)
+    loaded = load_scenario(SCENARIO, [*changes, "slo=[ocpp.recovery_s < 10]"])
+    VirtualRun(loaded, RunFolder(tmp_path), "test", lambda _: None).play()
+    report = audit_and_report(tmp_path)
+    assert report.stations is not None
+    assert report.slo[0].verdict == "PASS"
+    assert expected in " ".join(map(storm_words, report.stations.storms))
 
 
 def test_a_sweep_may_vary_the_number_of_stations_without_vehicles() -> None:
