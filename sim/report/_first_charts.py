@@ -13,7 +13,9 @@ _OF_BOTH = ("vehicles", "demand", "heatmap")
 
 
 def first_charts(report: Report) -> list[str]:
-    """Return the names of the first charts, among those that have data."""
+    """Return the names of the first charts, among those that have data. The diagram of a violation takes their place."""
+    if any(diagram.kind in report.promises for diagram in report.diagrams):
+        return []
     has_data = {
         "vehicles": any(report.drivers.under_way),
         "waiting": report.drivers.waiting is not None and report.drivers.waiting.max_s > 0,

@@ -244,11 +244,14 @@ def _context(report: Report) -> Mapping[str, object]:
 def _sections(report: Report) -> list[str]:
     if report.run.mode == "ocpp":
         return ["stations", "verdicts"] if report.stations else ["verdicts"]
-    order = _SERVERS_FIRST if answers.is_about_servers(report) else tuple(_TITLES)
+    has_only_stations = report.stations is not None and not report.run.vehicles
+    order = _SERVERS_FIRST if has_only_stations or answers.is_about_servers(report) else tuple(_TITLES)
     reserved = report.bookings.offered or report.queues.nodes or report.staleness.looked
     dropped = report.run.ignored and not report.run.has_nodes
     broke = report.faults or report.agreed or dropped or captions.world_words(report)
     shown = {"latency": report.run.has_nodes, "contention": reserved, "faults": broke}
+    if has_only_stations:
+        shown |= {"drivers": False, "latency": bool(report.latency_ms)}
     shown["stations"] = report.stations is not None
     shown["races"] = any(diagram.kind in ("race", "trip") for diagram in report.diagrams)
     return [name for name in order if shown.get(name, True)]

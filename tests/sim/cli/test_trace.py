@@ -98,7 +98,7 @@ def test_the_forwarding_never_outlasts_its_request(tmp_path: Path) -> None:
     run.request(1, 0.008, point="server2.p1", way_us=(1000, 0, 3000, 4010))
     folder = run.write(tmp_path / "run")
     assert _trace(folder).exit_code == 0
-    request, forwarding, *_ = _slices((folder / "trace.json").read_bytes())
+    _begin, request, forwarding, *_ = _slices((folder / "trace.json").read_bytes())
     assert (request["name"], forwarding["dur"]) == ("reserve", 8_000)
 
 

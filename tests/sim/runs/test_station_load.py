@@ -246,6 +246,8 @@ def test_stations_connect_along_the_ramp_and_come_back_after_a_storm_in_virtual_
     assert (report.stations.lost, report.stations.errors) == (0, 0)
     assert (storm.from_s, storm.to_s, storm.stations, storm.back) == (50, 60, 5, 5)
     assert next(each.calls for each in report.stations.actions if each.action == "BootNotification") == 15
+    page = (tmp_path / "report.html").read_text()
+    assert ("1 node, 10 stations" in page, 'id="drivers"' in page, 'id="latency"' in page) == (True, False, False)
 
 
 @pytest.mark.parametrize(
