@@ -9,13 +9,14 @@ import orjson
 
 from nodes.documents import DocumentError
 from nodes.points import read_points_file
+from sim._wording import listed
 from sim.runs._event_loop import uninterrupted
 from sim.runs._leftovers import give_back
 from sim.runs._stations import GuestStations, guest_stations
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
-from sim.runs.workers import Worker
+from sim.runs.workers import Worker, preparation_s
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_nodes, check_rate, check_remote, ignored_keys, warnings_in_mode
 from sim.worlds.credentials import Credentials
@@ -23,8 +24,6 @@ from sim.worlds.remote import RemoteError, RemoteWorld
 
 _HEAD_START_S = 5.0
 """Wall-clock seconds between reading the nodes' time and the first vehicle, in which the fleet is planned."""
-_WORKERS_S = 1.0
-"""More, to send workers the fleet and measure their clocks."""
 
 
 class RemoteRun:
@@ -56,7 +55,7 @@ class RemoteRun:
         self._command = command
         self._on_progress = on_progress
         self._warn = warn
-        self._head_start_s = (head_start_s or _HEAD_START_S) + (_WORKERS_S if workers else 0)
+        self._head_start_s = head_start_s or _HEAD_START_S
         self._workers = workers
         self._world = RemoteWorld(targets, folder.nodes, credentials or Credentials())
 
@@ -77,7 +76,8 @@ class RemoteRun:
     async def _play(self, changes: list[str], stations: GuestStations | None) -> None:
         world = self._world
         scale = self._loaded.scenario.time.scale
-        start = datetime.fromtimestamp(world.time.now_ms() / 1000 + self._head_start_s * scale, UTC)
+        head_start_s = self._head_start_s + (await preparation_s(self._workers) if self._workers else 0)
+        start = datetime.fromtimestamp(world.time.now_ms() / 1000 + head_start_s * scale, UTC)
         changes.append(f"time.start={start.isoformat(timespec='milliseconds')}")
         loaded = await asyncio.to_thread(load_scenario, self._path, changes)
         ignored = ignored_keys(self._loaded.scenario, "remote")
@@ -96,6 +96,9 @@ class RemoteRun:
         try:
             await run.play()
         finally:  # also when interrupted; after the export, so that the audit sees what the history has
+            if world.unexported:
+                what = f"this run's reservations and sessions at {listed(world.unexported)}"
+                self._warn([f"without an export, {what} could not be released; they end by the points' terms"])
             if held := await uninterrupted(give_back(world, self._folder.nodes, run.driver_suffix)):
                 what = f"{held:,} of this run's reservations and sessions"
                 self._warn([f"the nodes did not release {what}; they end by the points' terms"])

@@ -3,7 +3,7 @@
 import asyncio
 import socket
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from itertools import cycle, islice
@@ -18,6 +18,10 @@ _START_S = 120.0
 _ANSWER_S = 15.0
 """A worker that is silent for so long during a run is lost."""
 _CLOCK_READINGS = 16
+_SENDING_S = 1.0
+"""For sending workers the fleet."""
+_CALLS_MARGIN = 1.5
+"""Factor by which calls may take longer than the one that was timed."""
 
 
 class Worker:
@@ -74,6 +78,17 @@ class Worker:
             raise WorkerError(f"{self.name}: {error}") from error
 
 
+async def preparation_s(workers: Sequence[Worker]) -> float:
+    """Return the time to allow for preparing workers for a run. Raises ``WorkerError``.
+
+    Their clocks are read one after the other, so it grows with their number and distance.
+    """
+    began_s = time.monotonic()
+    for worker in workers:
+        await worker.call("clock")
+    return _SENDING_S + (time.monotonic() - began_s) * _CLOCK_READINGS * _CALLS_MARGIN
+
+
 @contextmanager
 def load_workers(count: int | None, engine: str = LOCAL) -> Iterator[list[Worker] | None]:
     """Start workers for any number of runs, one after the other, and end them. Raises ``LaboratoryError``.
@@ -99,6 +114,7 @@ def load_workers(count: int | None, engine: str = LOCAL) -> Iterator[list[Worker
             stack.callback(client.close)
             for address in islice(cycle(sorted(threads)), count or len(threads)):
                 add(DaskLink(client, address))
-        for worker in workers:
-            worker.greet()
+        greeting = ThreadPoolExecutor(len(workers))  # on a cluster, the greeting starts the process
+        stack.callback(greeting.shutdown, wait=False)
+        list(greeting.map(Worker.greet, workers))
         yield workers

@@ -4,6 +4,7 @@ import asyncio
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from dataclasses import dataclass
+from operator import itemgetter
 from pathlib import Path
 from typing import Any
 
@@ -106,6 +107,7 @@ async def _lines(session: aiohttp.ClientSession, url: str, table: str) -> AsyncI
 
 _RATE_MEASURED_S = 1.0
 """Time between two readings of the nodes' clocks, from which their rate is computed."""
+_CLOCK_READINGS = 3
 _SKEW_S_MAX = 2.0
 """Largest allowed difference between the nodes' clocks. The fleet has a single clock."""
 _RATE_TOLERANCE = 0.1
@@ -139,6 +141,10 @@ class RemoteWorld:
         self.time = CivilTime(0.0, 0.0, 1.0)
         self.point_ids: set[str] = set()
         """All points of the nodes, also those that vehicles can't use; known after ``fetch_points``."""
+        self.events = 0
+        """Number of events in the nodes' journals, with which exports and audits grow; known after ``discover``."""
+        self.unexported: list[str] = []
+        """The nodes whose export ``stop`` has not completed."""
         self._targets = [url.rstrip("/") for url in targets]
         self._folder = folder
         self.credentials = credentials
@@ -157,6 +163,7 @@ class RemoteWorld:
             await asyncio.sleep(_RATE_MEASURED_S)
             second = await self._heads(session)
         self.time = _common_clock(first, second)
+        self.events = sum(head["ver"] for head, _ in second.values())
 
     async def fetch_points(self) -> dict[str, Path]:
         """Save each node's points as a points file; return the files by node. Raises ``RemoteError`` if a node has
@@ -197,14 +204,26 @@ class RemoteWorld:
         raise AssertionError(f"remote nodes take no faults, but the scenario has {fault.kind}: {hold}")
 
     async def stop(self) -> None:
-        """Export every node's database, once no trip stop is in doubt. Raises ``RemoteError``."""
+        """Export every node's database, once no trip stop is in doubt.
+
+        Raises ``RemoteError``, but only after it has tried all nodes: their exports say what to give back.
+        """
+        self.unexported = list(self.urls)
+        errors: list[RemoteError] = []
         self._folder.mkdir(parents=True, exist_ok=True)
         async with self._session() as session:
             deadline_s = time.monotonic() + _DECISION_TIMEOUT_S
             while await stops_in_doubt(session, self.urls) and time.monotonic() < deadline_s:  # noqa: ASYNC110 - theirs
                 await asyncio.sleep(0.1)
             for node_id, url in self.urls.items():
-                await save_export(session, url, self._folder / f"{node_id}.db")
+                try:
+                    await save_export(session, url, self._folder / f"{node_id}.db")
+                except RemoteError as error:
+                    errors.append(error)
+                else:
+                    self.unexported.remove(node_id)
+        if errors:
+            raise errors[0]
 
     def resource_usage(self) -> dict[str, Any]:
         """Return nothing: the nodes' resource usage is not known here."""
@@ -216,12 +235,18 @@ class RemoteWorld:
 
     async def _heads(self, session: aiohttp.ClientSession) -> dict[str, tuple[Json, float]]:
         """Return the first line of each node's export, by URL, with the monotonic time halfway through the request."""
-        found = {}
-        for url in self._targets:
-            asked_s = time.monotonic()
-            head = await read_head(session, url)
-            found[url] = head, (asked_s + time.monotonic()) / 2
-        return found
+        return {url: await _quickest_head(session, url) for url in self._targets}
+
+
+async def _quickest_head(session: aiohttp.ClientSession, url: str) -> tuple[Json, float]:
+    """Return the quickest of several readings. A slow one, such as a node's first, would falsify its clock's rate."""
+    readings = []
+    for _ in range(_CLOCK_READINGS):
+        asked_s = time.monotonic()
+        head = await read_head(session, url)
+        readings.append((time.monotonic() - asked_s, asked_s, head))
+    took_s, asked_s, head = min(readings, key=itemgetter(0))
+    return head, asked_s + took_s / 2
 
 
 def _common_clock(first: dict[str, tuple[Json, float]], second: dict[str, tuple[Json, float]]) -> CivilTime:

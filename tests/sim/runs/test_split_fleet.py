@@ -16,7 +16,7 @@ from sim.runs._worker import Assignment
 from sim.runs._worker_links import ProcessLink, WorkerError
 from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
-from sim.runs.workers import Worker
+from sim.runs.workers import Worker, preparation_s
 from sim.scenario.load import load_scenario
 from sim.worlds.credentials import Credentials
 from tests.sim.cli.test_workers import SCENARIO
@@ -77,6 +77,17 @@ def test_what_cannot_be_split_is_refused(name: str, message: str) -> None:
     loaded = load_scenario(Path(name))
     with pytest.raises(DocumentError, match=message):
         SplitFleet(Fleet(loaded.scenario), loaded, [])
+
+
+async def test_the_time_for_preparing_workers_covers_reading_all_their_clocks() -> None:
+    class SlowLink:
+        where = "far away"
+
+        def call(self, *_: object) -> None:
+            time.sleep(0.02)
+
+    workers = [Worker(number, SlowLink()) for number in range(10)]
+    assert await preparation_s(workers) > len(workers) * workers_module._CLOCK_READINGS * 0.02
 
 
 class NoLink:

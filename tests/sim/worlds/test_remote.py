@@ -1,5 +1,7 @@
 """Reading the export of a remote node."""
 
+import asyncio
+import time
 from pathlib import Path
 
 import aiohttp
@@ -7,7 +9,8 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from sim.worlds.remote import RemoteError, read_head, save_export
+from sim.worlds.credentials import Credentials
+from sim.worlds.remote import RemoteError, RemoteWorld, read_head, save_export
 
 
 async def test_an_empty_export_is_reported(tmp_path: Path) -> None:
@@ -37,3 +40,19 @@ async def test_a_run_waits_for_the_export_of_another() -> None:
     app.add_routes([web.get("/v1/export/{table}", export)])
     async with TestServer(app) as server, aiohttp.ClientSession() as session:
         assert await read_head(session, str(server.make_url("")).rstrip("/")) == {"node": "server1"}
+
+
+async def test_a_slow_first_response_does_not_falsify_the_rate_of_a_clock(tmp_path: Path) -> None:
+    delays_s = [0.6]
+
+    async def export(_: web.Request) -> web.Response:
+        head = {"node": "server1", "ver": 1, "at_ms": time.monotonic() * 1000}
+        await asyncio.sleep(delays_s.pop() if delays_s else 0)
+        return web.json_response(head)
+
+    app = web.Application()
+    app.add_routes([web.get("/v1/export/{table}", export)])
+    async with TestServer(app) as server:
+        world = RemoteWorld([str(server.make_url(""))], tmp_path, Credentials())
+        await world.discover()
+    assert world.time.rate == 1
