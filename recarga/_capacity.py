@@ -14,7 +14,7 @@ from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._runs import _ONE_AT_A_TIME, TemporaryFolder
 from recarga._scenarios import ScenarioLike, overrides, scenario_file
-from sim._dask import LOCAL, engine_problem
+from sim._dask import LOCAL, WORKERS_MAX, engine_problem
 from sim._wording import figure
 from sim.capacity import HTML_FILE, CapacityPlan, CapacityReport, Listener, find_capacity
 from sim.runs.progress import Progress
@@ -130,10 +130,14 @@ def capacity(
         raise ScenarioError("target: expected http://host:port or https://host:port")
     if problem := engine_problem(engine):
         raise ScenarioError(problem)
-    if workers is not None and workers < 1:
-        raise ScenarioError(f"workers: expected at least 1, found {workers}")
+    if workers is not None and workers not in range(1, WORKERS_MAX + 1):
+        raise ScenarioError(f"workers: expected 1 to {WORKERS_MAX}, found {workers!r}")
     if mode == "virtual" and not targets and (workers not in (None, 1) or engine != LOCAL):
         raise ScenarioError("workers and engine are for real nodes; a run in virtual time has one process")
+    words = [word for url in targets for word in ("--target", url)]
+    words += [] if auth_keys is None else ["--auth-keys", os.fspath(auth_keys), "--cluster", cluster]
+    words += [] if workers is None else ["--workers", str(workers)]
+    words += [] if engine == LOCAL else ["--engine", engine]
     temporary = TemporaryFolder() if out is None else None
     with scenario_file(scenario) as path, readable_errors(str(path) if isinstance(scenario, Mapping) else ""):
         mint = None if auth_keys is None else token_issuer(Path(auth_keys), cluster)
@@ -145,7 +149,7 @@ def capacity(
             credentials=Credentials(token or os.environ.get("RECARGA_TOKEN") or None, mint)
             if targets
             else Credentials(),
-            where_words=[word for url in targets for word in ("--target", url)],
+            where_words=words,
             out=temporary.path / "capacity" if temporary is not None else Path(out or ""),
             step_s=step_s,
             start_rate=start_rate,

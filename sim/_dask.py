@@ -6,6 +6,8 @@ from typing import Any
 from sim.errors import LaboratoryError
 
 LOCAL = "local"
+WORKERS_MAX = 256
+"""Of the load generator."""
 _DASK = "dask://"
 _CONNECT_S = 10
 

@@ -61,6 +61,8 @@ def bracket(steps: Sequence[Step]) -> tuple[Step | None, Step | None]:
 def answer_of(steps: Sequence[Step], nodes: Sequence[str], cpu: str | None = None) -> Answer:
     """Return the result of a search in which all promises were kept. ``cpu``: the profile of a prediction."""
     held, failed = bracket(steps)
+    if held is not None and failed is not None and not held.offered_per_s:  # it held only for want of requests
+        held = None
     audited = "Every step was audited, and no promise was broken."
     audited += "" if cpu is None else f" This is a prediction, with the CPU profile {cpu}."
     if failed is None:

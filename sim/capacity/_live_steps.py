@@ -12,6 +12,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from nodes.metrics import CPU_METRICS
 from nodes.util.process import CpuTimes, cpu_times
+from sim._wording import whole
 from sim.capacity._model import Busy
 from sim.capacity._plan import LOWEST_RATE, WARM_UP_S, CapacityPlan
 from sim.capacity._steps import Warn
@@ -30,7 +31,10 @@ from sim.worlds.remote import RemoteWorld
 
 _SCRAPE_TIMEOUT_S = 5.0
 _POINTS_PLANNED_PER_S = 2_000
+_VEHICLES_PLANNED_PER_S = 20_000
 """How fast a slow machine reads points and plans a fleet, which has to be done before a remote step begins."""
+_MANY_EVENTS = 50_000
+"""In the targets' journals: from about here on, exports and audits make a search take more than three minutes."""
 
 
 class LivePlayer:
@@ -80,6 +84,10 @@ class LivePlayer:
             points = [point for file in files.values() for point in orjson.loads(file.read_bytes())["points"]]
         self._urls, self._scale, self.nodes = world.urls, world.time.rate, list(world.urls)
         self._head_start_s += len(points) / _POINTS_PLANNED_PER_S
+        if world.events >= _MANY_EVENTS:
+            why = f"each step exports and audits all {whole(world.events)} events in the nodes' databases"
+            advice = "a --start-rate just below the capacity saves steps"
+            self._warn([f"the search may take much longer than three minutes, because {why}; {advice}"])
         network = self._scenario.network
         if network.points_files:
             return
@@ -110,7 +118,7 @@ class LivePlayer:
                 watch,
                 plan.credentials,
                 self._warn,
-                head_start_s=self._head_start_s,
+                head_start_s=self._head_start_s + rate * plan.load_s / _VEHICLES_PLANNED_PER_S,
                 workers=plan.workers,
             )
         else:

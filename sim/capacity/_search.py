@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from math import sqrt
 
 from nodes.version import VERSION
-from sim._wording import listed
+from sim._wording import figure, listed, numeral
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
 from sim.capacity._answer import answer_of, bracket, broken_answer, rounded, step_warnings
@@ -127,12 +127,9 @@ def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> Capac
         if steps[-1].audit == FAIL:
             break
         next_ends_s = 2 * time.monotonic() - step_began_s - started_s
-        if _is_hurried(plan) and next_ends_s > _NARROWING_UNTIL_S and all(bracket(steps)) and next_rate(steps, rates):
-            warn(
-                [
-                    "the steps took long, so the search ended before it reached its precision; --precision has no time limit"
-                ]
-            )
+        held, failed = bracket(steps)
+        if _is_hurried(plan) and next_ends_s > _NARROWING_UNTIL_S and held and failed and next_rate(steps, rates):
+            warn([_ended_early(held.vehicles_per_s, failed.vehicles_per_s)])
             break
 
     is_broken, run = steps[-1].audit == FAIL, RunFolder(folder / steps[-1].folder)
@@ -173,6 +170,14 @@ def _player(plan: CapacityPlan, scenario: Scenario, warn: Warn) -> Player:
 def _is_hurried(plan: CapacityPlan) -> bool:
     """Whether the search has a time limit: on real nodes, unless the user has asked for more than the defaults."""
     return plan.mode != "virtual" and plan.precision is None and plan.step_s <= STEP_S
+
+
+def _ended_early(low: float, high: float) -> str:
+    options = f"--start-rate {numeral(low, grouped=False)} --precision {PRECISION}"
+    return (
+        f"the steps took long, so the search ended early: the capacity is between {figure(low)} and {figure(high)} "
+        f"vehicles a second; {options} narrows it down without a time limit"
+    )
 
 
 def _range(plan: CapacityPlan, nodes: int, *, has_cpu: bool) -> Range:

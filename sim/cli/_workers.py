@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sim._dask import LOCAL, engine_problem
+from sim._dask import LOCAL, WORKERS_MAX, engine_problem
 from sim.cli.terminal import BadOption
 
 if TYPE_CHECKING:
@@ -18,7 +18,7 @@ WorkersOption = Annotated[
     typer.Option(
         "--workers",
         min=1,
-        max=256,
+        max=WORKERS_MAX,
         help="Local and remote runs: processes that share the vehicles. Default: 1; on a cluster, one per worker.",
     ),
 ]

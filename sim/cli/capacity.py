@@ -65,6 +65,8 @@ def capacity(
     with foreseen(json=json):
         remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster)
         where = _mode(Mode(mode), remote.targets)
+        if remote.is_central_system:
+            raise BadOption("--target: capacity needs nodes, at http://…; to load a central system, use recarga run")
         spread = Spread.checked(workers, engine, is_live=where is not Mode.VIRTUAL)
         if where is not Mode.REMOTE and remote != RemoteOptions():
             warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)

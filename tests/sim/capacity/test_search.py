@@ -82,6 +82,12 @@ def test_there_is_no_capacity_if_no_rate_holds(cause: Cause, verdict: str) -> No
     assert answer["sentence"].startswith("No capacity: the limits fail even at 1 vehicle a second;")
 
 
+def test_a_step_without_requests_is_no_capacity() -> None:
+    empty = replace(step_at(1, 1), offered_per_s=0, goodput_per_s=0)
+    answer = answer_of([empty, step_at(1.1, 1)], ["server1"])
+    assert (answer["verdict"], answer["capacity"]) == ("FAIL", Rates())
+
+
 def test_warnings_name_refusals_and_a_crowded_machine() -> None:
     held = replace(step_at(100, 110), refused_share=0.4, requests={"read": 50, "reserve": 50})
     failed = replace(step_at(120, 110), busy=Busy(0.9, "server1", 0.6))

@@ -89,6 +89,7 @@ def test_a_program_gets_a_lower_bound_and_what_was_left_out() -> None:
         (["--start-rate", "50", "--max-rate", "20"], "--start-rate: expected 1 to 20, found 50"),
         (["--mode", "remote"], "expected a --target URL"),
         (["--target", "127.0.0.1:1"], "--target: expected http://"),
+        (["--target", "ws://127.0.0.1:1"], "capacity needs nodes"),
         (["station_load"], "can't use a scenario without vehicles"),
         (["supermarket"], "can't use sites with a demand of their own"),
         (["--mode", "local", "--set", "network.strategy=none"], "none happens in virtual runs only"),
@@ -115,6 +116,7 @@ def test_an_unreachable_target_is_an_error_before_any_load(tmp_path: Path) -> No
         ({"mode": "model"}, "mode: expected virtual, local or remote"),
         ({"mode": "remote"}, "target: expected a URL"),
         ({"workers": 2}, "workers and engine are for real nodes"),
+        ({"mode": "local", "workers": 257}, "workers: expected 1 to 256"),
         ({"precision": 5}, "precision: expected 0.02 to 1"),
     ],
 )
@@ -130,6 +132,23 @@ def test_a_step_with_a_lost_worker_proves_nothing(tmp_path: Path, monkeypatch: p
     assert "lost worker 2, so this step proves nothing" in said.err
 
 
+def test_a_search_that_runs_out_of_time_names_the_range_that_is_left(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("sim.capacity._search._is_hurried", lambda _: True)
+    monkeypatch.setattr("sim.capacity._search._NARROWING_UNTIL_S", 0)
+    few = ("--set", "slo=[offered < 80]")
+    result = recarga("capacity", *SMALL, *few, "--out", tmp_path / "out", "--json").events[-1]
+    assert [(step["vehicles_per_s"], step["held"]) for step in result["steps"]] == [(10, True), (40, False)]
+    assert "between 10 and 40 vehicles a second; --start-rate 10 --precision 0.1" in "".join(result["warnings"])
+
+
+def test_a_limit_on_refusals_fails_when_the_points_are_taken(tmp_path: Path) -> None:
+    few = ("--set", "network.points_per_node=2", "--set", "slo=[refused < 10]", "--precision", "1")
+    result = recarga("capacity", *SMALL, *few, "--out", tmp_path / "out", "--json").events[-1]
+    assert result["limited_by"] == "points_taken"
+
+
 LAX = "slo=[p99(latency_ms) < 60000]"
 
 
@@ -142,6 +161,7 @@ def test_a_notebook_measures_local_nodes() -> None:
     found = asyncio.run(cell())
     assert (found.vehicles_per_s, found.limited_by) == (2, "none")
     assert 0 < found.steps["generator_busy_share"][0] <= 1
+    assert "--workers 2" in json.loads((found.folder / "capacity.json").read_text())["command"]
 
 
 @pytest.mark.long

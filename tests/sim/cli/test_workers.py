@@ -108,6 +108,8 @@ def test_a_cluster_plays_a_run_and_explores_like_this_machine(folder: Path) -> N
     with cluster(folder) as address:
         history = played(folder, "out", "--engine", f"dask://{address}")
         far = recarga(*explore, "--engine", f"dask://{address}")
+        twice = recarga(*explore, "--twice", "--engine", f"dask://{address}")
+    assert (twice.code, twice.events[-1]["differing"]) == (0, []), twice.err
     assert {line.get("worker") for line in history} == {None, 1, 2}
     assert len(wishes(history)) == 90
     near = recarga(*explore, "--workers", "1")

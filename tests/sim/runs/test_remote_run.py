@@ -19,6 +19,7 @@ from nodes.documents import DocumentError
 from nodes.requests.principal import Role
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
+from sim.capacity import CapacityPlan, _live_steps
 from sim.fleet.fleet import Fleet
 from sim.report.build import build_report
 from sim.runs.remote_run import RemoteRun, read_token
@@ -149,6 +150,48 @@ async def test_a_lost_reservation_is_found_in_the_exported_database(network: Loc
         connection.execute("DELETE FROM reservation WHERE id = ?", (made,))
         connection.commit()
     assert audit(tmp_path / "run").promises["P2"].verdict is Verdict.FAIL
+
+
+@pytest.mark.long
+async def test_a_failed_export_is_named_and_the_other_node_is_released(
+    network: LocalWorld, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def failing(session: aiohttp.ClientSession, url: str, path: Path) -> Any:
+        if path.stem == "server1":
+            raise RemoteError("the export ended early")
+        return await save_export(session, url, path)
+
+    def interrupt(progress: Any) -> None:
+        if progress.reserved >= 10 and not playing.cancelling():
+            playing.cancel()
+
+    monkeypatch.setattr("sim.worlds.remote.save_export", failing)
+    said: list[str] = []
+    urls, folder = list(network.urls.values()), RunFolder(tmp_path / "run")
+    changes = [*SHORT, "time.duration_s=60", "fleet.vehicles=1200", "fleet.popularity_zipf_s=0"]
+    changes += [f"fleet.classes.{at}.lead_s={{uniform: [3600, 864000]}}" for at in (0, 1)]
+    run = RemoteRun(SCENARIO, changes, urls, folder, "", interrupt, warn=said.extend, head_start_s=1)
+    playing = asyncio.create_task(run.play())
+    with pytest.raises(RemoteError, match="ended early"):
+        await playing
+    assert "sessions at server1 could not be released" in "".join(said)
+    async with aiohttp.ClientSession() as session:
+        await save_export(session, urls[1], tmp_path / "after.db")
+    with closing(sqlite3.connect(tmp_path / "after.db")) as connection:
+        statuses = {status for (status,) in connection.execute("SELECT status FROM reservation")}
+    assert "CANCELED" in statuses
+    assert not statuses & {"RESERVED", "ACTIVE"}
+
+
+@pytest.mark.long
+async def test_a_search_on_a_large_database_says_before_any_load_that_it_takes_long(
+    network: LocalWorld, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_live_steps, "_MANY_EVENTS", 6)
+    said: list[str] = []
+    plan = CapacityPlan(scenario=Path("short_visits"), mode="remote", targets=list(network.urls.values()))
+    _live_steps.LivePlayer(plan, load_scenario(plan.scenario).scenario, said.extend)
+    assert "each step exports and audits all 6 events" in "".join(said)
 
 
 _SAVE = """
