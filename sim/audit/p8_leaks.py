@@ -23,12 +23,13 @@ def check_no_shows(audit_input: AuditInput, findings: Findings) -> None:
     """Check that unused reservations were released."""
     bent = audit_input.history.metadata.bent_clocks()
     for database in audit_input.databases.values():
+        lived = _Lived(database)
         for log in audit_input.logs.values():
             if database.owns(log.point_id):
                 _check_grants(audit_input, log, findings)
                 _check_terms(audit_input, log, findings, is_bent=database.node.id in bent)
                 if database.node.id not in bent:  # otherwise the journal's times may be wrong
-                    _check_end(audit_input, database, log, findings)
+                    _check_end(audit_input, database, log, lived, findings)
 
 
 def _check_grants(audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
@@ -54,14 +55,13 @@ def _check_terms(audit_input: AuditInput, log: PointLog, findings: Findings, *, 
             findings.violated(anomaly.kind, log.point_id, anomaly.text, operations=asked, events=[*made, anomaly.event])
 
 
-def _check_end(audit_input: AuditInput, database: Database, log: PointLog, findings: Findings) -> None:
+def _check_end(audit_input: AuditInput, database: Database, log: PointLog, lived: "_Lived", findings: Findings) -> None:
     """Check that no reservation is overdue at the end, if the node was demonstrably up."""
     unused = [held for held in log.final.reservations.values() if held.status == "RESERVED"]
-    lived_ms = _lived(database) if unused else []
     for held in unused:
         findings.checked += 1
         due_ms = log.final.no_show_ms(held)
-        if not _lived_through(lived_ms, due_ms):
+        if not lived.through(due_ms):
             continue
         message = (
             f"{held.id} should have been released as a no-show at {civil(due_ms)}, but is still RESERVED, "
@@ -72,21 +72,25 @@ def _check_end(audit_input: AuditInput, database: Database, log: PointLog, findi
         findings.violated("no-show-leaked", log.point_id, message, operations=asked, events=last, rows=rows)
 
 
-def _lived(database: Database) -> list[int]:
-    """Return the times of the last epoch's events: the node ran all that time."""
-    journal = database.journal
-    return [event.at_ms for event in journal if event.epoch == journal[-1].epoch]
+class _Lived:
+    """The times of the last epoch's events: the node ran all that time."""
 
+    def __init__(self, database: Database) -> None:
+        journal = database.journal
+        self._times_ms = [event.at_ms for event in journal if event.epoch == journal[-1].epoch]
+        self._latest_ms = max(self._times_ms, default=0)
+        """Answers for all reservations that aren't overdue, without a pass over the journal for each."""
 
-def _lived_through(lived_ms: list[int], due_ms: int) -> bool:
-    """Whether the node wrote an event soon after that time, and one much later.
+    def through(self, due_ms: int) -> bool:
+        """Whether the node wrote an event soon after that time, and one much later.
 
-    Both are needed, so that a clock that jumped over the time, or a late restart, proves nothing.
-    """
-    if not lived_ms or max(lived_ms) <= due_ms + 2 * _GRACE_MS:
-        return False
-    soon = next((at for at, time_ms in enumerate(lived_ms) if due_ms <= time_ms < due_ms + _GRACE_MS), None)
-    return soon is not None and max(lived_ms[soon:]) > due_ms + 2 * _GRACE_MS
+        Both are needed, so that a clock that jumped over the time, or a late restart, proves nothing.
+        """
+        if self._latest_ms <= due_ms + 2 * _GRACE_MS:
+            return False
+        times_ms = self._times_ms
+        soon = next((at for at, time_ms in enumerate(times_ms) if due_ms <= time_ms < due_ms + _GRACE_MS), None)
+        return soon is not None and max(times_ms[soon:]) > due_ms + 2 * _GRACE_MS
 
 
 _RECOVERY_NS = 60_000_000_000
