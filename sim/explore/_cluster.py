@@ -2,10 +2,10 @@
 
 import sys
 from collections.abc import Generator, Iterable, Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
-from queue import SimpleQueue
+from queue import Empty, SimpleQueue
 from typing import Any
 
 from nodes.version import VERSION
@@ -14,6 +14,9 @@ from sim.errors import ExploreError
 from sim.explore.outcome import SeedOutcome
 from sim.explore.task import Task
 from sim.explore.workers import Interpreter, NewWorkers, Workers
+
+_CHECK_S = 1.0
+"""Between two checks of the connection while no task ends."""
 
 
 @contextmanager
@@ -45,6 +48,7 @@ class _ClusterWorkers(Workers):
         try:
             while True:
                 while len(playing) < self.count and (task := next(waiting, None)) is not None:
+                    self._check_connection()
                     future = self._client.submit(
                         _play_in_subprocess, task.to_line(), self._interpreter, VERSION, pure=False
                     )
@@ -52,7 +56,7 @@ class _ClusterWorkers(Workers):
                     future.add_done_callback(self._ended.put)
                 if not playing:
                     return
-                if (future := self._ended.get()) is None:
+                if (future := self._next_ended()) is None:
                     raise ExploreError("the exploration was stopped")
                 if (task := playing.pop(future, None)) is not None:
                     yield task, _outcome(task, future)
@@ -63,6 +67,17 @@ class _ClusterWorkers(Workers):
     def kill(self) -> None:
         """See ``Workers.kill``. Tasks that have begun on the cluster run to their end."""
         self._ended.put(None)
+
+    def _next_ended(self) -> Any:
+        """Wait for a future to end. Those of a client that has lost its scheduler may never do."""
+        while True:
+            with suppress(Empty):
+                return self._ended.get(timeout=_CHECK_S)
+            self._check_connection()
+
+    def _check_connection(self) -> None:
+        if self._client.status in ("closing", "closed"):
+            raise ExploreError("the connection to the cluster's scheduler was lost")
 
 
 def _outcome(task: Task, future: Any) -> SeedOutcome:

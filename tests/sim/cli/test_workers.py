@@ -120,6 +120,22 @@ def test_a_cluster_plays_a_run_and_explores_like_this_machine(folder: Path) -> N
     assert hashes[0] == hashes[1]
 
 
+@pytest.mark.long
+def test_an_exploration_ends_when_the_cluster_is_gone(folder: Path) -> None:
+    from sim.errors import ExploreError
+    from sim.explore._cluster import cluster_workers
+    from sim.explore.exploration import Plan, explore_seeds
+    from sim.explore.workers import Interpreter
+    from sim.scenario.load import load_scenario
+    from tests.sim.cli.test_sweep_dask import cluster
+
+    plan = Plan(load_scenario(Path("smoke")).resolved, range(1, 2))
+    with cluster(folder) as address, cluster_workers(f"dask://{address}", 1) as (new_workers, _):
+        pass  # Dask closes its client in the same way when it can't reconnect
+    with new_workers(1, Interpreter()) as workers, pytest.raises(ExploreError, match="scheduler was lost"):
+        list(explore_seeds(plan, workers))
+
+
 @pytest.mark.parametrize(
     ("words", "message"),
     [
