@@ -74,8 +74,11 @@ def answer_of(steps: Sequence[Step], nodes: Sequence[str], cpu: str | None = Non
         cause = telling.limited_by or Cause.UNKNOWN
         what = "a node's CPU" if cause is Cause.NODE_CPU and len(nodes) > 1 else CAUSE_WORDS[cause]
         beyond = f"{'' if held is None else 'beyond that '}{what} is the limit"
+        above = "" if held is None else "above the capacity, "
         where = "" if telling is failed else f"{_at(telling)}, "
-        explanation = f"{audited} {sentence(f'{_at(failed)}, {listed(failed.failed)}')} {_sentence(where, telling)}"
+        explanation = (
+            f"{audited} {sentence(f'{above}{_at(failed)}, {listed(failed.failed)}')} {_sentence(where, telling)}"
+        )
     is_lower_bound = cause in _NOT_THE_NODES
     if held is None:
         assert failed is not None

@@ -98,7 +98,9 @@ async def _lines(session: aiohttp.ClientSession, url: str, table: str) -> AsyncI
                 is_empty = False
                 yield orjson.loads(line)
     except (aiohttp.ClientError, TimeoutError) as error:
-        raise RemoteError(f"{url}: cannot be reached: {error!s:.300}") from error
+        is_refused = isinstance(error.__cause__, ConnectionRefusedError)
+        reason = "nothing listens there; check the port, or start a node with recarga up" if is_refused else str(error)
+        raise RemoteError(f"{url}: cannot be reached: {reason:.300}") from error
     except ValueError as error:
         raise RemoteError(f"{url}: not a node, or one of another version: {error}") from error
     if is_empty:

@@ -106,7 +106,7 @@ def test_an_unreachable_target_is_an_error_before_any_load(tmp_path: Path) -> No
     url = f"http://127.0.0.1:{free_port()}"
     said = recarga("capacity", "--target", url, "--out", tmp_path / "out")
     assert (said.code, said.out) == (1, "")
-    assert f"{url}: cannot be reached" in said.err
+    assert f"{url}: cannot be reached: nothing listens there" in said.err
     assert not (tmp_path / "out").exists()
 
 
