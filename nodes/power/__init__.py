@@ -1,0 +1,1 @@
+"""Sharing a site's power among its charging points (docs/smart_charging.md)."""

@@ -1,0 +1,112 @@
+"""What a scheduler is given and what it returns. A scheduler of your own needs only this module.
+
+Power is in watts, energy in watt-hours, time in seconds since 1970. Limits are data: a limit in W is one entry of
+``limits_w``, a limit in A is three (amperes times volts, for each phase). A car's ``loads`` say which entries it uses.
+"""
+
+from collections.abc import Callable, Mapping, Sequence
+from math import inf
+from typing import NamedTuple
+
+
+class Car(NamedTuple):
+    """A vehicle that is plugged in and can take power. It gets 0, or between ``min_w`` and ``max_w``."""
+
+    id: str
+    arrival_s: float
+    min_w: float
+    max_w: float
+    loads: tuple[tuple[int, float], ...] = ((0, 1.0),)
+    """Pairs of an index in ``limits_w`` and the watts there for each watt of the car. No index occurs twice."""
+    departure_s: float | None = None
+    """``None`` if it is not known."""
+    needed_wh: float | None = None
+    """What it still needs; ``None`` if that is not known."""
+    charged_wh: float = 0.0
+    given_w: float = 0.0
+    """What the last decision gave it."""
+    since_s: float = 0.0
+    """When it last started to charge or was paused."""
+    priority: int = 0
+    """Higher numbers are served first."""
+
+
+class Visit(NamedTuple):
+    """A visit that has ended."""
+
+    arrival_s: float
+    departure_s: float
+    energy_wh: float
+
+
+class Situation(NamedTuple):
+    """A site at the time of a decision."""
+
+    now_s: float
+    period_s: float
+    """The time until the next decision, at most."""
+    cars: Sequence[Car]
+    """By arrival, then by id."""
+    limits_w: Sequence[float]
+    limits_ahead: Sequence[tuple[float, Sequence[float]]] = ()
+    """Coming changes, as pairs of a time and the ``limits_w`` from then on; by time."""
+    prices: Sequence[tuple[float, float]] = ()
+    """Pairs of a time and the price per kWh from then on; by time. They may begin in the past."""
+    past: Sequence[Visit] = ()
+    """The visits of the last eight days, by departure."""
+
+
+Scheduler = Callable[[Situation], Mapping[str, float]]
+"""Returns the watts for each car's id. A car that is left out gets 0."""
+
+
+class Headroom:
+    """Hands out a site's power, and never more than a limit or a car allows. ``power_w`` is the result."""
+
+    __slots__ = ("_periods_per_hour", "left_w", "power_w")
+
+    def __init__(self, situation: Situation) -> None:
+        self.power_w: dict[str, float] = {}
+        self.left_w = list(situation.limits_w)
+        self._periods_per_hour = 3600 / situation.period_s
+
+    def useful_w(self, car: Car) -> float:
+        """Return the most that a car can use until the next decision: its maximum, or less if it is nearly done."""
+        needed_wh = car.needed_wh
+        if needed_wh is None:
+            return car.max_w
+        if needed_wh <= 0:
+            return 0.0
+        watts = needed_wh * self._periods_per_hour
+        if watts < car.min_w:
+            watts = car.min_w
+        return watts if watts < car.max_w else car.max_w
+
+    def give(self, car: Car, watts: float = inf) -> float:
+        """Raise a car's power to ``watts``, or as near as it can be; return what it has now.
+
+        A car gets nothing if its minimum doesn't fit. What it was given before is never taken back.
+        """
+        left_w = self.left_w
+        has = self.power_w.get(car.id, 0.0)
+        for index, share in car.loads:
+            room = has + left_w[index] / share
+            if room < watts:
+                watts = room
+        if watts < has + _ROUNDING_W:
+            return has
+        useful = self.useful_w(car)
+        if useful < watts:
+            watts = useful
+        if watts <= has or (watts < car.min_w - _ROUNDING_W and watts < car.max_w):
+            return has
+        if watts < car.min_w <= car.max_w:
+            watts = car.min_w
+        for index, share in car.loads:
+            left_w[index] -= (watts - has) * share
+        self.power_w[car.id] = watts
+        return watts
+
+
+_ROUNDING_W = 1e-7
+"""Sums of floats are off by less than this, so three cars of 6 A do fit under 18 A."""
