@@ -1,0 +1,322 @@
+"""The definition of a site, as a points file and ``PUT /v1/sites/{id}`` give it, and what makes one invalid."""
+
+import re
+from collections.abc import Collection, Iterator
+from dataclasses import MISSING
+from datetime import datetime
+from typing import Annotated, Any, Literal, Self
+
+from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, model_validator
+
+from nodes.documents import Finding, Path, Plain, check
+from nodes.documents.problems import found, suggestion
+from nodes.domain.fields import MS_MAX, Member
+from nodes.domain.ids import is_point_id, is_slug, owner_of
+from nodes.domain.site import Circuit, CurveStep, Meter, Price, ScheduledLimit, Site, SitePoint
+from nodes.power._limits import Row, SiteLimits, week_seconds
+from nodes.responses.record_models import ModelOf, field, or_none
+from nodes.store.codec import decoder
+from nodes.util.time_zones import checked_time_zone
+
+MAX_CIRCUITS = 200
+MAX_SITE_POINTS = 5_000
+MAX_SCHEDULED_LIMITS = 100
+MAX_CURVE_STEPS = 672  # a week in quarters of an hour
+MAX_PRICES = 40_000  # a year in quarters of an hour
+_LEAST_LIMIT_W = 1_000
+"""No car charges with less, and no building's peak is lower: the number was meant in kW."""
+_LEAST_SHARE_W = 500
+"""The same for one point, which takes 600 W with 6 A at 100 V."""
+_TIME_OF_DAY = re.compile(r"([01]?[0-9]|2[0-3]):[0-5][0-9]|24:00")
+_SCHEDULER_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_-]{0,63}")
+
+
+def _in_watts(least_w: int) -> AfterValidator:
+    def checked(power_w: int) -> int:
+        if 0 < power_w < least_w:
+            raise ValueError(f"{power_w} W is too little; the unit is watts: {power_w} kW is {power_w * 1000}")
+        return power_w
+
+    return AfterValidator(checked)
+
+
+def _time_of_day(text: str) -> str:
+    if not _TIME_OF_DAY.fullmatch(text):
+        raise ValueError(f"expected a time of day such as '17:00', found {found(text)}")
+    return text.zfill(len("HH:MM"))
+
+
+def _printable(text: str) -> str:
+    if not text.isprintable():
+        raise ValueError("expected printable characters only")
+    return text
+
+
+def _scheduler_name(text: str) -> str:
+    if not _SCHEDULER_NAME.fullmatch(text):
+        advice = "start the node with --scheduler NAME=FILE.py:FUNCTION, and give NAME here"
+        raise ValueError(f"expected a scheduler's name, found {found(text)}; for one of your own, {advice}")
+    return text
+
+
+def _point_name(text: str) -> str:
+    if not (is_slug(text) or is_point_id(text)):
+        raise ValueError(f"expected a point's id, such as centro-01 or server1.centro-01, found {found(text)}")
+    return text
+
+
+def _distinct(items: list[str]) -> list[str]:
+    if len(set(items)) < len(items):
+        raise ValueError(f"expected each only once, found {', '.join(items)}")
+    return items
+
+
+_CHECKS = {
+    "limit_w": _in_watts(_LEAST_LIMIT_W),
+    "firm_limit_w": _in_watts(_LEAST_LIMIT_W),
+    "reserved_w": _in_watts(_LEAST_SHARE_W),
+    "min_power_w": _in_watts(_LEAST_SHARE_W),
+    "start": AfterValidator(_time_of_day),
+    "end": AfterValidator(_time_of_day),
+    "name": AfterValidator(_printable),
+    "scheduler": AfterValidator(_scheduler_name),
+    "time_zone": AfterValidator(checked_time_zone),
+}
+_Days = Annotated[
+    list[Literal["mon", "tue", "wed", "thu", "fri", "sat", "sun"]],
+    Field(min_length=1, max_length=7),
+    AfterValidator(_distinct),
+]
+
+
+def definition_field(member: Member) -> tuple[Any, Any] | None:
+    """Field rule of definitions (``nodes.responses.record_models``), for numbers, texts and days."""
+    if member.name == "days":
+        return _Days, [day.value for day in member.default]
+    if member.name == "id" or member.type not in (int, float, str):
+        return None
+    value, more = member.value, dict[str, Any]()
+    if value.max_chars is not None:
+        more = {"min_length": value.min_chars, "max_length": value.max_chars}
+    elif member.name.endswith("_a"):
+        more = {"ge": 0}
+    kind: Any = Annotated[member.type, field(member, **more)]
+    if member.name in _CHECKS:
+        kind = Annotated[kind, _CHECKS[member.name]]
+    return or_none(member, kind), ... if member.default is MISSING else member.default
+
+
+class Definition(BaseModel):
+    """Base of the parts of a definition."""
+
+    model_config = ConfigDict(strict=True, extra="forbid", allow_inf_nan=False, defer_build=True)
+
+    @model_validator(mode="after")
+    def _has_a_limit(self) -> Self:
+        names = [name for name in type(self).model_fields if name.endswith(("limit_w", "limit_a"))]
+        if names and all(getattr(self, name) is None for name in names):
+            raise ValueError(f"expected {' or '.join(names)}, found neither")
+        return self
+
+
+def with_milliseconds(given: Any) -> Any:
+    """Return a mapping with ``start_ms`` and ``end_ms`` for its ``start`` and ``end`` in RFC 3339."""
+    if not isinstance(given, dict):
+        return given
+    given = dict(given)
+    for name in ("start", "end"):
+        if name not in given:
+            continue
+        if f"{name}_ms" in given:
+            raise ValueError(f"expected {name} or {name}_ms, found both")
+        text = given.pop(name)
+        try:
+            when = datetime.fromisoformat(text)
+            is_valid = when.tzinfo is not None and 0 <= when.timestamp() * 1000 <= MS_MAX
+        except (TypeError, ValueError):
+            is_valid = False
+        if not is_valid:
+            raise ValueError(f"expected {name} with its offset, such as 2026-11-02T17:00:00-03:00, found {found(text)}")
+        given[f"{name}_ms"] = round(when.timestamp() * 1000)
+    return given
+
+
+class CircuitDefinition(ModelOf[Definition, Circuit, definition_field]):
+    """A fuse or cable behind the grid connection, with `limit_w`, `limit_a` or both."""
+
+
+class SitePointDefinition(ModelOf[Definition, SitePoint, definition_field]):
+    """How a charging point is wired. Its id alone stands for three phases at the grid connection."""
+
+    point_id: Annotated[str, AfterValidator(_point_name), Field(description="with or without the node's id")]
+    phases: Annotated[
+        list[Literal["L1", "L2", "L3"]],
+        Field(min_length=1, max_length=3, description="the grid's phase at each of its pins"),
+        AfterValidator(_distinct),
+    ] = ["L1", "L2", "L3"]
+
+
+class ScheduledLimitDefinition(ModelOf[Definition, ScheduledLimit, definition_field]):
+    """A lower limit of the grid connection in some hours of each week. An `end` before `start` is on the next day."""
+
+
+class CurveStepDefinition(ModelOf[Definition, CurveStep, definition_field]):
+    """A step of a weekly curve. It holds until the next one starts."""
+
+
+class MeterDefinition(ModelOf[Definition, Meter, definition_field]):
+    """A meter whose values are pushed. Without a fresh one, the points share the firm limit."""
+
+
+class PriceDefinition(ModelOf[Definition, Price, definition_field]):
+    """What the site pays for energy until the next price. `start`, in RFC 3339, may stand for `start_ms`."""
+
+
+def _point_entry(given: Any) -> Any:
+    return {"point_id": given} if isinstance(given, str) else given
+
+
+_Point = Annotated[SitePointDefinition, BeforeValidator(_point_entry, json_schema_input_type=SitePointDefinition | str)]
+_Price = Annotated[PriceDefinition, BeforeValidator(with_milliseconds)]
+
+
+class SiteDefinition(ModelOf[Definition, Site, definition_field]):
+    """Charging points of one node that share a grid connection, with `limit_w`, `limit_a` or both."""
+
+    id: str | None = Field(None, description="if given, the site's id, with or without the node's")
+    name: Annotated[str, Field(min_length=1, max_length=200), _CHECKS["name"]] | None = None
+    circuits: list[CircuitDefinition] = Field([], max_length=MAX_CIRCUITS)
+    points: list[_Point] = Field(max_length=MAX_SITE_POINTS)
+    schedule: list[ScheduledLimitDefinition] = Field([], max_length=MAX_SCHEDULED_LIMITS)
+    load: list[CurveStepDefinition] = Field([], max_length=MAX_CURVE_STEPS, description="the building's load, at most")
+    solar: list[CurveStepDefinition] = Field([], max_length=MAX_CURVE_STEPS, description="its generation, at least")
+    meter: MeterDefinition | None = None
+    prices: list[_Price] = Field([], max_length=MAX_PRICES)
+    grid_limits: list[Any] = Field([], description="ignored, so that a response can be sent back; see `…/limits`")
+
+
+def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = None) -> Site | list[Finding]:
+    """Return the site that plain data defines, or everything that is wrong with the data.
+
+    ``site_id`` includes the node. ``schedulers``: the names that are known; None: any. Whether the points exist, and are in
+    no other site, is for the caller to check.
+    """
+    definition = check(SiteDefinition, data)
+    if isinstance(definition, list):
+        return definition
+    node, _, slug = site_id.partition(".")
+    values = definition.model_dump(exclude={"grid_limits"}) | {"id": site_id, "name": definition.name or slug}
+    for point in values["points"]:
+        if is_slug(point["point_id"]):
+            point["point_id"] = f"{node}.{point['point_id']}"
+    site: Site = decoder(Site)(values)
+    findings = [*_tree_findings(site), *_point_findings(site), *_time_findings(site), *_unit_findings(site)]
+    if definition.id not in (None, slug, site_id):
+        findings.append(Finding(("id",), f"expected {site_id!r} or no id, found {found(definition.id)}"))
+    if schedulers is not None and site.scheduler not in schedulers:
+        advice = suggestion(site.scheduler, schedulers) or f"; known are {', '.join(schedulers)}"
+        findings.append(Finding(("scheduler",), f"unknown scheduler {site.scheduler!r}{advice}"))
+    return findings or list(_share_findings(site)) or site
+
+
+def _tree_findings(site: Site) -> Iterator[Finding]:
+    parents: dict[str, str | None] = {}
+    for index, circuit in enumerate(site.circuits):
+        if circuit.name in parents:
+            yield Finding(("circuits", index, "name"), f"duplicate name {found(circuit.name)}")
+        parents[circuit.name] = circuit.parent
+    uses: list[tuple[Path, str | None]] = []
+    uses += ((("circuits", index, "parent"), circuit.parent) for index, circuit in enumerate(site.circuits))
+    uses += ((("points", index, "circuit"), point.circuit) for index, point in enumerate(site.points))
+    for path, name in uses:
+        if name is not None and name not in parents:
+            advice = suggestion(name, parents) or "; add it to circuits, or leave this out for the grid connection"
+            yield Finding(path, f"unknown circuit {found(name)}{advice}")
+    for index, circuit in enumerate(site.circuits):
+        chain = [circuit.name]
+        while (parent := parents.get(chain[-1])) is not None and parent not in chain:
+            chain.append(parent)
+        if parent == circuit.name:
+            message = f"the circuits feed one another: {', '.join(chain)}; one must hang on the grid connection"
+            yield Finding(("circuits", index, "parent"), message)
+            return
+
+
+def _point_findings(site: Site) -> Iterator[Finding]:
+    node, seen = owner_of(site.id), set[str]()
+    for index, point in enumerate(site.points):
+        if owner_of(point.point_id) != node:
+            message = f"{point.point_id} belongs to another node; all points of a site are on one node, here {node}"
+            yield Finding(("points", index), message)
+        elif point.point_id in seen:
+            yield Finding(("points", index), f"{point.point_id.partition('.')[2]!r} is listed twice")
+        seen.add(point.point_id)
+        if 0 < point.reserved_w < (least_w := site.min_power_of(point)):
+            message = f"no car charges with {point.reserved_w:,} W; expected 0, or the point's minimum of {least_w:,} W"
+            yield Finding(("points", index, "reserved_w"), f"{message} or more")
+
+
+def _time_findings(site: Site) -> Iterator[Finding]:
+    if site.time_zone is None and (site.schedule or site.load or site.solar):
+        yield Finding(("time_zone",), "required with schedule, load or solar; give one such as America/Recife")
+    for name, curve in (("load", site.load), ("solar", site.solar)):
+        taken = set[int]()
+        for index, step in enumerate(curve):
+            if taken.intersection(week_seconds(step)):
+                yield Finding((name, index, "start"), f"an earlier step starts at {step.start} on the same day")
+            taken.update(week_seconds(step))
+    for index in range(1, len(site.prices)):
+        if site.prices[index].start_ms <= site.prices[index - 1].start_ms:
+            yield Finding(("prices", index), "expected a later start than that of the price before")
+            return
+
+
+def _unit_findings(site: Site) -> Iterator[Finding]:
+    for name, curve in (("load", site.load), ("solar", site.solar)):
+        peak_w = max((step.power_w for step in curve), default=0)
+        if 0 < peak_w < _LEAST_LIMIT_W:
+            yield Finding((name,), f"its peak is {peak_w} W; the unit is watts: {peak_w} kW is {peak_w * 1000}")
+    if site.limit_a is None:
+        for index, limit in enumerate(site.schedule):
+            if limit.limit_a is not None:
+                yield Finding(("schedule", index, "limit_a"), NEEDS_AMPERES)
+        if site.meter is not None and site.meter.firm_limit_a is not None:
+            yield Finding(("meter", "firm_limit_a"), NEEDS_AMPERES)
+
+
+NEEDS_AMPERES = "the site has no limit_a, so its phases aren't counted; give this limit in watts, or the site a limit_a"
+
+
+def _share_findings(site: Site) -> Iterator[Finding]:
+    """Yield a finding for each circuit that can't hold its reserved shares, or the minimum of one of its points."""
+    limits = SiteLimits(site)
+    reserved_w, least_w = [0.0] * len(limits.rows), [0.0] * len(limits.rows)
+    for point in site.points:
+        for index, share in limits.loads(point.point_id):
+            reserved_w[index] += point.reserved_w * share
+            least_w[index] = max(least_w[index], site.min_power_of(point) * share)
+    places: dict[str | None, Path] = {each.name: ("circuits", index) for index, each in enumerate(site.circuits)}
+    findings: dict[str | None, Finding] = {}
+    for row, firm_w, held_w, one_w in zip(limits.rows, limits.firm_from(0), reserved_w, least_w, strict=True):
+        what = "the grid connection" if row.circuit is None else f"circuit {row.circuit!r}"
+        if round(held_w, 6) > firm_w:
+            always = "" if firm_w == row.rated_w else " at all times"
+            message = (
+                f"{what} can't hold the reserved shares of its points: they add up to {_amount(site, row, held_w)}, "
+                f"and it has {_amount(site, row, firm_w)}{always}; lower their reserved_w"
+            )
+        elif 0 < row.rated_w < round(one_w, 6):
+            message = (
+                f"{what} has {_amount(site, row, row.rated_w)}, but a car at one of its points needs at least "
+                f"{_amount(site, row, one_w)}; check the limit, the point's phases and min_power_w"
+            )
+        else:
+            continue
+        in_amperes = row.phase is not None or (row.circuit is None and site.limit_w is None)
+        path = (*places.get(row.circuit, ()), "limit_a" if in_amperes else "limit_w")
+        findings[row.circuit] = Finding(path, message)
+    yield from findings.values()
+
+
+def _amount(site: Site, row: Row, power_w: float) -> str:
+    return f"{power_w:,.0f} W" if row.phase is None else f"{round(power_w / site.voltage_v, 1):g} A on {row.phase}"
