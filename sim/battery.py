@@ -94,6 +94,27 @@ class Battery:
             left_wh -= width_wh
         return duration_h * 3600
 
+    def segments(
+        self, offered_w: float, from_s: float, until_s: float
+    ) -> Iterator[tuple[float, float, float, float, float]]:
+        """Yield what it takes in a period, as ``(from_s, until_s, first_w, last_w, energy_wh)``.
+
+        Within each, the power is constant or falls exponentially. They end when it is full.
+        """
+        power_w = min(offered_w, self.max_power_w)
+        if power_w <= 0:
+            return
+        taper_soc = self._taper_soc(power_w)
+        end_s = min(until_s, from_s + (taper_soc - self.soc) * self.capacity_wh / power_w * 3600)
+        if end_s > from_s:
+            yield from_s, end_s, power_w, power_w, power_w * (end_s - from_s) / 3600
+        for width_wh, first_w, slope in self._tapers(taper_soc):
+            if end_s >= until_s:
+                return
+            from_s, end_s = end_s, min(until_s, end_s + math.log1p(slope * width_wh / first_w) / slope * 3600)
+            growth = math.expm1(slope * (end_s - from_s) / 3600)
+            yield from_s, end_s, min(first_w, power_w), min(first_w * (1 + growth), power_w), first_w * growth / slope
+
     def _taper_soc(self, power_w: float) -> float:
         """Return the state of charge, from the present one on, above which the curve allows less than that power."""
         share = power_w / self.max_power_w

@@ -6,6 +6,7 @@
 ``received.tsv.gz``   what clients received, in a virtual run
 ``stations.json``     what the charging stations measured, if there are any
 ``ocpp.jsonl``        their connections and calls
+``power.jsonl``       limits and charges of each site (``sim._power_log``)
 ``report.json``       figures and verdicts
 ``report.html``       the report as one HTML file
 ``tables/*.csv``      the report's tables in full
@@ -84,6 +85,11 @@ class RunFolder:
     def ocpp(self) -> Path:
         """The connections and calls of the charging stations."""
         return self.path / "ocpp.jsonl"
+
+    @property
+    def power(self) -> Path:
+        """The limits and charges of each site."""
+        return self.path / "power.jsonl"
 
     @property
     def received(self) -> Path:

@@ -26,6 +26,7 @@ from nodes.documents.parsing import START
 from nodes.documents.problems import WHOLE_DOCUMENT, dotted, one_line
 from sim.scenario.cpu import NAMED_PROFILES, read_profile
 from sim.scenario.plausibility import probable_mistakes
+from sim.scenario.power import with_files_in
 from sim.scenario.quantities import ScenarioModel
 from sim.scenario.schema import Scenario
 from sim.scenario.shipped import exists, find_scenario, not_found
@@ -289,6 +290,10 @@ def with_absolute_paths(data: dict[str, Plain], folder: Path) -> dict[str, Plain
             node: str(folder / name) if isinstance(name, str) else name for node, name in files.items()
         }
         data = data | {"network": network | {"points_files": absolute}}
+    if isinstance(network := data.get("network"), dict):
+        if isinstance(sites := network.get("sites"), list):
+            network = network | {"sites": [with_files_in(site, folder) for site in sites]}
+        data = data | {"network": with_files_in(network, folder)}
     virtual = data.get("virtual")
     if isinstance(virtual, dict) and isinstance(cpu := virtual.get("cpu"), str) and cpu not in ("", *NAMED_PROFILES):
         data = data | {"virtual": virtual | {"cpu": str(folder / cpu)}}

@@ -1,0 +1,109 @@
+"""``power.jsonl`` of a run: what flowed in the simulated world, whatever a node believes. One JSON object a line.
+
+Times are seconds since the scenario's start. Every line has ``type`` and ``site``, the site's name.
+
+``site``     ``id``; ``node`` (null: several); ``definition``, its entry in the node's points file (null: it has no limit);
+             ``points``, the highest power by point; ``loads``, by point the pairs of an index in ``limits_w`` and the watts
+             there per watt; ``prices``, pairs of a time and the price per kWh from then on; ``demand_charge_per_kw``
+``limit``    ``from_s``; ``limit_w``, what the connection leaves for the chargers; ``limits_w``, of every circuit and phase
+``charge``   one visit: ``point`` (null: it found no charger); ``vehicle``; ``class``; ``arrival_s``, when it came;
+             ``plugged_s`` (null: never); ``departure_s``, as planned; ``unplugged_s``, or when it gave up; ``wanted_wh``;
+             ``max_w``; ``phases`` (null: all of its charger); ``obeys``; ``segments``
+``problem``  ``at_s``; ``text``, why a scheduler's result was not used
+
+A segment is ``[from_s, until_s, first_w, last_w, energy_wh]``: the power is constant, or falls exponentially.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+import orjson
+
+from sim.errors import LaboratoryError
+
+Json = dict[str, Any]
+Segment = tuple[float, float, float, float, float]
+
+
+class PowerLog:
+    """Passes each record to ``write``. Without it, records are dropped."""
+
+    def __init__(self, write: Callable[[Json], object] = lambda _: None) -> None:
+        self.write = write
+
+    @classmethod
+    @contextmanager
+    def open(cls, path: Path) -> Iterator["PowerLog"]:
+        """Write to a new file."""
+        with path.open("wb", buffering=1 << 16) as file:
+            yield cls(lambda record: file.write(orjson.dumps(record, option=orjson.OPT_APPEND_NEWLINE)))
+
+    def charge(
+        self,
+        site: str,
+        point: str | None,
+        vehicle: int | str,
+        class_name: str,
+        *,
+        arrival_s: float,
+        plugged_s: float | None,
+        departure_s: float | None,
+        unplugged_s: float,
+        wanted_wh: float,
+        max_w: float,
+        segments: Sequence[Segment] = (),
+        phases: int | None = None,
+        obeys: bool = True,
+    ) -> None:
+        """Record a visit that has ended."""
+        self.write(
+            {
+                "type": "charge",
+                "site": site,
+                "point": point,
+                "vehicle": vehicle,
+                "class": class_name,
+                "arrival_s": arrival_s,
+                "plugged_s": plugged_s,
+                "departure_s": departure_s,
+                "unplugged_s": unplugged_s,
+                "wanted_wh": wanted_wh,
+                "max_w": max_w,
+                "phases": phases,
+                "obeys": obeys,
+                "segments": segments,
+            }
+        )
+
+
+def read_power_log(path: Path) -> list[Json]:
+    """Return the records; none if the run has no such file. Raises ``LaboratoryError`` naming file and line.
+
+    A truncated last line is skipped: its writer was killed.
+    """
+    try:
+        *lines, _ = path.read_bytes().split(b"\n")
+    except FileNotFoundError:
+        return []
+    except OSError as error:
+        raise LaboratoryError(f"{path}: cannot be read: {error.strerror}") from error
+    records = []
+    for number, line in enumerate(lines, 1):
+        try:
+            record = orjson.loads(line)
+        except orjson.JSONDecodeError as error:
+            raise LaboratoryError(f"{path}:{number}: not valid JSON ({error})") from error
+        if not isinstance(record, dict) or "type" not in record or "site" not in record:
+            raise LaboratoryError(f"{path}:{number}: expected an object with type and site")
+        records.append(record)
+    return records
+
+
+def by_site(records: Iterable[Json]) -> dict[str, list[Json]]:
+    """Return the records of each site, by its name. The first is that of the type ``site``."""
+    sites: dict[str, list[Json]] = {}
+    for record in records:
+        sites.setdefault(record["site"], []).append(record)
+    return sites

@@ -1,0 +1,170 @@
+"""The key ``power`` of a site, and ``network.power``: a grid connection that chargers share, and what its energy costs."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Annotated, Any
+
+from pydantic import AfterValidator, Field, model_validator
+
+from nodes.documents import Path as DataPath
+from sim.scenario.quantities import Name, ScenarioModel
+from sim.scenario.week import WeekTimes, check_overlaps
+
+FILE_KEYS = ("prices", "load", "solar")
+"""Keys whose value is the path of a file."""
+_LIMIT_W_MIN = 1_000
+"""Below it no car charges: 6 A are 1,380 W on one phase."""
+
+
+def _in_watts(watts: int) -> int:
+    if 0 < watts < _LIMIT_W_MIN:
+        raise ValueError(f"{watts} W is below 1 kW; the unit is watts, so {watts} kW are {watts * 1000}")
+    return watts
+
+
+def _with_zeros(limits: dict[str, int]) -> dict[str, int]:
+    """Check the periods of a schedule, in which all limits may be 0."""
+    if limits:
+        check_overlaps(dict.fromkeys(limits, 1))
+    return limits
+
+
+Watts = Annotated[int, Field(ge=0, le=1_000_000_000), AfterValidator(_in_watts)]
+LimitW = Annotated[int, Field(ge=1, le=1_000_000_000), AfterValidator(_in_watts)]
+LimitA = Annotated[int, Field(ge=6, le=100_000)]
+File = Annotated[str, Field(min_length=1)]
+
+
+class _Limited(ScenarioModel):
+    limit_w: LimitW | None = None
+    """The most that may flow, in watts: 100 kW are 100000."""
+    limit_a: LimitA | None = None
+    """Instead of ``limit_w``: the most that may flow on each of three phases, in amperes, as on a fuse."""
+
+    @property
+    def has_limit(self) -> bool:
+        """Whether there is a limit, in either unit."""
+        return self.limit_w is not None or self.limit_a is not None
+
+    @model_validator(mode="after")
+    def _has_one_unit(self) -> "_Limited":
+        if self.limit_w is not None and self.limit_a is not None:
+            raise ValueError("limit_a: expected limit_w or limit_a, found both")
+        return self
+
+
+class Circuit(_Limited):
+    """A cable or fuse that some of the chargers share."""
+
+    name: Name
+    """Name of the circuit."""
+    parent: Name | None = None
+    """The circuit that feeds it, listed before it. Default: the grid connection."""
+    chargers: list[Annotated[int, Field(ge=1)] | str] = []
+    """Its own chargers: their numbers in the site, from 1, or ids of points without the node."""
+
+    @model_validator(mode="after")
+    def _has_a_limit(self) -> "Circuit":
+        if not self.has_limit:
+            raise ValueError("expected limit_w or limit_a")
+        return self
+
+
+class Power(_Limited):
+    """The grid connection that the chargers share, and what its energy costs (docs/site_power.md)."""
+
+    scheduler: Annotated[str, Field(min_length=1)] = "fair"
+    """Who gets how much: ``fair``, ``first_come``, ``earliest_deadline``, ``least_laxity``, ``equal_share``, ``cheapest``,
+    or your own as ``file.py:function``, relative to the scenario file."""
+    period_s: Annotated[int, Field(ge=10, le=3_600)] = 60
+    """Time between two decisions of the scheduler."""
+    min_power_w: Watts | None = None
+    """A vehicle gets nothing, or at least this; 0 allows any rate. Default: 6 A on each phase of its charger."""
+    knows_departures: bool = False
+    """Whether the scheduler is told when each vehicle will leave, and how much energy it wants."""
+    prices: File | None = None
+    """File of ``time,price``: what the site pays per kWh, in ``network.currency``; relative to the scenario file."""
+    demand_charge_per_kw: Annotated[float, Field(ge=0, le=1_000_000, allow_inf_nan=False)] | None = None
+    """What the site pays for each kW of the run's highest quarter of an hour, in ``network.currency``."""
+    schedule: Annotated[dict[WeekTimes, Annotated[int, Field(ge=0)]], AfterValidator(_with_zeros)] = {}
+    """Lower limits by weekday and clock time, in the unit of the limit, such as ``{Mo-Fr 17:00-20:00: 40000}``."""
+    load: File | None = None
+    """File of ``time,power_w``: what a building takes from the same connection; relative to the scenario file."""
+    solar: File | None = None
+    """File of ``time,power_w``: what solar panels behind the connection add; relative to the scenario file."""
+    circuits: Annotated[list[Circuit], Field(max_length=100)] = []
+    """Circuits behind the grid connection, with limits of their own."""
+    voltage_v: Annotated[int, Field(ge=100, le=400)] = 230
+    """Voltage of a phase, to convert amperes to watts."""
+    rotates_phases: bool = True
+    """Whether each charger is wired one phase further than the one before, so that single phases are loaded evenly."""
+    reserved_w: Watts = 0
+    """What each charger may give without asking its node, such as while it is offline. The others don't get it."""
+
+    @property
+    def own_scheduler(self) -> tuple[str, str] | None:
+        """File and function of the user's own scheduler, if it is in a file."""
+        return own_scheduler(self.scheduler)
+
+    def files(self) -> Iterator[tuple[str, str]]:
+        """Yield key and path of each file that the section names."""
+        yield from ((key, path) for key in FILE_KEYS if (path := getattr(self, key)) is not None)
+        if self.own_scheduler is not None:
+            yield "scheduler", self.own_scheduler[0]
+
+    @model_validator(mode="after")
+    def _limits_need_a_connection(self) -> "Power":
+        for key in ("schedule", "load", "solar", "circuits"):
+            if getattr(self, key) and not self.has_limit:
+                raise ValueError(f"{key}: expected limit_w or limit_a too, the limit of the grid connection")
+        limit, unit = (self.limit_w, "W") if self.limit_a is None else (self.limit_a, "A")
+        for times, value in self.schedule.items():
+            if limit is not None and value > limit:
+                raise ValueError(f"schedule: expected at most the limit, {limit} {unit}, found {value} for {times!r}")
+            if unit == "W" and 0 < value < _LIMIT_W_MIN:
+                raise ValueError(f"schedule: {value} W for {times!r} is below 1 kW; the unit is watts")
+        return self
+
+    @model_validator(mode="after")
+    def _circuits_are_a_tree(self) -> "Power":
+        names: list[str] = []
+        for number, circuit in enumerate(self.circuits):
+            if circuit.name in names:
+                raise ValueError(f"circuits[{number}].name: there is another circuit {circuit.name}")
+            if circuit.parent is not None and circuit.parent not in names:
+                raise ValueError(f"circuits[{number}].parent: there is no circuit {circuit.parent} before this one")
+            names.append(circuit.name)
+        return self
+
+    @model_validator(mode="after")
+    def _cheapest_has_prices(self) -> "Power":
+        if self.scheduler == "cheapest" and self.prices is None:
+            raise ValueError("scheduler: cheapest needs prices, a file of time,price")
+        return self
+
+
+class NetworkPower(Power):
+    """The grid connection that all points in no site share, and what its energy costs (docs/site_power.md)."""
+
+    per_node: bool = False
+    """Whether the points of each node have such a connection of their own. Points that share one have to be on one node."""
+
+
+PowerAt = tuple[DataPath, Power]
+"""A section ``power``, and its path in the scenario."""
+
+
+def own_scheduler(text: str) -> tuple[str, str] | None:
+    """Return file and function of ``file.py:function``; None for other texts."""
+    file, _, function = text.rpartition(":")
+    return (file, function) if file.endswith(".py") else None
+
+
+def with_files_in(section: Any, folder: Path) -> Any:
+    """Return plain data that has a key ``power`` with that section's files in a folder. Wrong types are left as they are."""
+    if not isinstance(section, dict) or not isinstance(power := section.get("power"), dict):
+        return section
+    paths = {key: str(folder / name) for key in FILE_KEYS if isinstance(name := power.get(key), str) and name}
+    if isinstance(name := power.get("scheduler"), str) and (own := own_scheduler(name)):
+        paths["scheduler"] = f"{folder / own[0]}:{own[1]}"
+    return section | {"power": power | paths}
