@@ -1,6 +1,6 @@
 """Drivers without a reservation: plug in at a free point, or wait in the queue."""
 
-from collections.abc import Generator
+from collections.abc import Collection, Generator
 from typing import Any
 
 from simpy.events import Event
@@ -102,15 +102,22 @@ class WalkIn:
             driver.client.queue.taken(point_id)
         return started
 
+    def _acceptable_points(self) -> Generator[Event, Any, Collection[str]]:
+        """Search for the points that the driver would wait for."""
+        driver = self._driver
+        wanted = yield from self._visible_points(None)
+        site = driver.plan.site
+        if wanted and site is not None and len(site.points) > len(wanted):  # a search returns 1,000 at most
+            by_id, connectors = driver.client.city.by_id, driver.plan.connectors
+            return [each for each in site.points if connectors is None or by_id[each].connector in connectors]
+        return wanted
+
     def _wait_in_queue(self, until_s: float) -> Generator[Event, Any, RequestOutcome | None]:
         """Wait for a call to a point, and meanwhile try free points that no one further ahead is waiting for."""
         driver, queue = self._driver, self._driver.client.queue
-        wanted = yield from self._visible_points(None)
+        wanted = yield from self._acceptable_points()
         if not wanted:
             return None
-        if (site := driver.plan.site) is not None and len(site.points) > len(wanted):  # a search returns 1,000 at most
-            by_id, connectors = driver.client.city.by_id, driver.plan.connectors
-            wanted = [each for each in site.points if connectors is None or by_id[each].connector in connectors]
         position = queue.join(driver.client.environment, frozenset(wanted), driver.plan.priority)
         took: str | None = None
         try:
