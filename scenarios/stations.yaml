@@ -25,6 +25,7 @@ network:
     quirks:  # docs/simulated_charger.md
       [samples-from-zero, start-from-zero, id-max, id-minus-one, id-zero, id-counter, id-truncated, refused-without-id, stale-id,
       second-stop, hangs-up, no-stop, forgets-charge, rejects-stop, fails-stop, ignores-stop, stop-times-out,
-      rejects-reservation, broken-json]
+      rejects-reservation, broken-json, rejects-profiles, ignores-profiles, loses-profiles, ignores-after-pause, early-current,
+      profile-times-out, stack-level-zero, only-amperes, only-watts, sleeping-cars]
 fleet:
   vehicles: 4

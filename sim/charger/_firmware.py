@@ -1,4 +1,4 @@
-"""The quirks of a station's firmware. They change what it reports and how it answers, never what its meter counts."""
+"""The quirks of a station's firmware. They change what it reports and how it answers; its meter stays right."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -23,6 +23,7 @@ _STOPS_RESISTED = 2
 _LATE_S = 45.0
 """Longer than central systems wait for a response."""
 _BROKEN_EVERY = 5
+_PROFILE_LATE_EVERY = 3
 _REMOTE_STOPS = ("RemoteStopTransaction", "RequestStopTransaction")
 _OF_START_AND_STOP = ("Transaction.Begin", "Transaction.End")
 
@@ -48,6 +49,12 @@ class Firmware:
         self._ended: dict[int, Transaction] = {}
         """By connector, the last transaction that has ended since the station's start."""
         self._readings = 0
+        self._profiles = 0
+
+    @property
+    def quirks(self) -> tuple[Quirk, ...]:
+        """All that it has. ``Supply`` plays those that change the power."""
+        return self._quirks
 
     # Transactions
 
@@ -130,7 +137,12 @@ class Firmware:
             return {"status": "Rejected"}
         if action in _REMOTE_STOPS and (response := await self._resist_stop(payload["transactionId"])) is not None:
             return response
-        return await self._dialect.answer(action, payload)
+        response = await self._dialect.answer(action, payload)
+        if action == "SetChargingProfile" and Quirk.PROFILE_TIMES_OUT in self._quirks:
+            self._profiles += 1
+            if self._profiles % _PROFILE_LATE_EVERY == 0:
+                await self._clock.sleep_s(_LATE_S)
+        return response
 
     async def _resist_stop(self, meant: int | str) -> Json | None:
         """Count a request to stop. Return the response with which the station goes on charging; None: it obeys."""

@@ -3,12 +3,13 @@
 from collections.abc import Callable, Iterator, Mapping
 
 from nodes.ports import Clock
+from sim.charger._supply import Supply
 from sim.charger.cards import ACCEPTED, Cards
 from sim.charger.connector import Connector, Permit
 from sim.charger.dialect import Call, Dialect
 from sim.charger.energy import Vehicle
 from sim.charger.limits import Charging as Limited
-from sim.charger.limits import Purpose, limit_w, next_change_ms
+from sim.charger.limits import Purpose
 from sim.charger.memory import Charge, Memory, Reading, Reservation, Transaction
 from sim.charger.statuses import Statuses
 from sim.charger.timers import Timers
@@ -46,6 +47,7 @@ class Charging:
         self._statuses = statuses
         self._dialect = dialect
         self._firmware = uplink.firmware
+        self._supply = Supply(clock, memory, timers, uplink.firmware.quirks, self.refresh)
         self._new_id = new_id
         self._tell = tell
 
@@ -204,7 +206,13 @@ class Charging:
         reading = connector.read(now_ms, "Transaction.End")
         transaction.readings.append(self._firmware.shown(reading, charge))
         charge.end_ms, charge.end_wh, charge.reason = now_ms, reading.register_wh, reason
-        connector.transaction, connector.offered_w = None, 0
+        connector.transaction, connector.offered_w, connector.usable_w = None, 0, 0
+        for profiles in (self._memory.profiles, self._memory.accepted_profiles):
+            profiles[:] = [
+                each
+                for each in profiles
+                if each.purpose is not Purpose.TRANSACTION or each.connector_id != connector.id
+            ]
         self._timers.cancel(("sample", connector.id))
         energy_wh = charge.end_wh - charge.start_wh
         self._tell(f"connector {connector.id}: charging ends ({reason}) after {energy_wh} Wh, at {charge.end_wh} Wh")
@@ -214,11 +222,6 @@ class Charging:
         if not transaction.charge.has_no_stop:
             self._uplink.store(self._dialect.ended(transaction), transaction)
         self._memory.transactions.pop(transaction.charge.connector_id, None)
-        self._memory.profiles[:] = [
-            each
-            for each in self._memory.profiles
-            if each.purpose is not Purpose.TRANSACTION or each.connector_id != transaction.charge.connector_id
-        ]
 
     def lose_power(self, reason: str) -> None:
         """Everything stops. What has to be reported of transactions is in the memory."""
@@ -257,20 +260,13 @@ class Charging:
 
     def _share_power(self) -> None:
         """Offer each vehicle what the charging profiles allow, and look again when that may change."""
-        now_ms, profiles = self._clock.now_ms(), self._memory.profiles
+        now_ms = self._clock.now_ms()
         for connector in self._connectors.values():
             connector.measure(now_ms)
             if (transaction := connector.transaction) is None:
-                connector.offered_w = 0
                 self._timers.cancel(("power", connector.id))
-                continue
-            limited = self.limited(connector)
-            connector.offered_w = 0 if transaction.is_blocked else limit_w(profiles, limited, now_ms)
-            times = [next_change_ms(profiles, limited, now_ms)]
-            if connector.vehicle is not None and (left_ms := connector.vehicle.full_after_ms(connector.offered_w)):
-                times.append(now_ms + left_ms)
-            if known := [each for each in times if each is not None]:
-                self._timers.at_ms(("power", connector.id), min(known), self.refresh)
+            else:
+                self._supply.offer(connector, transaction, self.limited(connector))
 
     def limited(self, connector: Connector | None) -> Limited:
         """Return what decides about a connector's limit; without a connector, about the station's."""

@@ -10,6 +10,7 @@ from sim.charger.dialect import Call
 from sim.charger.limits import VOLTAGE_V, Profile, Purpose, add_profile, schedule
 from sim.charger.memory import Authorization, Json, Reservation, Transaction
 from sim.charger.station import Station
+from sim.scenario.quirks import Quirk
 
 _AFTER_ANSWER_S = 1.0
 """Time for the response to leave, before a restart or a new connection."""
@@ -17,6 +18,7 @@ _REPORTING_MAX_S = 10.0
 """How long a soft reset waits until the ended transactions are reported."""
 _STEP_S = 2.0
 """Time between two statuses of an update or an upload. Nothing is really transferred."""
+_UNIT_NAMES = {"A": ("A", "Current"), "W": ("W", "Power")}
 
 
 class Commands:
@@ -177,17 +179,30 @@ class Commands:
         return "Accepted"
 
     def set_profile(self, profile: Profile) -> bool:
-        """Install a charging profile. False: its transaction isn't running, or there is no such connector."""
+        """Install a charging profile. False: there is no such connector, or the station doesn't take such a profile."""
         station = self._station
-        if profile.connector_id != 0 and profile.connector_id not in station.connectors:
+        if (profile.connector_id != 0 and profile.connector_id not in station.connectors) or not self._takes(profile):
             return False
-        station.memory.profiles[:] = add_profile(station.memory.profiles, profile)
+        for profiles in (station.memory.profiles, station.memory.accepted_profiles):
+            profiles[:] = add_profile(profiles, profile)
         station.charging.refresh()
         return True
 
+    def _takes(self, profile: Profile) -> bool:
+        """Whether a profile is within what the station's configuration announces."""
+        configuration = self._station.configuration
+        units = set(configuration["ChargingScheduleAllowedChargingRateUnit"].split(","))
+        return (
+            Quirk.REJECTS_PROFILES not in self._station.model.quirks
+            and not units.isdisjoint(_UNIT_NAMES[profile.unit])
+            and 0 <= profile.stack_level <= configuration.number("ChargeProfileMaxStackLevel")
+            and len(profile.periods) <= configuration.number("ChargingScheduleMaxPeriods")
+        )
+
     def clear_profiles(self, is_meant: Callable[[Profile], bool]) -> bool:
         """Remove charging profiles. False: there were none."""
-        profiles = self._station.memory.profiles
+        profiles, accepted = self._station.memory.profiles, self._station.memory.accepted_profiles
+        accepted[:] = [each for each in accepted if not is_meant(each)]
         kept = [each for each in profiles if not is_meant(each)]
         is_changed, profiles[:] = len(kept) < len(profiles), kept
         self._station.charging.refresh()

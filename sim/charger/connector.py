@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from enum import StrEnum
 
-from sim.charger.energy import Meter, Vehicle
+from sim.charger.energy import Conduct, Meter, Vehicle
 from sim.charger.memory import Authorization, Reading, Transaction
 
 
@@ -52,17 +52,29 @@ class Connector:
         """Whether the vehicle has been charged and is still plugged in."""
         self.offered_w = 0
         """What the vehicle may take: 0 without a transaction."""
+        self.usable_w = 0
+        """What it can take of that, with its phases and its minimum current, once it has reacted."""
+        self.conduct = Conduct.UNMANAGED
+        """Of ``usable_w``."""
+        self.phases = 3
+        self.is_ac = True
+        self.reaction_s = 0.0
 
     def measure(self, now_ms: int) -> None:
-        """Count the energy up to now. Call it before ``offered_w`` or the vehicle changes."""
-        self.meter.advance(now_ms, self.vehicle, self.offered_w)
+        """Count the energy up to now. Call it before ``usable_w`` or the vehicle changes."""
+        self.meter.advance(now_ms, self.vehicle, self.usable_w, self.conduct)
 
     def read(self, now_ms: int, context: str = "Sample.Periodic") -> Reading:
         """Read the meter."""
         self.measure(now_ms)
-        power_w = min(self.vehicle.wanted_w(), self.offered_w) if self.vehicle else 0
+        power_w = min(self.vehicle.wanted_w(), self.usable_w) if self.vehicle else 0
         soc = self.vehicle.soc if self.vehicle else None
-        return Reading(now_ms, self.meter.register_wh, power_w, self.offered_w, soc, context)
+        return Reading(now_ms, self.meter.register_wh, power_w, self.offered_w, soc, context, self.phases_used)
+
+    @property
+    def phases_used(self) -> int:
+        """On how many phases the vehicle draws, from the first pin on."""
+        return min(self.phases, self.vehicle.phases) if self.vehicle and self.is_ac else self.phases
 
     def status(self, *, is_operative: bool, is_reserved: bool) -> Status:
         """Return the present status."""
@@ -71,7 +83,9 @@ class Connector:
         if self.transaction is not None:
             if self.offered_w == 0:
                 return Status.SUSPENDED_EVSE
-            return Status.CHARGING if self.vehicle and self.vehicle.wanted_w() else Status.SUSPENDED_EV
+            return (
+                Status.CHARGING if self.vehicle and self.usable_w and self.vehicle.wanted_w() else Status.SUSPENDED_EV
+            )
         if not is_operative:
             return Status.UNAVAILABLE
         if self.vehicle is not None:

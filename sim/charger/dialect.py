@@ -22,6 +22,7 @@ class Sample:
     measurand: str
     value: int | float
     unit: str
+    phase: str | None = None
 
 
 def samples(reading: Reading, measurands: Iterable[str], phases: int) -> list[Sample]:
@@ -31,12 +32,19 @@ def samples(reading: Reading, measurands: Iterable[str], phases: int) -> list[Sa
         register.measurand: register,
         "Power.Active.Import": Sample("Power.Active.Import", reading.power_w, "W"),
         "Power.Offered": Sample("Power.Offered", reading.offered_w, "W"),
-        "Current.Import": Sample("Current.Import", round(reading.power_w / VOLTAGE_V / phases, 1), "A"),
         "Voltage": Sample("Voltage", VOLTAGE_V, "V"),
     }
     if reading.soc is not None:
         known["SoC"] = Sample("SoC", reading.soc, "Percent")
-    return [known[name] for name in measurands if name in known] or [register]
+    found = []
+    for name in measurands:
+        if name == "Current.Import":
+            current_a = round(reading.power_w / VOLTAGE_V / min(phases, reading.phases), 1)
+            by_phase = [Sample(name, current_a * (pin < reading.phases), "A", f"L{pin + 1}") for pin in range(phases)]
+            found += by_phase if reading.phases < phases else [Sample(name, current_a, "A")]
+        elif name in known:
+            found.append(known[name])
+    return found or [register]
 
 
 class _Configured(Protocol):

@@ -6,10 +6,33 @@ offered power, so it makes no difference how often a meter is read.
 
 import math
 from dataclasses import dataclass, field
+from enum import StrEnum
 
 from sim.battery import Battery, Curve, typical_curve
 
 MJ_PER_WH = 3_600_000
+
+
+class Conduct(StrEnum):
+    """How a connector's power relates to the charging profiles that its station has accepted."""
+
+    UNMANAGED = "unmanaged"
+    """None has been in force yet."""
+    OBEYS = "obeys"
+    DISOBEYS = "disobeys"
+    """It offers more than they allow."""
+
+
+@dataclass(slots=True)
+class Flow:
+    """A time in which a vehicle's power was constant, or fell with its charging curve. Times are the station's."""
+
+    from_ms: int
+    until_ms: int
+    first_w: int
+    last_w: int
+    energy_mj: int
+    conduct: Conduct
 
 
 @dataclass(slots=True)
@@ -40,6 +63,12 @@ class Vehicle:
     """Energy that it has taken since its arrival."""
     curve: Curve = typical_curve(None, 0)  # noqa: RUF009 - a tuple
     """For AC, until a station that it is plugged into says otherwise."""
+    phases: int = 3
+    """Phases of its own charger. With AC it draws the offered current on these only."""
+    min_current_a: float = 0
+    """With AC it takes nothing if it is offered less."""
+    flows: list[Flow] | None = field(default=None, repr=False, compare=False)
+    """If this is a list, it gets all that the meter counts for the vehicle."""
     _period: _Period | None = field(default=None, init=False, repr=False, compare=False)
 
     @property
@@ -107,8 +136,27 @@ class Meter:
         """The register in whole watt-hours. A fraction counts for the next one."""
         return self._register_mj // MJ_PER_WH
 
-    def advance(self, now_ms: int, vehicle: Vehicle | None, offered_w: int) -> None:
+    def advance(
+        self, now_ms: int, vehicle: Vehicle | None, offered_w: int, conduct: Conduct = Conduct.UNMANAGED
+    ) -> None:
         """Count the energy since the last call, in which the vehicle was offered that power."""
         duration_ms, self._read_ms = now_ms - self._read_ms, now_ms  # negative if the clock was set back
-        if vehicle is not None and duration_ms > 0:
-            self._register_mj += vehicle.charge(duration_ms, offered_w)
+        if vehicle is None or duration_ms <= 0:
+            return
+        first_w = 0 if vehicle.flows is None else min(offered_w, vehicle.wanted_w())
+        energy_mj = vehicle.charge(duration_ms, offered_w)
+        self._register_mj += energy_mj
+        if vehicle.flows is not None and energy_mj:
+            last_w = min(offered_w, vehicle.wanted_w()) or energy_mj // duration_ms  # it has just become full
+            _add(vehicle.flows, Flow(now_ms - duration_ms, now_ms, first_w, last_w, energy_mj, conduct))
+
+
+def _add(flows: list[Flow], new: Flow) -> None:
+    """Append a flow, or extend the last one if the power has stayed the same."""
+    last = flows[-1] if flows else None
+    goes_on = last is not None and (last.until_ms, last.conduct) == (new.from_ms, new.conduct)
+    if last is not None and goes_on and last.first_w == last.last_w == new.first_w == new.last_w:
+        last.until_ms = new.until_ms
+        last.energy_mj += new.energy_mj
+    else:
+        flows.append(new)

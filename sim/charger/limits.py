@@ -51,6 +51,9 @@ class Profile:
     """Beginning after the start in ms, and limit in W."""
     content: dict[str, Any]
     """The profile as it was received."""
+    phases: int = 3
+    """How many its first period may use."""
+    unit: str = "W"
 
     def starts_ms(self, at_ms: int, transaction_start_ms: int) -> int:
         """Return when the schedule began that is in force at a time."""
@@ -87,6 +90,8 @@ def read_profile(content: dict[str, Any], connector_id: int, transaction: str | 
     starts = [period["startPeriod"] for period in periods]
     if starts[:1] != [0] or starts != sorted(set(starts)):
         raise ValueError("the periods of a schedule begin at 0 and ascend")
+    if any(period.get("numberPhases", 3) not in (1, 2, 3) for period in periods):
+        raise ValueError("a period has one to three phases")
     start, kind = schedule.get("startSchedule"), content["chargingProfileKind"]
     if kind == "Recurring" and (start is None or "recurrencyKind" not in content):
         raise ValueError("a recurring profile has a start and a recurrency kind")
@@ -116,6 +121,8 @@ def read_profile(content: dict[str, Any], connector_id: int, transaction: str | 
             for period in periods
         ),
         content=content,
+        unit=schedule["chargingRateUnit"],
+        phases=periods[0].get("numberPhases", 3),
     )
 
 
@@ -149,18 +156,30 @@ def limit_w(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> int:
     """Return the power that a connector may give at a time: the lowest of its own, the transaction's and the station's
     limit. Of the same purpose, the highest stack level counts.
     """
-    found: dict[Purpose, tuple[int, int, int]] = {}
-    for profile in profiles:
-        limit = profile.limit_w(at_ms, charging.start_ms) if _applies(profile, charging) else None
-        if limit is not None:
-            rank = profile.stack_level, profile.connector_id, limit
-            found[profile.purpose] = max(found.get(profile.purpose, rank), rank)
+    found = _in_force(profiles, charging, at_ms)
     station = found.get(Purpose.STATION)
     own = found.get(Purpose.TRANSACTION) or found.get(Purpose.DEFAULT)
     limits = [charging.power_w]
-    limits += [] if station is None else [station[2] // charging.sharing]
-    limits += [] if own is None else [own[2]]
+    limits += [] if station is None else [station[0] // charging.sharing]
+    limits += [] if own is None else [own[0]]
     return max(0, min(limits))
+
+
+def own_profile(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> Profile | None:
+    """Return the profile that is in force for a transaction at a time: its own, or else the default."""
+    found = _in_force(profiles, charging, at_ms)
+    own = found.get(Purpose.TRANSACTION) or found.get(Purpose.DEFAULT)
+    return None if own is None else own[1]
+
+
+def _in_force(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> dict[Purpose, tuple[int, Profile]]:
+    """Return, by purpose, the limit that counts at a time, with its profile."""
+    found: dict[Purpose, tuple[int, Profile]] = {}
+    for profile in sorted(profiles, key=lambda each: (each.stack_level, each.connector_id)):
+        limit = profile.limit_w(at_ms, charging.start_ms) if _applies(profile, charging) else None
+        if limit is not None:
+            found[profile.purpose] = limit, profile
+    return found
 
 
 def next_change_ms(profiles: Iterable[Profile], charging: Charging, after_ms: int) -> int | None:

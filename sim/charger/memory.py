@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from sim.charger.configuration import Configuration
+from sim.charger.energy import Conduct
 from sim.charger.limits import Profile
 
 Json = dict[str, Any]
@@ -52,6 +53,8 @@ class Reading:
     offered_w: int
     soc: int | None
     context: str = "Sample.Periodic"
+    phases: int = 3
+    """On how many the power flows."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +93,12 @@ class Transaction:
     """Whether the central system has refused its card."""
     is_stopped_twice: bool = False
     """Whether the firmware has reported its end a second time."""
+    signal: tuple[int, Conduct] | None = None
+    """The last ``Connector.usable_w`` and ``conduct`` that the vehicle was told, and follows after its reaction time."""
+    was_paused: bool = False
+    """Whether a profile has interrupted its current."""
+    is_asleep: bool = False
+    """Whether the vehicle no longer reacts to an offer."""
 
     @property
     def key(self) -> str:
@@ -141,6 +150,8 @@ class Memory:
     cache: dict[str, Authorization] = field(default_factory=dict)
     inoperative: set[int] = field(default_factory=set)
     """Connectors that the central system has taken out of service; 0 is the station."""
+    accepted_profiles: list[Profile] = field(default_factory=list)
+    """What ``profiles`` would be if the station never lost any. For audits of simulations."""
 
     def forget(self) -> None:
         """Lose everything but the configuration."""

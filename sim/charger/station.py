@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from nodes.ocpp.connection import Connection, Link
+from nodes.ocpp.schemas import Version
 from nodes.ports import Clock
 from sim.battery import typical_curve
 from sim.charger._firmware import Firmware
@@ -48,11 +49,15 @@ class Model:
     """How its firmware deviates from OCPP."""
     standard: str | None = None
     """Of its connectors, such as ``IEC_62196_T2``: it says whether vehicles charge with AC or DC. None: ``power_w`` does."""
+    reaction_s: float = 0.0
+    """Time from a new limit until the vehicle's current follows it. Real ones take 10 to 60 s."""
+    wired_phases: int | None = None
+    """None: ``power_w`` says how many."""
 
     @property
     def phases(self) -> int:
         """Phases of a connector: one up to 32 A."""
-        return 1 if self.power_w <= 7_360 else 3
+        return self.wired_phases or (1 if self.power_w <= 7_360 else 3)
 
 
 class Station:
@@ -85,7 +90,11 @@ class Station:
             number: Connector(number, model.power_w, model.register_wh + 10_007 * (number - 1), clock.now_ms())
             for number in range(1, model.connectors + 1)
         }
+        is_ac = typical_curve(model.standard, model.power_w) == typical_curve(None, 0)
+        for connector in self.connectors.values():
+            connector.phases, connector.is_ac, connector.reaction_s = model.phases, is_ac, model.reaction_s
         self.dialect = dialect(self)
+        self._describe_profiles()
         self.quirks = Firmware(clock, self.memory, self.timers, self.dialect, model.quirks, self.restart)
         self.uplink = Uplink(
             clock,
@@ -124,6 +133,19 @@ class Station:
         self._tasks: dict[asyncio.Task[Any], None] = {}  # in order: that of a set differs from run to run
         self._changed: list[asyncio.Future[None]] = []
 
+    def _describe_profiles(self) -> None:
+        """Set the keys that say which charging profiles the station takes."""
+        quirks = self.model.quirks
+        current, power = ("Current", "Power") if self.dialect.version is Version.V1_6 else ("A", "W")
+        units = [
+            unit
+            for unit, lacking in ((current, Quirk.ONLY_WATTS), (power, Quirk.ONLY_AMPERES))
+            if lacking not in quirks
+        ]
+        self.configuration["ChargingScheduleAllowedChargingRateUnit"] = ",".join(units)
+        if Quirk.STACK_LEVEL_ZERO in quirks:
+            self.configuration["ChargeProfileMaxStackLevel"] = "0"
+
     @property
     def charges(self) -> list[Charge]:
         """Every transaction as it really was, whatever was reported."""
@@ -145,8 +167,16 @@ class Station:
         assert self.has_network
         self.tell("connected")
         connection = self.uplink.connect(link)
-        connection.ended.add_done_callback(lambda _: self.tell("the connection has ended"))
+        connection.ended.add_done_callback(lambda _: self._on_disconnected())
         return connection
+
+    def _on_disconnected(self) -> None:
+        self.tell("the connection has ended")
+        if Quirk.LOSES_PROFILES in self.model.quirks and self.memory.profiles:
+            self.tell("loses its charging profiles")
+            self.memory.profiles.clear()
+            if self.has_power:
+                self.charging.refresh()
 
     def status(self, connector: int) -> Status:
         """Return the status of a connector."""

@@ -145,6 +145,7 @@ class Dialect16(Dialect):
     def _meter_value(self, reading: Reading, measurands: Iterable[str]) -> Json:
         values = [
             {"value": str(each.value), "context": reading.context, "measurand": each.measurand, "unit": each.unit}
+            | ({"phase": each.phase} if each.phase else {})
             for each in samples(reading, measurands, self.station.model.phases)
         ]
         return {"timestamp": to_text(reading.time_ms), "sampledValue": values}
@@ -239,7 +240,8 @@ class Dialect16(Dialect):
         transaction = None
         if (remote_id := content.get("transactionId")) is not None:
             running = (each.transaction for each in self.station.connectors.values() if each.id == number)
-            transaction = next((each.key for each in running if each and each.charge.remote_id == remote_id), None)
+            started = (each for each in running if each and each.charge.remote_id is not None)
+            transaction = next((each.key for each in started if self.station.quirks.id_of(each) == remote_id), None)
             if transaction is None:
                 raise ValueError("the transaction isn't running")
         return read_profile(content, number, transaction, self.station.model.phases)

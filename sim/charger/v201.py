@@ -182,6 +182,7 @@ class Dialect201(Dialect):
                         "measurand": each.measurand,
                         "unitOfMeasure": {"unit": each.unit},
                     }
+                    | ({"phase": each.phase} if each.phase else {})
                     for each in samples(reading, measurands, self.station.model.phases)
                 ],
             }

@@ -232,6 +232,7 @@ class Answers:
             return _status(is_accepted=False)
         try:
             profile = read_profile(content, number, transaction, self._station.model.phases)
+            self._check_profile(profile)
         except ValueError as error:
             return _status(is_accepted=False) | {
                 "statusInfo": {"reasonCode": "InvalidProfile", "additionalInfo": str(error)}
@@ -241,6 +242,20 @@ class Answers:
             if running is None or running.key != transaction:
                 return _status(is_accepted=False) | {"statusInfo": {"reasonCode": "TxNotFound"}}
         return _status(is_accepted=self.commands.set_profile(profile))
+
+    def _check_profile(self, profile: Profile) -> None:
+        """Raise ``ValueError`` for what 1.6 allows, and 2.0.1 doesn't (K01.FR.06 and 38 to 41)."""
+        is_relative = profile.content["chargingProfileKind"] == "Relative"
+        if is_relative == ("startSchedule" in profile.content["chargingSchedule"][0]):
+            raise ValueError("a relative profile has no startSchedule, and all others have one")
+        if is_relative and profile.purpose is Purpose.STATION:
+            raise ValueError("a limit of the station is not relative")
+        place = profile.connector_id, profile.purpose, profile.stack_level
+        for other in self._station.memory.profiles:
+            is_rival = other.id != profile.id and (other.connector_id, other.purpose, other.stack_level) == place
+            ends_ms = [each.valid_to_ms for each in (other, profile) if each.valid_to_ms is not None]
+            if is_rival and all(max(other.valid_from_ms, profile.valid_from_ms) < end_ms for end_ms in ends_ms):
+                raise ValueError(f"profile {other.id} has the same purpose and stack level")
 
     def _clear_profile(self, payload: Json) -> Json:
         criteria = payload.get("chargingProfileCriteria", {})

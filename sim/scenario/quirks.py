@@ -1,4 +1,4 @@
-"""Names of the quirks of real stations' firmware, for scenarios and ``recarga charger``. ``sim.charger._firmware`` plays them."""
+"""Names of the quirks of real stations' firmware, for scenarios and ``recarga charger``. ``sim.charger`` plays them."""
 
 from collections.abc import Iterable
 from enum import StrEnum
@@ -26,6 +26,16 @@ class Quirk(StrEnum):
     STOP_TIMES_OUT = "stop-times-out"
     REJECTS_RESERVATION = "rejects-reservation"
     BROKEN_JSON = "broken-json"
+    REJECTS_PROFILES = "rejects-profiles"
+    IGNORES_PROFILES = "ignores-profiles"
+    LOSES_PROFILES = "loses-profiles"
+    IGNORES_AFTER_PAUSE = "ignores-after-pause"
+    EARLY_CURRENT = "early-current"
+    PROFILE_TIMES_OUT = "profile-times-out"
+    STACK_LEVEL_ZERO = "stack-level-zero"
+    ONLY_AMPERES = "only-amperes"
+    ONLY_WATTS = "only-watts"
+    SLEEPING_CARS = "sleeping-cars"
 
     @property
     def needs_ocpp16(self) -> bool:
@@ -54,6 +64,8 @@ _STOPS = Quirk.REJECTS_STOP, Quirk.FAILS_STOP, Quirk.IGNORES_STOP, Quirk.STOP_TI
 _EXCLUSIVE = (
     _SCALES,
     _STOPS,
+    (Quirk.ONLY_AMPERES, Quirk.ONLY_WATTS),
+    (Quirk.REJECTS_PROFILES, Quirk.IGNORES_PROFILES, Quirk.LOSES_PROFILES, Quirk.IGNORES_AFTER_PAUSE),
     # Without its real id, a second stop can't be told from that of the running charge.
     (*_IDS, Quirk.SECOND_STOP),
     # Nor can the stops of two connectors be told apart, if they have neither their ids nor their registers.
