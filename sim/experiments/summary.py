@@ -137,7 +137,10 @@ def _warm_up(results: Sequence[Result]) -> list[str]:
 def _drawn_fleet(scenario: Scenario) -> list[str]:
     """Return a note if vehicles that look like a depot's own come in a random number: its busiest days decide the answer."""
     has_mean = any(site.vehicles_per_day is not None for site in scenario.visited_sites)
-    is_fleet = any(kind.ready_by is not None for kind in scenario.fleet.classes)
+    is_fleet = any(
+        kind.ready_by is not None and not any(site.owns(kind.name) for site in scenario.network.sites)
+        for kind in scenario.fleet.classes
+    )
     text = (
         "vehicles_per_day is a mean, and some runs have more vehicles; a fleet of a fixed size may need fewer chargers"
     )

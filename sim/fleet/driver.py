@@ -47,6 +47,8 @@ class Driver:
         """Sessions in which the vehicle stayed plugged in with its energy: point, start, and when it had the energy."""
         self.idle_s = 0.0
         """For how long, in all of them."""
+        self.energy_wh = 0
+        """Energy that the vehicle has left with."""
         self._was_answered = True
         """Whether a server decided the last request."""
         self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle)
@@ -57,8 +59,9 @@ class Driver:
 
     @cached_property
     def kind(self) -> VehicleClass:
-        """The settings of the driver's vehicle class."""
-        return next(each for each in self.client.scenario.fleet.classes if each.name == self.plan.class_name)
+        """The settings of the driver's vehicle class; the defaults for a recorded session."""
+        classes = self.client.scenario.fleet.classes
+        return next((each for each in classes if each.name == self.plan.class_name), None) or VehicleClass()
 
     @property
     def now_s(self) -> float:
@@ -196,6 +199,10 @@ class Driver:
         decided_ms, wished_ms = self.civil_ms(self.plan.arrival_s), self.civil_ms(self.plan.wished_s)
         if self.plan.site is not None:
             facts["site"] = self.plan.site.name
+        if self.plan.own is not None:
+            facts["own"], self.energy_wh = self.plan.own, facts.get("energy_wh", 0)
+            if not self.plan.soc:
+                self.limited_by.add("daily_wh")
         if self.limited_by:
             facts["limited_by"] = sorted(self.limited_by)
         if self.full:

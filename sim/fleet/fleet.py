@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from simpy.events import AllOf, Event, Process
 
 from sim.engine.randomness import Randomness
+from sim.fleet._own_fleet import after, own_plans
 from sim.fleet.arrivals import arrival_times, count_vehicles
 from sim.fleet.city import City, build_city
 from sim.fleet.far_points import far_points_warnings
@@ -40,7 +41,7 @@ class Fleet:
         replay = scenario.fleet.replay
         warnings: list[str] = []
         self._sessions: list[RecordedSession] = [] if replay is None else read_sessions(replay, warnings)
-        stations = stations_of(self._sessions)
+        stations = stations_of(self._sessions) if replay is not None and replay.site is None else []
         network = scenario.network if replay is None else network_for(self._sessions, replay, scenario.network)
         visits = self._visit_bounds()
         network = visits.admitted_by(network)
@@ -53,7 +54,9 @@ class Fleet:
         duration_s = scenario.time.duration_s
         count = len(self._sessions) or count_vehicles(scenario.fleet, duration_s, self._randomness)
         self._visitors: list[SiteVisitors] = visitors_of(scenario, self.city.sites, self._randomness, count)
-        self._count: int = count + sum(len(each.vehicles) for each in self._visitors)
+        drawn = count + sum(len(each.vehicles) for each in self._visitors)
+        self._own = own_plans(scenario, self.city, self._randomness, drawn)
+        self._count: int = drawn + len(self._own)
         self.city.warnings += [*warnings, *warnings_of(scenario, self.city)]
         self.outages: list[Outage] = outages_of(scenario, self.city, self._randomness, self.end_s)
         """When chargers are out of service, in virtual runs and those without nodes."""
@@ -114,6 +117,11 @@ class Fleet:
             taking_part = (plan for plan in plans if only is None or plan.vehicle in only)
             yield from sorted(taking_part, key=lambda plan: (plan.arrival_s, plan.vehicle))
             return
+        own = (plan for plan in self._own if only is None or plan.vehicle in only)
+        yield from merge(self._drawn_plans(only), own, key=lambda plan: plan.arrival_s)
+
+    def _drawn_plans(self, only: Container[int] | None) -> Iterator[Plan]:
+        scenario = self._scenario
         duration_s, randomness = scenario.time.duration_s, self._randomness
         anywhere = arrival_times(scenario.fleet, duration_s, randomness, scenario.arrival_steps)
         at_sites = (each.arrivals(duration_s, randomness) for each in self._visitors)
@@ -130,14 +138,27 @@ class Fleet:
     def _send_off(self, client: "FleetClient") -> Generator[Event, Any, None]:
         from sim.fleet.vehicle import Vehicle  # with all requests of nodes, which checking a scenario does not need
 
+        def come_back(plan: Plan, previous: Process | None) -> Generator[Event, Any, tuple[Plan, int]]:
+            """One return of a site's own vehicle, when its previous stay is over."""
+            if previous is not None:
+                before, energy_wh = yield previous
+                plan = after(plan, before, energy_wh, environment.now)
+            vehicle = Vehicle(plan, client)
+            yield from vehicle.run()
+            return plan, vehicle.energy_wh
+
         environment = client.environment
         under_way: dict[int, Process] = {}
+        last_stays: dict[str, Process] = {}
         for plan in self._prepared or _drawn_ahead(self._plans()):
             if plan.arrival_s > environment.now:
                 yield environment.timeout(plan.arrival_s - environment.now)
             if client.closing.triggered:
                 break
-            process = environment.process(Vehicle(plan, client).run())
+            if plan.own is None:
+                process = environment.process(Vehicle(plan, client).run())
+            else:
+                process = last_stays[plan.own] = environment.process(come_back(plan, last_stays.get(plan.own)))
             under_way[plan.vehicle] = process
             assert process.callbacks is not None
             process.callbacks.append(partial(self._depart, under_way, plan.vehicle))

@@ -76,10 +76,19 @@ class Plan:
     """Highest power at connectors for alternating current; ``power_w`` applies, too."""
     priority: int = 0
     """Position in the queue, before drivers with a lower one."""
+    own: str | None = None
+    """Which of a site's own vehicles this is, such as ``Depot 7``: all its returns have that name."""
 
     def end_of_stay_s(self, start_s: float) -> float:
         """Return when a stay ends that starts then."""
-        return start_s + self.stay_s if self.leaves_s is None else max(self.leaves_s, start_s + _SHORTEST_STAY_S)
+        if self.leaves_s is None:
+            return start_s + self.stay_s
+        return max(self.leaves_s, start_s + min(_SHORTEST_STAY_S, self.stay_s))
+
+    @property
+    def longest_wait_s(self) -> float:
+        """How long the driver can wait for a charger without leaving late."""
+        return max(0.0, self.stay_s - _SHORTEST_STAY_S)
 
     @property
     def wished_s(self) -> float:
@@ -101,10 +110,25 @@ def draw_plan(
     ``visitors``: those of a site to which the vehicle belongs. ``time``: the scenario's, for drivers who need their vehicle
     at a time of the day.
     """
-    site = None if visitors is None else visitors.site
-    stream = vehicle if visitors is None else visitors.stream_of(vehicle)
+    if visitors is None:
+        return draw_visit(fleet.classes, city, randomness, vehicle, arrival_s, None, vehicle, time)
+    stream = visitors.stream_of(vehicle)
+    return draw_visit(visitors.classes, city, randomness, vehicle, arrival_s, visitors.site, stream, time)
+
+
+def draw_visit(
+    classes: Sequence[VehicleClass],
+    city: City,
+    randomness: Randomness,
+    vehicle: int,
+    arrival_s: float,
+    site: CitySite | None,
+    stream: int | str,
+    time: Time | None,
+) -> Plan:
+    """Draw the plan of a vehicle of one of these classes. ``stream``: the identity of its random streams."""
     rng = randomness.stream("plan", stream)
-    kind = _choose_class(fleet.classes if visitors is None else visitors.classes, rng)
+    kind = _choose_class(classes, rng)
     stay_s = max(1.0, kind.stay_s.draw(rng))
     plan = Plan(
         vehicle=vehicle,
@@ -131,7 +155,7 @@ def draw_plan(
         queues=_is_drawn(kind.queue_share, randomness, "queue", stream),
         site=site,
         looks_elsewhere=site is not None and _is_drawn(kind.elsewhere_share, randomness, "elsewhere", stream),
-        stream=None if visitors is None else visitors.stream_of(vehicle),
+        stream=stream if isinstance(stream, str) else None,
         leaves_when_full=kind.ready_by is None if kind.leaves_when_full is None else kind.leaves_when_full,
         connectors=None if kind.connectors is None else frozenset(kind.connectors),
         priority=kind.priority,
@@ -159,7 +183,7 @@ def _with_wishes(plan: Plan, kind: VehicleClass, rng: Random, time: Time | None)
     if kind.ready_by is not None:
         assert time is not None, "a time of the day needs the scenario's start"
         wished = time.start + timedelta(seconds=plan.wished_s)
-        stay_s = (next_clock_time(kind.ready_by, wished, time.zone) - wished).total_seconds()
+        stay_s = (next_clock_time(kind.ready_by, wished, time.zone, rng.random()) - wished).total_seconds()
         changes |= {"leaves_s": plan.wished_s + stay_s, "stay_s": max(stay_s, _SHORTEST_STAY_S), "overstay_s": 0.0}
         changes["patience_s"] = min(plan.patience_s, stay_s)
     return replaced(plan, **changes)

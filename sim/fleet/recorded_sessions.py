@@ -3,15 +3,17 @@
 from collections.abc import Container
 from dataclasses import replace
 from datetime import datetime, timedelta
-from math import ceil
+from math import ceil, inf
 from pathlib import Path
 
 from nodes.documents import DocumentError
+from nodes.domain.frozen import replaced
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Terms
 from nodes.domain.tariff import NO_CURRENCY
 from nodes.points.context import named
 from sim.fleet.city import City
+from sim.fleet.generated_points import CitySite
 from sim.fleet.plan import Plan
 from sim.fleet.session_file import RecordedSession, read_session_file
 from sim.scenario.schema import Network, Replay, Time
@@ -82,6 +84,8 @@ def network_for(sessions: list[RecordedSession], replay: Replay, network: Networ
 
     Points get no price but the scenario's.
     """
+    if replay.site is not None:  # its chargers are as the scenario describes them
+        return network
     network = _without_default_prices(network)
     if replay.format == "acn":  # as scenarios were written for
         return network
@@ -121,7 +125,7 @@ def check_replay(sessions: list[RecordedSession], replay: Replay, time: Time, ci
         found = f"sessions arrive from {first} to {last}, the scenario plays from {time.start} to {end}"
         raise _error(path, 1, "arrival", f"{found}; change time.start, time.duration_s, fleet.replay.from or to")
     slugs = {point.id.partition(".")[2] for point in city.points}
-    for session in sessions:
+    for session in sessions if replay.site is None else ():
         if _slug_of(session, slugs) not in slugs:
             name = slug_from(session.station)
             raise _error(path, 1, "station", f"no points file has a point {name} for {session.station!r}")
@@ -134,11 +138,15 @@ def _slug_of(session: RecordedSession, slugs: Container[str]) -> str:
 
 
 def replay_plans(sessions: list[RecordedSession], replay: Replay, city: City, start: datetime) -> list[Plan]:
-    """Return one plan per session, by time. A vehicle reserves ``reserve_ahead_s`` before it arrives."""
+    """Return one plan per session, by time. A vehicle reserves ``reserve_ahead_s`` before it arrives, unless
+    it comes to a site.
+    """
     points = {point.id.partition(".")[2]: point for point in city.points}
+    site = next((each for each in city.sites if each.name == replay.site), None)
+    strongest = site and max((city.by_id[each] for each in site.points), key=lambda point: point.max_power_w)
     plans: list[Plan] = []
     for vehicle, row in enumerate(sessions):
-        point = points[_slug_of(row, points)]
+        point = strongest or points[_slug_of(row, points)]
         arrival_s = (row.arrival - start).total_seconds()
         stay_s = (row.departure - row.arrival).total_seconds()
         decides_s = max(0.0, arrival_s - replay.reserve_ahead_s)
@@ -168,7 +176,27 @@ def replay_plans(sessions: list[RecordedSession], replay: Replay, city: City, st
                 leaves_when_full=False,
             )
         )
-    return plans
+    return plans if site is None else [_at_site(plan, site, replay, city) for plan in plans]
+
+
+def _at_site(plan: Plan, site: CitySite, replay: Replay, city: City) -> Plan:
+    """Return the plan of a recorded session whose vehicle takes any charger of a site, with all its power, or waits for one."""
+    assert plan.station is not None
+    return replaced(
+        plan,
+        arrival_s=plan.wished_s,
+        leaves_s=plan.wished_s + plan.stay_s,
+        lead_s=0.0,
+        home=city.node_ids.index(site.node_id),
+        site=site,
+        place=site.place,
+        station=None,
+        power_w=city.by_id[plan.station].max_power_w,
+        walks_up=True,
+        queues=True,
+        patience_s=min(plan.longest_wait_s, inf if replay.patience_s is None else replay.patience_s),
+        leaves_when_full=replay.leaves_when_full,
+    )
 
 
 def stations_of(sessions: list[RecordedSession]) -> list[str]:

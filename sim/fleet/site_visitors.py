@@ -10,7 +10,7 @@ from sim.fleet.city import City
 from sim.fleet.generated_points import CitySite
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import VehicleClass
-from sim.scenario.week import Step, mean_arrivals
+from sim.scenario.week import Step, daily_periods, mean_arrivals
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +48,7 @@ def visitors_of(
     found: list[SiteVisitors] = []
     time, classes = scenario.time, scenario.fleet.classes
     for spec, site in zip(scenario.network.sites, sites, strict=True):
-        if spec.has_demand:
+        if spec.has_visitors:
             rates = spec.arrival_rates(time.start, time.duration_s, time.zone)
             count = draw_poisson(mean_arrivals(rates, time.duration_s), randomness.stream("vehicles", site.slug))
             coming = [each for each in classes if spec.classes is None or each.name in spec.classes]
@@ -61,19 +61,30 @@ def warnings_of(scenario: Scenario, city: City) -> Iterator[str]:
     """Yield what is valid, but probably a mistake in the demand: vehicles that fit no charger, or come at night."""
     fleet = scenario.fleet
     places = [
-        (spec.name, site.points, spec.classes)
+        (spec.name, site.points, [kind for kind in fleet.classes if spec.is_visited_by(kind.name)])
         for spec, site in zip(scenario.network.sites, city.sites, strict=True)
         if spec.has_demand
     ]
     if fleet.replay is None and fleet.mean_vehicles(scenario.time.duration_s):
-        places.append(("the network", tuple(city.by_id), None))
+        places.append(("the network", tuple(city.by_id), fleet.classes))
     for name, points, classes in places:
         connectors = {city.by_id[point].connector for point in points}
-        for kind in fleet.classes:
-            if kind.connectors and (classes is None or kind.name in classes) and not connectors & set(kind.connectors):
+        for kind in classes:
+            if kind.connectors and not connectors & set(kind.connectors):
                 yield f"{name} has no charger that fits the class {kind.name} ({', '.join(kind.connectors)})"
-    hours = scenario.time.duration_s / 3_600
+    time = scenario.time
+    hours = time.duration_s / 3_600
     for site in scenario.visited_sites:
+        periods = (
+            ()
+            if site.own_vehicles is None
+            else daily_periods(site.own_vehicles.returns, time.start, time.duration_s, time.zone)
+        )
+        if cut := [str(day) for day, begin_s, end_s in periods if begin_s < 0 or end_s > time.duration_s]:
+            yield (
+                f"{site.name}: the run has only a part of own_vehicles.returns on {' and '.join(cut)}, so fewer vehicles come; "
+                "change time.start or time.duration_s"
+            )
         if site.vehicles_per_day is not None and site.arrivals is None and hours % 24:
             yield (
                 f"{site.name}: vehicles_per_day are spread evenly over 24 hours, and the run has {duration(hours * 3_600)}; "

@@ -35,6 +35,11 @@ class Vehicle:
         self._driver = Driver(plan, client)
         self._stay = Stay(self._driver)
 
+    @property
+    def energy_wh(self) -> int:
+        """Energy that one of a site's own vehicles has left with."""
+        return self._driver.energy_wh
+
     def run(self) -> Generator[Event, Any, None]:
         """The SimPy process."""
         plan, driver = self._plan, self._driver

@@ -58,6 +58,7 @@ def default_notes(files: RunFiles) -> list[Note]:
         *_about_terms(scenario, totals, few),
         *_about_limits(scenario, totals, few),
         *_about_classes(scenario, limited),
+        *_about_own_fleets(scenario),
         *_about_batteries(scenario),
         *_about_chargers(scenario),
         *_about_start(scenario),
@@ -109,6 +110,13 @@ def _about_limits(scenario: Scenario, totals: Counter[str], few: float) -> Itera
             "client",
             "gave up for lack of a server's decision, not of chargers. See faults, client.timeout_ms and client.retries_max.",
         ),
+        "daily_wh": (
+            "fleet.classes[].daily_wh",
+            (
+                "had too little energy for the day, and came back empty: what was missing on the road doesn't count as "
+                "wanted. See the shortfall of the night before, and daily_wh and battery.capacity_wh in fleet.classes."
+            ),
+        ),
         "battery.capacity_wh": (
             "fleet.classes[].battery.capacity_wh",
             (
@@ -126,6 +134,14 @@ def _about_limits(scenario: Scenario, totals: Counter[str], few: float) -> Itera
 
 def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> Iterator[Note]:
     """Yield the defaults of classes that limited visits. What a class sets is part of the question, and gets no note."""
+    if (replay := scenario.fleet.replay) is not None and replay.site is not None:
+        waits = "until shortly before they leave" if replay.patience_s is None else f"for {duration(replay.patience_s)}"
+        text = (
+            f"Replayed vehicles take any charger of {replay.site} with all its power, or wait for one {waits} "
+            "(fleet.replay.patience_s). Waiting doesn't postpone their recorded departure."
+        )
+        yield Note(key="fleet.replay", text=text, is_warning=False)
+        return
     if scenario.fleet.replay is not None:
         text = "Replayed vehicles are taken to charge at 1.25 times their mean power, 1 kW at least, and then to stand idle."
         yield Note(key="fleet.replay", text=text, is_warning=False)
@@ -133,6 +149,8 @@ def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> I
     for name, what in _DEFAULTS.items():
         by_class = limited.get(name, Counter())
         kinds = [kind for kind in scenario.fleet.classes if by_class[kind.name] and not _sets(kind, name)]
+        if name == "patience_s":  # a site's own vehicles wait as long as they stay
+            kinds = [kind for kind in kinds if not any(site.owns(kind.name) for site in scenario.network.sites)]
         if vehicles := sum(by_class[kind.name] for kind in kinds):
             text = f"{count(vehicles, 'vehicle')} {what}: {name} in fleet.classes is {_default(name)} by default."
             are_parked = name == "leaves_when_full" and any(
@@ -140,6 +158,15 @@ def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> I
             )
             advice = " If they stay parked, set it to false: they then need more chargers." if are_parked else ""
             yield Note(key=f"fleet.classes[].{name}", text=text + advice, vehicles=vehicles, is_warning=are_parked)
+
+
+def _about_own_fleets(scenario: Scenario) -> Iterator[Note]:
+    if vehicles := sum(site.own_vehicles.count for site in scenario.network.sites if site.own_vehicles is not None):
+        text = (
+            f"Each return of the {count(vehicles, 'own vehicle')} counts as one vehicle. "
+            "What one didn't get, it wants again at its next return, beside that day's energy."
+        )
+        yield Note(key="network.sites[].own_vehicles", text=text, is_warning=False)
 
 
 def _sets(kind: VehicleClass, name: str) -> bool:
@@ -163,12 +190,12 @@ def _about_batteries(scenario: Scenario) -> Iterator[Note]:
     """Yield the default battery, if it decides how much energy a class wants, and the default charging curves."""
     if scenario.fleet.replay is not None:
         return
-    usual, defaults = VehicleClass().battery, {}
+    usual, classes, defaults = VehicleClass().battery, scenario.fleet.classes, {}
     for name, words in (
         ("capacity_wh", lambda wh: f"{numeral(wh / 1000)} kWh"),
         ("soc_at_arrival", lambda soc: f"{numeral(100 * soc)} %"),
     ):
-        if any(kind.wanted_wh is None and not _sets(kind, f"battery.{name}") for kind in scenario.fleet.classes):
+        if any(kind.wanted_wh is kind.daily_wh is None and not _sets(kind, f"battery.{name}") for kind in classes):
             defaults[f"battery.{name}"] = " to ".join(map(words, getattr(usual, name).parameter_range()))
     if defaults:
         named = " and ".join(f"{key} ({default})" for key, default in defaults.items())
@@ -192,7 +219,7 @@ def _about_start(scenario: Scenario) -> Iterator[Note]:
 def _about_chargers(scenario: Scenario) -> Iterator[Note]:
     """Yield the defaults of chargers that the scenario describes. A replay takes what it needs from its file."""
     network = scenario.network
-    if scenario.fleet.replay is not None:
+    if scenario.fleet.replay is not None and scenario.fleet.replay.site is None:
         return
     has_scattered = network.points_per_node is not None and len(network.points_files) < len(network.node_ids)
     kinds = [kind for path, kind in network.charger_kinds() if has_scattered or path[0] != "kinds"]

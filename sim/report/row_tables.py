@@ -52,6 +52,7 @@ VEHICLES: Columns = {
     "satisfied": "integer",
     "idle_s": "number",
     "limited_by": "text",
+    "own_vehicle": "text",
 }
 SESSIONS: Columns = {
     "session": "text",
@@ -200,6 +201,7 @@ def _vehicles(folder: RunFolder) -> Iterator[Row]:
             int(value["fate"] == SERVED and is_satisfied(value["energy_wh"], value.get("wanted_wh", 0))),
             None if point is None else value.get("idle_s", 0.0),
             " ".join(value.get("limited_by", ())) or None,
+            value.get("own"),
         )
 
 

@@ -214,6 +214,12 @@ def _check_scenario(loaded: LoadedScenario) -> None:
         if each.queue_share and each.walk_up_share and scenario.fleet.replay is None
     ]
     problems += [
+        loaded.problem(("network", "sites", at), f"its vehicles can't be split among workers; {advice}")
+        for at, site in enumerate(scenario.network.sites)
+        if site.own_vehicles is not None
+        or (scenario.fleet.replay is not None and scenario.fleet.replay.site == site.name)
+    ]
+    problems += [
         loaded.problem(("faults", at, "kind"), f"workers are outside the network that {fault.kind} cuts; {advice}")
         for at, fault in enumerate(scenario.faults)
         if isinstance(fault, Partition | OneWay)

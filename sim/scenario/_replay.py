@@ -49,7 +49,7 @@ def _as_text(value: object) -> object:
 
 
 class Replay(ScenarioModel):
-    """Recorded charging sessions to replay: one vehicle per row, at the station of that session."""
+    """Recorded charging sessions to replay: one vehicle per row, at the station of that session or at any charger of a site."""
 
     format: Literal["auto", "acn"] = "auto"
     """``auto`` recognises a file by its columns (docs/session_files.md). ``acn`` takes only ACN-Data's: arrival, departure,
@@ -73,6 +73,20 @@ class Replay(ScenarioModel):
     """Arrivals from this time on are left out, written as ``from``; default: none."""
     reserve_ahead_s: Seconds = 1_800
     """How long before its arrival a vehicle reserves."""
+    site: Annotated[str, Field(min_length=1), BeforeValidator(_as_text)] | None = None
+    """Name of a site of ``network.sites``. All vehicles then come there without a reservation, take any of its chargers or
+    wait for one, and leave at the recorded time. Default: each reserves its recorded station."""
+    patience_s: Seconds | None = None
+    """With ``site``: how long a driver waits for a charger. Default: until 10 minutes before the recorded departure."""
+    leaves_when_full: bool = False
+    """With ``site``: whether a vehicle frees its charger as soon as it has the recorded energy."""
+
+    @model_validator(mode="after")
+    def _waits_at_a_site(self) -> "Replay":
+        if self.site is None and (self.patience_s is not None or self.leaves_when_full):
+            key = "leaves_when_full" if self.leaves_when_full else "patience_s"
+            raise ValueError(f"{key}: expected site, too; without it each vehicle has its recorded station and times")
+        return self
 
     @model_validator(mode="before")
     @classmethod

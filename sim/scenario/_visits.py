@@ -11,6 +11,7 @@ from sim.scenario.distribution import TRIP_STOPS_MAX
 from sim.scenario.quantities import YEAR_S
 from sim.scenario.schema import Network, Scenario, Time
 from sim.scenario.vehicle_class import VehicleClass
+from sim.scenario.week import most_days_between
 
 TERMS_BY_ERROR = {
     "window-too-long": "max_window_s",
@@ -18,8 +19,9 @@ TERMS_BY_ERROR = {
     "window-beyond-horizon": "horizon_s",
 }
 """Refusals that a free point would give, too, and the term behind each."""
-_LONGEST_DAY_S = 25 * 3_600
-"""The longest stay until a time of the day: on the day on which summer time ends."""
+_DAY_S = 86_400
+_SUMMER_TIME_S = 3_600
+"""By so much longer is a stay during which summer time ends."""
 _MARGIN_S = 600
 """Between what drivers ask for and a derived limit, as requests take time and clocks differ."""
 _SHORT_MARGIN_S = 60
@@ -79,6 +81,7 @@ def follows_the_clock(scenario: Scenario) -> bool:
     ]
     return (
         any(isinstance(each, dict) for each in by_time)
+        or any(site.own_vehicles is not None for site in sites)
         or any(kind.ready_by is not None for kind in fleet.classes)
         or any(kind.out_of_service is not None for site in sites for kind in site.charger_kinds)
     )
@@ -87,7 +90,7 @@ def follows_the_clock(scenario: Scenario) -> bool:
 def _of_class(kind: VehicleClass) -> VisitBounds:
     shortest_s, stay_s = kind.stay_s.drawn_range()
     if kind.ready_by is not None:
-        shortest_s, stay_s = inf, _LONGEST_DAY_S
+        shortest_s, stay_s = inf, most_days_between(kind.ready_by) * _DAY_S + _SUMMER_TIME_S
     elif kind.stay_s.parameter_range()[1] < Terms().min_window_s:
         shortest_s = inf  # probably minutes or hours: ``sim.scenario.plausibility`` warns, and points refuse them
     lead_s, patience_s, think_s, late_s, drive_s, stops = (

@@ -61,10 +61,23 @@ def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
 
 
 def _by_replay(scenario: Scenario, *, has_others: bool, has_only_files: bool) -> Iterator[Overridden]:
-    chargers = f"to try numbers of chargers, {_SITE_INSTEAD}, and vary network.sites.0.chargers.count"
-    yield Overridden(("network.points_per_node",), "fleet.replay makes one point per recorded station", chargers)
-    if not has_others and not has_only_files:  # with files only, a site may supply a point that a station lacks
-        yield Overridden(("network.sites",), "replayed vehicles use only their recorded stations", chargers)
+    assert scenario.fleet.replay is not None
+    if (name := scenario.fleet.replay.site) is not None:
+        number = [site.name for site in scenario.network.sites].index(name)
+        scattered = () if has_others else ("network.points_per_node", "network.kinds")
+        yield Overridden(
+            (*scattered, "fleet.replay.reserve_ahead_s"),
+            f"replayed vehicles come to {name} without a reservation, and use only the chargers there",
+            f"vary network.sites.{number}.chargers.count",
+        )
+    else:
+        chargers = (
+            "to try numbers of chargers, name a site with chargers in fleet.replay.site, "
+            "and vary network.sites.0.chargers.count"
+        )
+        yield Overridden(("network.points_per_node",), "fleet.replay makes one point per recorded station", chargers)
+        if not has_others and not has_only_files:  # with files only, a site may supply a point that a station lacks
+            yield Overridden(("network.sites",), "replayed vehicles use only their recorded stations", chargers)
     connectors = (f"network.kinds.{number}.connector" for number in range(len(scenario.network.kinds)))
     yield Overridden(
         (
@@ -85,7 +98,7 @@ def _by_sites(scenario: Scenario, scattered: tuple[str, ...]) -> Iterator[Overri
     yield Overridden(
         ("fleet.arrivals",), "all vehicles come to sites, which have their own times", f"vary {first}.arrivals"
     )
-    coming = [each for each in classes if any(site.classes is None or each.name in site.classes for site in sites)]
+    coming = [each for each in classes if any(site.is_visited_by(each.name) for site in sites)]
     if not any(each.elsewhere_share for each in coming):
         yield Overridden(
             (*scattered, "network.area", "fleet.look_radius_m"),

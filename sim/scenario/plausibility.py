@@ -101,11 +101,14 @@ def _places(scenario: Scenario) -> Iterator[Finding]:
 def _beside_replay(scenario: Scenario) -> Iterator[Finding]:
     """Yield chargers that a replay doesn't use."""
     network = scenario.network
-    if scenario.fleet.replay is None:
+    if scenario.fleet.replay is None or scenario.fleet.replay.site is not None:
         return
     if any(site.chargers is not None for site in network.sites):
         message = "replayed vehicles use only their recorded stations, so the chargers of sites stay unused"
-        yield ("network", "sites"), f"{message} and lower the occupancy; remove the sites, or fleet.replay"
+        yield (
+            ("network", "sites"),
+            f"{message} and lower the occupancy; remove the sites, or name one in fleet.replay.site",
+        )
     if "points_per_node" in network.model_fields_set and network.points_per_node is not None:
         yield ("network", "points_per_node"), "has no effect, because fleet.replay makes one point per recorded station"
 

@@ -21,7 +21,7 @@ from sim.scenario.random_faults import RandomFaults
 from sim.scenario.sites import Site
 from sim.scenario.sweep import Sweep
 from sim.scenario.virtual import Virtual
-from sim.scenario.week import Step, mean_arrivals, steps_by_time
+from sim.scenario.week import Step, daily_periods, mean_arrivals, steps_by_time
 
 __all__ = [
     "POINTS_MAX",
@@ -67,6 +67,11 @@ class Generator(ScenarioModel):
     faults don't count."""
 
 
+_DEMANDS = ("vehicles_per_day", "vehicles_per_h", "own_vehicles")
+_RETURNS_MAX = 1_000_000
+"""Of sites' own vehicles in a run: their plans are kept in memory."""
+
+
 def _has_visited_sites(network: object) -> bool:
     """Whether a network, given as data or as a model, has sites with their own demand."""
     if isinstance(network, Network):
@@ -75,7 +80,7 @@ def _has_visited_sites(network: object) -> bool:
     return isinstance(sites, list) and any(
         site.has_demand
         if isinstance(site, Site)
-        else isinstance(site, dict) and any(site.get(key) is not None for key in ("vehicles_per_day", "vehicles_per_h"))
+        else isinstance(site, dict) and any(site.get(key) is not None for key in _DEMANDS)
         for site in sites
     )
 
@@ -142,7 +147,8 @@ class Scenario(ScenarioModel):
         """Whether vehicles arrive at a constant mean rate."""
         time = self.time
         rates = [site.arrival_rates(time.start, time.duration_s, time.zone) for site in self.visited_sites]
-        return self.fleet.replay is None and all(len(steps) == 1 for steps in (self.arrival_steps, *rates))
+        is_drawn = self.fleet.replay is None and all(site.own_vehicles is None for site in self.network.sites)
+        return is_drawn and all(len(steps) == 1 for steps in (self.arrival_steps, *rates))
 
     @property
     def visited_sites(self) -> list[Site]:
@@ -163,7 +169,11 @@ class Scenario(ScenarioModel):
         if not mean and not visited and not self.network.stations.per_node:
             raise ValueError("fleet.vehicles: expected a whole number, found nothing (null)")
         if visited and fleet.replay is not None:
-            raise ValueError("fleet.replay: expected sites without vehicles_per_day and vehicles_per_h")
+            raise ValueError("fleet.replay: expected sites without vehicles_per_day, vehicles_per_h and own_vehicles")
+        names = [site.name for site in self.network.sites]
+        if fleet.replay is not None and fleet.replay.site not in (None, *names):
+            known = f"there are {', '.join(names)}" if names else "describe it in network.sites"
+            raise ValueError(f"fleet.replay.site: there is no site {fleet.replay.site!r}; {known}")
         if fleet.only and not visited and fleet.replay is None and not fleet.has_drawn_size:
             last, vehicles = max(fleet.only), fleet.vehicles or 0
             if last >= vehicles:
@@ -175,26 +185,59 @@ class Scenario(ScenarioModel):
         time, total = self.time, 0.0
         classes = [each.name for each in self.fleet.classes]
         for number, site in enumerate(self.network.sites):
-            for place, name in enumerate(site.classes or ()):
-                if name not in classes:
-                    known = ", ".join(classes)
-                    raise ValueError(
-                        f"network.sites[{number}].classes[{place}]: there is no class {name}; there are {known}"
-                    )
+            for key, named in (
+                ("classes", site.classes),
+                ("own_vehicles.classes", site.own_vehicles and site.own_vehicles.classes),
+            ):
+                for place, name in enumerate(named or ()):
+                    if name not in classes:
+                        known = ", ".join(classes)
+                        raise ValueError(
+                            f"network.sites[{number}].{key}[{place}]: there is no class {name}; there are {known}"
+                        )
             if site.has_demand:
                 for each in self.fleet.classes:
-                    if each.trip_share and (site.classes is None or each.name in site.classes):
+                    if each.trip_share and site.is_visited_by(each.name):
                         raise ValueError(
                             f"network.sites[{number}]: expected classes without trips; {each.name} has trip_share"
                         )
                 total += mean_arrivals(site.arrival_rates(time.start, time.duration_s, time.zone), time.duration_s)
         if total > VEHICLES_MAX:
             raise ValueError(f"network.sites: {total:.0f} vehicles would come; expected at most {VEHICLES_MAX}")
-        if self.visited_sites and not total and not self.fleet.mean_vehicles(time.duration_s):
+        if self.visited_sites and not total and not self._returns and not self.fleet.mean_vehicles(time.duration_s):
             start = time.start.astimezone(time.zone)
             end = (time.start + timedelta(seconds=time.duration_s)).astimezone(time.zone)
             run = f"from {start:%A, %Y-%m-%d %H:%M}, to {end:%A, %Y-%m-%d %H:%M}"
             raise ValueError(f"network.sites: no vehicle comes during the run, {run}")
+        return self
+
+    @property
+    def _returns(self) -> int:
+        """How often the sites' own vehicles return, at most."""
+        time, fleets = self.time, [site.own_vehicles for site in self.network.sites if site.own_vehicles is not None]
+        return sum(
+            fleet.count
+            for fleet in fleets
+            for _ in daily_periods(fleet.returns, time.start, time.duration_s, time.zone)
+        )
+
+    @model_validator(mode="after")
+    def _has_valid_own_fleets(self) -> "Scenario":
+        for number, kind in enumerate(self.fleet.classes):
+            is_own = any(site.owns(kind.name) for site in self.network.sites)
+            if is_own and kind.walk_up_share < 1:
+                raise ValueError(
+                    f"fleet.classes[{number}].walk_up_share: expected 1, as a site's own vehicles don't reserve"
+                )
+            if not is_own and kind.daily_wh is not None:
+                raise ValueError(
+                    f"fleet.classes[{number}].daily_wh: is for own_vehicles, and no site has any of this class; "
+                    "visitors have wanted_wh"
+                )
+        if self._returns > _RETURNS_MAX:
+            raise ValueError(
+                f"network.sites: their own vehicles would return {self._returns} times; expected at most {_RETURNS_MAX}"
+            )
         return self
 
     @model_validator(mode="after")

@@ -19,6 +19,7 @@ from sim.scenario.week import (
     Amount,
     ByDay,
     ByTime,
+    DailyTimes,
     Step,
     WeekTimes,
     check_overlaps,
@@ -109,6 +110,18 @@ class SiteLocation(ScenarioModel):
         return self
 
 
+class OwnVehicles(ScenarioModel):
+    """A site's own vehicles. Each returns once a day, and still lacks what it didn't get the day before."""
+
+    count: Annotated[int, Field(ge=1, le=10_000)]
+    """Their exact number."""
+    returns: DailyTimes
+    """When they come: each at random in a range of clock times, such as ``16:00-19:00``, ``Mo-Fr 16:00-19:00`` or
+    ``{Mo-Fr: 16:00-19:00, Sa: 13:00-14:00}``. One that hasn't left by then doesn't return on that day."""
+    classes: Annotated[list[Name], Field(min_length=1)] | None = None
+    """Their classes of ``fleet.classes``, in the proportion of their shares. Default: all."""
+
+
 class Site(ScenarioModel):
     """A place with chargers, and the vehicles that come there. They use any charger that fits."""
 
@@ -137,6 +150,8 @@ class Site(ScenarioModel):
     07:00-09:00: 6, Sa: 4}``."""
     classes: Annotated[list[Name], Field(min_length=1)] | None = None
     """The classes of ``fleet.classes`` that come here, by their shares. Default: all."""
+    own_vehicles: OwnVehicles | None = None
+    """The site's own fleet: an exact number of vehicles that return every day."""
 
     @model_validator(mode="after")
     def _has_chargers(self) -> "Site":
@@ -149,6 +164,8 @@ class Site(ScenarioModel):
     def _has_one_demand(self) -> "Site":
         if self.vehicles_per_day is not None and self.vehicles_per_h is not None:
             raise ValueError("vehicles_per_h: expected vehicles_per_day or vehicles_per_h, found both")
+        if self.own_vehicles is not None and self.classes is not None and not self.has_visitors:
+            raise ValueError("classes: names those of visitors, and there are none; move it into own_vehicles")
         if self.arrivals is None:
             return self
         if self.vehicles_per_day is None:
@@ -176,7 +193,22 @@ class Site(ScenarioModel):
     @property
     def has_demand(self) -> bool:
         """Whether vehicles come to this site in particular."""
+        return self.has_visitors or self.own_vehicles is not None
+
+    @property
+    def has_visitors(self) -> bool:
+        """Whether a random number of vehicles comes."""
         return self.vehicles_per_day is not None or self.vehicles_per_h is not None
+
+    def is_visited_by(self, class_name: str) -> bool:
+        """Whether vehicles of a class come here, as visitors or as the site's own."""
+        return self.owns(class_name) or (self.has_visitors and (self.classes is None or class_name in self.classes))
+
+    def owns(self, class_name: str) -> bool:
+        """Whether the site's own fleet may have vehicles of a class."""
+        return self.own_vehicles is not None and (
+            self.own_vehicles.classes is None or class_name in self.own_vehicles.classes
+        )
 
     def arrival_rates(self, start: datetime, duration_s: float, zone: tzinfo) -> list[Step]:
         """Return the mean arrivals per second over a run. ``zone`` is that of the clock times."""

@@ -2,12 +2,12 @@
 
 from typing import Annotated
 
-from pydantic import AfterValidator, Field, model_validator
+from pydantic import Field, model_validator
 
 from sim.scenario.distribution import Distribution, DurationS, ShareDrawn, StopCount, WattHours, Watts
 from sim.scenario.quantities import Name, ScenarioModel, Share
 from sim.scenario.sites import ConnectorName
-from sim.scenario.week import checked_clock_time
+from sim.scenario.week import DailyTimes
 
 
 class Battery(ScenarioModel):
@@ -38,8 +38,10 @@ class VehicleClass(ScenarioModel):
     """Time from the decision to charge to the wished start."""
     stay_s: DurationS = Distribution(triangular=(900, 1_800, 3_600))
     """Length of the wished window, or of the stay of who comes without a reservation, in seconds."""
-    ready_by: Annotated[str, AfterValidator(checked_clock_time)] | None = None
-    """Clock time at which the driver needs the vehicle, such as ``06:00``; the stay lasts until then instead of ``stay_s``."""
+    ready_by: DailyTimes | None = None
+    """When the driver needs the vehicle; the stay lasts until then instead of ``stay_s``. A clock time (``06:00``), a range
+    in which each stay ends at random (``06:00-07:30``), or either by the weekday of the departure: ``Mo-Fr 06:00``,
+    ``{Mo-Fr: 06:00, Sa: 08:00}``."""
     leaves_when_full: bool | None = None
     """Whether the driver unplugs once the vehicle has the wanted energy, or stays to the end. Default: true, with
     ``ready_by`` false."""
@@ -48,6 +50,9 @@ class VehicleClass(ScenarioModel):
     come: the state at arrival is at least 0.05 lower."""
     wanted_wh: WattHours | None = None
     """Energy that the driver wants, in watt-hours: 20 kWh are 20000. Default: as much as fits."""
+    daily_wh: WattHours | None = None
+    """Energy that one of a site's ``own_vehicles`` uses until it returns, in watt-hours, drawn for each day. Default:
+    ``wanted_wh``, or else what it lacks at ``battery.soc_at_arrival``."""
     connectors: Annotated[list[ConnectorName], Field(min_length=1)] | None = None
     """Connectors that the vehicles can use, such as ``[CCS2, Type 2]``. Default: all. Not for classes with trips."""
     priority: Annotated[int, Field(ge=0, le=100)] = 0

@@ -5,8 +5,10 @@ The notation is that of OpenStreetMap's opening hours, as far as it names weekda
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from datetime import date, datetime, timedelta, tzinfo
+from datetime import date, datetime, time, timedelta, tzinfo
 from functools import lru_cache
+from itertools import count
+from math import ceil
 from typing import Annotated, TypeVar
 
 from pydantic import AfterValidator, Field
@@ -102,14 +104,6 @@ def _minute_of_day(text: str) -> int:
     return 60 * hour + minute
 
 
-def next_clock_time(text: str, after: datetime, zone: tzinfo) -> datetime:
-    """Return the next moment at which clocks in a zone show that time."""
-    hour, minute = divmod(_minute_of_day(text.lower()), 60)
-    local = after.astimezone(zone)
-    today = local.replace(hour=hour, minute=minute, second=0, microsecond=0)
-    return today if today > local else today + timedelta(days=1)
-
-
 def _check_times(text: str) -> str:
     week_minutes(text)
     return text
@@ -151,6 +145,75 @@ ByTime = Annotated[dict[WeekTimes, Amount], AfterValidator(check_overlaps)]
 """Amounts by weekday and clock time. Where two periods apply, the one within the other counts; elsewhere it is 0."""
 ByDay = Annotated[dict[Weekdays, Amount], AfterValidator(check_overlaps)]
 """Amounts by weekday."""
+
+
+def _items(times: str | Mapping[str, str]) -> tuple[tuple[str, str], ...]:
+    """Return ``(weekdays, clock times)`` of daily times."""
+    if not isinstance(times, str):
+        return tuple(times.items())
+    days, clock = re.split(r"(?=[0-9])|$", times, maxsplit=1)
+    return ((days.strip() or "daily", clock),)
+
+
+@lru_cache(maxsize=1_000)
+def _by_weekday(items: tuple[tuple[str, str], ...]) -> dict[int, tuple[int, int]]:
+    """Return begin and end in minutes after midnight, by weekday. Raises ``ValueError``."""
+    check_overlaps({days: 1 for days, _ in items})
+    found: dict[int, tuple[int, int]] = {}
+    for days, text in sorted(items, key=lambda item: -week_minutes(item[0]).bit_count()):  # exceptions come last
+        clock = text.lower().replace("\u2013", "-")
+        minutes = _clock_times(clock) if "-" in clock else (_minute_of_day(checked_clock_time(clock)),) * 2
+        found |= {day: minutes for day in range(7) if week_minutes(days) >> day * DAY_MIN & 1}
+    return found
+
+
+def _check_daily(times: str | dict[str, str]) -> str | dict[str, str]:
+    if not times or not all(re.search("[0-9]", clock) for _, clock in _items(times)):
+        raise ValueError("expected a time such as 07:00, a range such as 06:00-07:30, or 'Mo-Fr 06:00'")
+    _by_weekday(_items(times))
+    return times
+
+
+DailyTimes = Annotated[str | dict[Weekdays, str], AfterValidator(_check_daily)]
+"""One clock time or range a day: ``06:00``, ``Mo-Fr 06:00-07:30``, or ``{Mo-Fr: 06:00, Sa: 08:00-09:00}``."""
+
+
+def next_clock_time(text: str | Mapping[str, str], after: datetime, zone: tzinfo, share: float = 0.0) -> datetime:
+    """Return the next moment at which clocks in a zone show one of these daily times; of a range, the time at ``share`` of it.
+
+    A time that clocks skip is taken an hour later.
+    """
+    minutes, today = _by_weekday(_items(text)), after.astimezone(zone).date()
+    for later in count(-1):  # yesterday's range may last past midnight
+        day = today + timedelta(days=later)
+        if day.weekday() in minutes:
+            begin, end = minutes[day.weekday()]
+            moment = datetime.combine(day, time(), zone) + timedelta(minutes=begin + share * (end - begin))
+            for each in (moment, moment.replace(fold=1)):  # an hour occurs twice when summer time ends
+                if each.timestamp() > after.timestamp():
+                    return each
+    raise AssertionError("every week has such a time")
+
+
+def most_days_between(times: str | Mapping[str, str]) -> int:
+    """Return the most days from one of these daily times to the next, rounded up."""
+    begins = [day * DAY_MIN + begin for day, (begin, _) in sorted(_by_weekday(_items(times)).items())]
+    ends = [day * DAY_MIN + end for day, (_, end) in sorted(_by_weekday(_items(times)).items())]
+    return ceil(max(end - begin for begin, end in zip(begins, [*ends[1:], ends[0] + WEEK_MIN], strict=True)) / DAY_MIN)
+
+
+def daily_periods(
+    times: str | Mapping[str, str], start: datetime, duration_s: float, zone: tzinfo
+) -> Iterator[tuple[date, float, float]]:
+    """Yield day, begin and end of the daily times that are at least partly in a run, in seconds after its start."""
+    minutes = _by_weekday(_items(times))
+    first, last = ((start + timedelta(seconds=at_s)).astimezone(zone).date() for at_s in (0, duration_s))
+    for later in range(-1, (last - first).days + 1):
+        day = first + timedelta(days=later)
+        if day.weekday() in minutes:
+            begin_s, end_s = (_seconds_after(start, day, minute, zone) for minute in minutes[day.weekday()])
+            if begin_s < duration_s and (end_s > 0 or begin_s == 0):
+                yield day, begin_s, max(begin_s, end_s)
 
 
 def steps_by_time(amounts: Mapping[str, float], start: datetime, duration_s: float, zone: tzinfo) -> list[Step]:
