@@ -3,7 +3,7 @@
 import asyncio
 import logging
 import secrets
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
@@ -29,9 +29,11 @@ from nodes.domain.point import PointSpec
 from nodes.errors import RecargaError, StoreError
 from nodes.node_events import NodeBusListener, NodeEvents
 from nodes.ocpp.gateway import StationGateway
+from nodes.points._sites import SiteEntry, import_sites
 from nodes.points.importer import PointsImporter
 from nodes.points.index import Filters, PointIndex, PointSearch
 from nodes.ports import Buggify, Bus, Clock, Peers, Store, never
+from nodes.power._registry import SiteRegistry
 from nodes.requests.request import Claim, NodeState, Request
 from nodes.responses.answer import Answer
 
@@ -60,7 +62,7 @@ class Node:
        open trips. Nothing runs yet.
     2. ``rollback_detector.check`` asks the configured peers whether they have seen a longer history of this node than its store holds.
        If so, the node is *forked*, see below.
-    3. ``import_points`` creates and changes points as the points file says.
+    3. ``import_points`` creates and changes points as the points file says, then ``import_sites`` its sites.
     4. ``start`` resumes open trips, connects to the broker and begins to publish. It does not wait for the broker.
     5. ``start_probing`` begins to probe the other nodes. They probe back, so the node must be listening by then.
     6. ``handle`` answers requests until ``failed`` is done (the store failed) or the process is told to stop.
@@ -118,6 +120,7 @@ class Node:
             buggify=faults,
             transactions=transactions,
         )
+        self.sites = SiteRegistry(self.actor)
 
         # Other nodes
         self.fencing = FencingState(node_id, events.fenced)
@@ -210,6 +213,12 @@ class Node:
         if self.forked is not None:
             return 0, 0
         return await PointsImporter(self.actor, self.clock).import_points(entries, former)
+
+    async def import_sites(self, entries: Sequence[SiteEntry]) -> None:
+        """Create and replace sites as a points file says. Raises ``DocumentError``. Does nothing when the node is forked."""
+        if entries and self.forked is None:
+            import_sites(entries, self.sites, self.id, ())
+            await self.actor.flushed()
 
     async def start(self) -> None:
         """Resume trips, connect to the broker and begin to publish. Does nothing when the node is forked."""

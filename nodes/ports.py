@@ -10,11 +10,13 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Protocol, runtime_checkable
 
+from nodes.domain.allotment import Allotment
 from nodes.domain.events import Event
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
+from nodes.domain.site import Site
 from nodes.domain.station import Card, Station
 from nodes.domain.trip import Trip, TripEvent
 from nodes.requests.request import ReadBookings, Request
@@ -82,6 +84,8 @@ class Buggify(Protocol):
 
 DriverBooking = Reservation | Session | Trip
 """A driver's booking."""
+Registered = Station | Card | Site | Allotment
+"""A record that is written without an event."""
 Snapshot = tuple[type, tuple[Any, ...]]
 """A record at one moment: its class, and the values of its columns, the id first."""
 
@@ -109,15 +113,15 @@ class Batch:
 
     events: list[JournalEvent] = field(default_factory=list)
     answers: list[CachedResponse] = field(default_factory=list)
-    registered: dict[tuple[type, str], Station | Card] = field(default_factory=dict)
-    """Stations and cards in their new state, by type and id. One that changes often is written once."""
+    registered: dict[tuple[type, str], Registered] = field(default_factory=dict)
+    """Records in their new state, by type and id. One that changes often is written once."""
 
     def __len__(self) -> int:
         return len(self.events) + len(self.answers) + len(self.registered)
 
-    def register(self, record: Station | Card) -> None:
-        """Add a station or card, in place of its former state."""
-        self.registered[type(record), record.id if isinstance(record, Station) else record.id_tag] = record
+    def register(self, record: Registered) -> None:
+        """Add a record, in place of its former state."""
+        self.registered[type(record), record.id_tag if isinstance(record, Card) else record.id] = record
 
 
 @dataclass(slots=True)
@@ -135,6 +139,8 @@ class Recovered:
     """Trips that this node coordinates and that aren't finished."""
     stations: list[Station] = field(default_factory=list)
     cards: list[Card] = field(default_factory=list)
+    sites: list[Site] = field(default_factory=list)
+    allotments: list[Allotment] = field(default_factory=list)
 
 
 class Store(Protocol):

@@ -73,6 +73,7 @@ class NodeActor:
         self.recovered_trips = recovered.trips
         """Trips that the previous process left without a decision, or whose decision not every owner has acknowledged."""
         self.recovered_stations, self.recovered_cards = recovered.stations, recovered.cards
+        self.recovered_sites, self.recovered_allotments = recovered.sites, recovered.allotments
         limits = config.limits
         self.journal = Journal(
             store,

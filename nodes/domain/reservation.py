@@ -56,3 +56,7 @@ class Reservation:
     """Whether its driver named no end: the window is extended again and again while the car charges."""
     idempotency_key: Annotated[str | None, INTERNAL] = field(default=None, compare=False)
     """That of the request which made it."""
+    departure_ms: Annotated[int | None, Layout(is_public=False, since=8)] = None
+    """When the driver means to leave. JSON has this and the following only if they were stated."""
+    wanted_wh: Annotated[int | None, Layout(is_public=False, since=8)] = None
+    """The energy that the driver wants of the whole session."""

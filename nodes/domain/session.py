@@ -76,6 +76,10 @@ class Session:
     """The reading before the register went back, in case that was an error (``nodes.domain.station_meter``)."""
     start_key: Annotated[str | None, Layout(is_public=False, since=7)] = None
     """Digest of the ``StartTransaction`` of OCPP 1.6, which tells a repetition from another start with the same id."""
+    departure_ms: Annotated[int | None, Layout(is_public=False, since=8)] = None
+    """When the driver means to leave. JSON has this and the following only if they were stated."""
+    wanted_wh: Annotated[int | None, Layout(is_public=False, since=8)] = None
+    """The energy that the driver wants of the whole session."""
 
     @property
     def reading_wh(self) -> int:

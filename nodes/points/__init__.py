@@ -16,6 +16,7 @@
 ``draft``              a point while its file is being read; units and connector names of other formats
 ``table_document``     a table's positions, for messages
 ``context``            the date whose prices are read, and the notes about what was rounded, assumed or left out
+``_sites``             the sites of a file, and their import
 ``importer``           creates and changes a node's points as its file says
 ``index``              search over the points of all nodes
 ``places``             the points by location, for that search

@@ -86,6 +86,7 @@ class EntryModel(ModelOf[_Entry, PointSpec, _entry_field]):
 
 
 POINTS_KEY = "points"
+SITES_KEY = "sites"
 
 
 def read_native(document: Document, problems: list[Problem]) -> list[Draft]:
@@ -93,9 +94,9 @@ def read_native(document: Document, problems: list[Problem]) -> list[Draft]:
     root = document.data
     assert isinstance(root, dict)
     for key in root:
-        if key not in (POINTS_KEY, DEFAULTS_KEY):
-            near = suggestion(key, (POINTS_KEY, DEFAULTS_KEY))
-            message = f"unknown key {found(key)}{near or '; known keys: points, defaults'}"
+        if key not in (POINTS_KEY, DEFAULTS_KEY, SITES_KEY):
+            near = suggestion(key, (POINTS_KEY, DEFAULTS_KEY, SITES_KEY))
+            message = f"unknown key {found(key)}{near or '; known keys: points, defaults, sites'}"
             problems.append(document.problem((key,), message, on_key=True))
     entries = root[POINTS_KEY]
     if not isinstance(entries, list):

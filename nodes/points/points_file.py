@@ -14,16 +14,17 @@ from nodes.documents.problems import found, suggestion
 from nodes.documents.validation import split_field
 from nodes.domain.point import Connector, PointSpec
 from nodes.domain.tariff import NO_CURRENCY
+from nodes.points._sites import SiteEntry, read_sites
 from nodes.points.context import UNUSABLE, Context, named
 from nodes.points.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
 from nodes.points.geojson import FEATURES_KEY, read_geojson
-from nodes.points.native import POINTS_KEY, EntryModel, read_native
+from nodes.points.native import POINTS_KEY, SITES_KEY, EntryModel, read_native
 from nodes.points.ocpi import LOCATION_KEYS, is_location, read_ocpi
 from nodes.points.open_charge_map import is_open_charge_map, read_open_charge_map
 from nodes.points.openstreetmap import is_openstreetmap, read_openstreetmap
 from nodes.points.own_table import read_own_table
 from nodes.points.registers import read_register
-from nodes.points.source import DEFAULTS_ADVICE, NEAR_ADVICE, Source, open_points_file
+from nodes.points.source import DEFAULTS_ADVICE, FILE_KEY, NEAR_ADVICE, Source, open_points_file
 from nodes.points.stations import usual_power_w
 from nodes.points.table_document import TableDocument
 from nodes.responses.record_json import spec_json
@@ -59,6 +60,7 @@ class PointsFile:
     """Of a table: the column that each of a point's fields was taken from."""
     ignored_columns: list[str] = field(default_factory=list)
     """Of a table: the columns that nothing was taken from."""
+    sites: list[SiteEntry] = field(default_factory=list)
 
 
 def read_points(path: str | os.PathLike[str]) -> list[PointEntry]:
@@ -81,7 +83,12 @@ def read_points_file(path: str | os.PathLike[str], *, at: datetime | None = None
 
 def points_of(document: Document) -> list[PointEntry]:
     """Return the points of a parsed file."""
-    return _read(Source(document), Context()).entries
+    return points_file_of(document).entries
+
+
+def points_file_of(document: Document) -> PointsFile:
+    """Return what a parsed file holds."""
+    return _read(Source(document), Context())
 
 
 def _read(source: Source, context: Context) -> PointsFile:
@@ -118,7 +125,17 @@ def _read(source: Source, context: Context) -> PointsFile:
     )
     of_table = document.table.warnings if isinstance(document, TableDocument) else ()
     warnings = [*of_table, *context.notes.texts(), *(warning for warning in unusual if warning)]
-    return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns())
+    sites = _sites(source, entries)
+    return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns(), sites)
+
+
+def _sites(source: Source, entries: list[PointEntry]) -> list[SiteEntry]:
+    """Return the sites of the file that names another, or else of a file in Recarga's own format."""
+    for document, key in ((source.adds, FILE_KEY), (source.document, POINTS_KEY)):
+        root = None if document is None or isinstance(document, TableDocument) else document.data
+        if document is not None and isinstance(root, dict) and key in root and SITES_KEY in root:
+            return read_sites(document, root[SITES_KEY], {entry.slug for entry in entries})
+    return []
 
 
 _RARE_SHARE = 0.1

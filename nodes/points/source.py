@@ -58,6 +58,7 @@ class SourceModel(_Strict):
     near: NearModel | None = None
     columns: dict[Option, str] = {}
     """Names of a table's columns, where they aren't recognised."""
+    sites: list[object] = []
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,7 @@ from nodes.domain.fields import MS_MAX, Member
 from nodes.domain.ids import is_point_id, is_slug, owner_of
 from nodes.domain.site import Circuit, CurveStep, Meter, Price, ScheduledLimit, Site, SitePoint
 from nodes.power._limits import Row, SiteLimits, week_seconds
+from nodes.power.schedulers import SCHEDULERS
 from nodes.responses.record_models import ModelOf, field, or_none
 from nodes.store.codec import decoder
 from nodes.util.time_zones import checked_time_zone
@@ -198,7 +199,7 @@ class SiteDefinition(ModelOf[Definition, Site, definition_field]):
 def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = None) -> Site | list[Finding]:
     """Return the site that plain data defines, or everything that is wrong with the data.
 
-    ``site_id`` includes the node. ``schedulers``: the names that are known; None: any. Whether the points exist, and are in
+    ``site_id`` includes the node. ``schedulers``: the names of users' own; None: any name is accepted. Whether the points exist, and are in
     no other site, is for the caller to check.
     """
     definition = check(SiteDefinition, data)
@@ -213,10 +214,16 @@ def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = No
     findings = [*_tree_findings(site), *_point_findings(site), *_time_findings(site), *_unit_findings(site)]
     if definition.id not in (None, slug, site_id):
         findings.append(Finding(("id",), f"expected {site_id!r} or no id, found {found(definition.id)}"))
-    if schedulers is not None and site.scheduler not in schedulers:
-        advice = suggestion(site.scheduler, schedulers) or f"; known are {', '.join(schedulers)}"
-        findings.append(Finding(("scheduler",), f"unknown scheduler {site.scheduler!r}{advice}"))
+    if schedulers is not None:
+        findings += scheduler_findings(site, schedulers)
     return findings or list(_share_findings(site)) or site
+
+
+def scheduler_findings(site: Site, own: Collection[str]) -> list[Finding]:
+    """Return why a node with these schedulers of its own can't run the site's, if so."""
+    if site.scheduler not in (known := [*SCHEDULERS, *own]):
+        return [Finding(("scheduler",), f"expected one of {', '.join(known)}, found {found(site.scheduler)}")]
+    return []
 
 
 def _tree_findings(site: Site) -> Iterator[Finding]:

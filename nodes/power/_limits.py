@@ -63,8 +63,13 @@ class SiteLimits:
         self._parents = {circuit.name: circuit.parent for circuit in site.circuits}
         self.points = {point.point_id: point for point in site.points}
         self._loads: dict[tuple[str, int | None], Loads] = {}
-        self._zone = ZoneInfo(site.time_zone) if site.time_zone and (site.schedule or site.load or site.solar) else UTC
         self._starts, self._week = self._weekly()
+        try:
+            self._zone = ZoneInfo(site.time_zone) if site.time_zone else UTC
+        except (LookupError, OSError):  # stored on a machine that knew it: the worst hour of the week holds always
+            scheduled_w = _lowest(stretch.scheduled_w for stretch in self._week)
+            load_w = max(stretch.load_w for stretch in self._week)
+            self._zone, self._starts, self._week = UTC, [0], [_Stretch(scheduled_w, load_w, self._spread(0.0))]
         self._lowest_w = _lowest(self._left(stretch, (), None, is_firm=True) for stretch in self._week)
 
     def loads(self, point_id: str, pins: int | None = None) -> Loads:

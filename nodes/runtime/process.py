@@ -113,6 +113,7 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
         await node.rollback_detector.check()
         former = {entry.slug: entry.former for entry in file.entries if entry.former is not None}
         await node.import_points(((entry.slug, entry.spec) for entry in file.entries), former)
+        await node.import_sites(file.sites)
         await node.start()
         serving = asyncio.create_task(server.serve(sockets=sockets))
         await server.listening.wait()

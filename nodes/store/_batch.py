@@ -11,13 +11,13 @@ from typing import Any, Protocol
 from sqlalchemy import BigInteger, Table
 from sqlalchemy.types import TypeEngine
 
-from nodes.domain.station import Station
+from nodes.domain.station import Card
 from nodes.domain.trip import TRIP_EVENTS
 from nodes.ports import Batch, JournalEvent, Snapshot
 from nodes.responses.answer import CachedResponse
 from nodes.store._rows import row_format, snapshot
 from nodes.store.codec import encode_event
-from nodes.store.models import AnswerRow, JournalRow, NodeRow, PointRow, Row, StationRow
+from nodes.store.models import AllotmentRow, AnswerRow, JournalRow, NodeRow, PointRow, Row, SiteRow, StationRow
 
 _PRUNE_FACTOR = 2
 """Expired responses to check per response written: deletes them in bounded steps."""
@@ -100,7 +100,7 @@ _SAVE = {model.record: _save(model.record, model) for model in Row.__subclasses_
 _ADD_EVENT = _insert(JournalRow.__table__, ("ver", "node", "epoch", "point_id", "point_seq", "type", "at_ms", "data"))
 _SET_POINT_VERSION = _update(PointRow.__table__, "epoch", "seq", "updated_ms")
 _SET_NODE_VERSION = _update(NodeRow.__table__, "ver")
-_DELETE_STATION = _delete(StationRow.__table__)
+_DELETE = {model.record: _delete(model.__table__) for model in (StationRow, SiteRow, AllotmentRow)}
 _SAVE_ANSWER = _upsert(
     AnswerRow.__table__, ("key", "fingerprint", "status", "body", "location", "epoch", "seq", "created_ms")
 )
@@ -111,7 +111,7 @@ STATEMENTS = (
     *_SAVE.values(),
     _SET_POINT_VERSION,  # after the point's row, which may be from an earlier event of the batch
     _SET_NODE_VERSION,
-    _DELETE_STATION,
+    *_DELETE.values(),
     _SAVE_ANSWER,
     _PRUNE_ANSWERS,
 )
@@ -123,8 +123,8 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     rows: Rows = defaultdict(list)
     states = _last_states(batch.events)
     for record in batch.registered.values():
-        if isinstance(record, Station) and record.is_deleted:
-            rows[_DELETE_STATION].append((record.id,))
+        if record.is_deleted and not isinstance(record, Card):  # which keeps its row
+            rows[_DELETE[type(record)]].append((record.id,))
         else:
             states.append(snapshot(record))
     for kind, values in states:

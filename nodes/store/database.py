@@ -172,7 +172,8 @@ class Database:
             keys = queries.load_keys(connection, now_ms - self._retention_ms)
             trips = queries.load_trips(connection)
             stations, cards = queries.load_stations(connection), queries.load_cards(connection)
-        return Recovered(epoch, ver, points, keys, trips, stations, cards)
+            sites, allotments = queries.load_sites(connection), queries.load_allotments(connection)
+        return Recovered(epoch, ver, points, keys, trips, stations, cards, sites, allotments)
 
     def _create(self, connection: Connection, now_ms: int) -> None:
         self.medium.make_room(connection)

@@ -12,10 +12,9 @@ import asyncio
 from collections.abc import Callable, Sequence
 
 from nodes.domain.events import Event
-from nodes.domain.station import Card, Station
 from nodes.domain.trip import TripEvent
 from nodes.errors import StoreError, StoreFailed
-from nodes.ports import Batch, Buggify, JournalEvent, Store
+from nodes.ports import Batch, Buggify, JournalEvent, Registered, Store
 from nodes.responses.answer import Answer, CachedResponse
 from nodes.store._rows import snapshot
 
@@ -124,8 +123,8 @@ class Journal:
         self._wake()
         return self._open.number
 
-    def register(self, record: Station | Card) -> int:
-        """Add a station or card in its new state; return the number of the segment that holds it.
+    def register(self, record: Registered) -> int:
+        """Add a station, card, site or allotment in its new state; return the number of the segment that holds it.
 
         Stations connect until the process has ended. If the store has failed, nothing is added, and ``flushed`` raises.
         """

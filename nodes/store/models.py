@@ -12,9 +12,11 @@ from typing import Any, ClassVar
 from sqlalchemy import BigInteger, Index, Integer, MetaData, String, Table, Text, column, text
 from sqlmodel import Field, SQLModel
 
+from nodes.domain.allotment import Allotment
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
+from nodes.domain.site import Site
 from nodes.domain.station import Card, Station
 from nodes.domain.trip import Trip
 from nodes.store.postgres.text import PlainText
@@ -110,6 +112,8 @@ class ReservationRow(Row, table=True):
     epoch: int = Field(sa_type=BigInteger)
     seq: int = Field(sa_type=BigInteger)
     open_ended: bool | None = None
+    departure_ms: int | None = Field(default=None, sa_type=BigInteger)
+    wanted_wh: int | None = Field(default=None, sa_type=BigInteger)
 
 
 _AT_STATION = column("station_id").is_not(None)
@@ -152,6 +156,8 @@ class SessionRow(Row, table=True):
     meter_stop_wh: int | None = Field(default=None, sa_type=BigInteger)
     meter_peak_wh: int | None = Field(default=None, sa_type=BigInteger)
     start_key: str | None = Field(default=None, sa_type=_STRING)
+    departure_ms: int | None = Field(default=None, sa_type=BigInteger)
+    wanted_wh: int | None = Field(default=None, sa_type=BigInteger)
 
 
 class TripRow(Row, table=True):
@@ -226,6 +232,47 @@ class CardRow(Row, table=True):
     is_deleted: bool | None = None
     deletions: str | None = Field(default=None, sa_type=_JSON)
     concurrent: bool | None = None
+
+
+class SiteRow(Row, table=True):
+    """Points that share a grid connection."""
+
+    record = Site
+    __tablename__ = "site"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    name: str = Field(sa_type=_STRING)
+    time_zone: str | None = Field(default=None, sa_type=_STRING)
+    voltage_v: int
+    limit_w: int | None = Field(default=None, sa_type=BigInteger)
+    limit_a: float | None = None
+    circuits: str = Field(sa_type=_JSON)
+    points: str = Field(sa_type=_JSON)
+    scheduler: str = Field(sa_type=_STRING)
+    period_s: int
+    min_power_w: int | None = None
+    schedule: str = Field(sa_type=_JSON)
+    load: str = Field(sa_type=_JSON)
+    solar: str = Field(sa_type=_JSON)
+    meter: str | None = Field(default=None, sa_type=_JSON)
+    prices: str = Field(sa_type=_JSON)
+    grid_limits: str = Field(sa_type=_JSON)
+    file_digest: str | None = Field(default=None, sa_type=_STRING)
+
+
+class AllotmentRow(Row, table=True):
+    """The limits that may be in force at a point of a site."""
+
+    record = Allotment
+    __tablename__ = "allotment"
+    __table_args__ = _IN_ORDER_OF_IDS
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    station_id: str | None = Field(default=None, sa_type=_STRING)
+    default_w: int | None = None
+    disobeys: bool
+    number: int = Field(sa_type=BigInteger)
+    grants: str = Field(sa_type=_JSON)
 
 
 OF_SETTINGS = text("type in ('point.created', 'point.changed')")

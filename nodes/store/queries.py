@@ -11,12 +11,14 @@ from typing import Any
 from sqlalchemy import Connection, Row
 from sqlmodel import col, func, or_, select, tuple_
 
+from nodes.domain.allotment import Allotment
 from nodes.domain.calendar import Calendar, Entry
 from nodes.domain.charging_rules import CLOSING_READING_MS
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.point import Point
 from nodes.domain.reservation import IN_FORCE, Reservation, ReservationStatus
 from nodes.domain.session import Session, SessionStatus
+from nodes.domain.site import Site
 from nodes.domain.station import Card, Station
 from nodes.domain.trip import Trip
 from nodes.ports import DriverBooking, JournalEvent
@@ -26,12 +28,14 @@ from nodes.store._rows import row_reader
 from nodes.store.codec import decode_event
 from nodes.store.models import (
     OF_SETTINGS,
+    AllotmentRow,
     AnswerRow,
     CardRow,
     JournalRow,
     PointRow,
     ReservationRow,
     SessionRow,
+    SiteRow,
     StationRow,
     TripRow,
 )
@@ -44,6 +48,8 @@ trip_from = row_reader(Trip)
 """Return a trip from its row."""
 _station_from = row_reader(Station)
 _card_from = row_reader(Card)
+_site_from = row_reader(Site)
+_allotment_from = row_reader(Allotment)
 _point_from = row_reader(Point)
 
 _IN_FORCE = tuple(sorted(status.value for status in IN_FORCE))
@@ -99,6 +105,16 @@ def load_stations(connection: Connection) -> list[Station]:
 def load_cards(connection: Connection) -> list[Card]:
     """Return all cards, sorted by identifier."""
     return [_card_from(row) for row in connection.execute(select(CardRow).order_by(CardRow.id))]
+
+
+def load_sites(connection: Connection) -> list[Site]:
+    """Return all sites, sorted by id."""
+    return [_site_from(row) for row in connection.execute(select(SiteRow).order_by(SiteRow.id))]
+
+
+def load_allotments(connection: Connection) -> list[Allotment]:
+    """Return all allotments, sorted by point."""
+    return [_allotment_from(row) for row in connection.execute(select(AllotmentRow).order_by(AllotmentRow.id))]
 
 
 def in_force(connection: Connection, point_id: str) -> tuple[int, list[Reservation]]:

@@ -1,3 +1,13 @@
+CREATE TABLE allotment (
+  id VARCHAR NOT NULL,
+  station_id VARCHAR,
+  default_w INTEGER,
+  disobeys BOOLEAN NOT NULL,
+  number BIGINT NOT NULL,
+  grants TEXT NOT NULL,
+  PRIMARY KEY (id)
+) WITHOUT ROWID;
+
 CREATE TABLE card (
   id VARCHAR NOT NULL,
   driver_id VARCHAR NOT NULL,
@@ -95,6 +105,8 @@ CREATE TABLE reservation (
   epoch BIGINT NOT NULL,
   seq BIGINT NOT NULL,
   open_ended BOOLEAN,
+  departure_ms BIGINT,
+  wanted_wh BIGINT,
   PRIMARY KEY (id)
 );
 
@@ -129,6 +141,8 @@ CREATE TABLE session (
   meter_stop_wh BIGINT,
   meter_peak_wh BIGINT,
   start_key VARCHAR,
+  departure_ms BIGINT,
+  wanted_wh BIGINT,
   PRIMARY KEY (id)
 );
 
@@ -137,6 +151,28 @@ CREATE INDEX session_driver ON session (driver_id, started_ms, id, status);
 CREATE INDEX session_open ON session (point_id) WHERE station_id IS NOT NULL AND stop_reason IS NULL;
 
 CREATE INDEX session_transaction ON session (station_id, transaction_id) WHERE station_id IS NOT NULL;
+
+CREATE TABLE site (
+  id VARCHAR NOT NULL,
+  name VARCHAR NOT NULL,
+  time_zone VARCHAR,
+  voltage_v INTEGER NOT NULL,
+  limit_w BIGINT,
+  limit_a FLOAT,
+  circuits TEXT NOT NULL,
+  points TEXT NOT NULL,
+  scheduler VARCHAR NOT NULL,
+  period_s INTEGER NOT NULL,
+  min_power_w INTEGER,
+  schedule TEXT NOT NULL,
+  load TEXT NOT NULL,
+  solar TEXT NOT NULL,
+  meter TEXT,
+  prices TEXT NOT NULL,
+  grid_limits TEXT NOT NULL,
+  file_digest VARCHAR,
+  PRIMARY KEY (id)
+);
 
 CREATE TABLE station (
   id VARCHAR NOT NULL,

@@ -11,6 +11,7 @@ from nodes.config import Limits, NodeConfig
 from nodes.domain.point import PointSpec
 from nodes.errors import StoreError
 from nodes.node import Node
+from nodes.points._sites import SiteEntry
 from nodes.ports import Buggify, never
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
@@ -146,6 +147,8 @@ class Host:
         self._config = config
         self.entries = entries
         """The entries of the node's points file."""
+        self.sites: Sequence[SiteEntry] = ()
+        """Its sites."""
         self._shared = shared
         self._rng: Random = shared.randomness.stream("host", machine)
         self._process: SimulatedProcess | None = None
@@ -270,6 +273,7 @@ class Host:
         # The same order as in a real process: the node listens only once its points exist and its bus is started.
         await node.rollback_detector.check()
         await node.import_points(self.entries)
+        await node.import_sites(self.sites)
         await node.start()
         adapter = ApiAdapter if shared.virtual.through_api else DirectAdapter
         self._adapter = adapter(node, self._gauges.update)

@@ -8,7 +8,7 @@ import orjson
 
 from nodes.config import NodeConfig, Strategy
 from nodes.documents import parse_document
-from nodes.points import points_of
+from nodes.points.points_file import points_file_of
 from sim.fleet.city import City
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario
@@ -172,8 +172,10 @@ class Machines:
         strategy = Strategy.MAILBOX if wanted == "none" else Strategy(wanted)
         config = NodeConfig(node_id, cluster=CLUSTER, limits=limits, strategy=strategy)
         document = parse_document(orjson.dumps(self._city.files[node_id]).decode(), f"{node_id}.points.json")
-        entries = [(entry.slug, entry.spec) for entry in points_of(document)]
+        file = points_file_of(document)
+        entries = [(entry.slug, entry.spec) for entry in file.entries]
         host = Host(config, entries, disk, clock, shared, machine=machine, url=url or url_of(machine))
+        host.sites = file.sites
         disk.on_commit = lambda takes_s: self._on_commit(host, takes_s)
         self.hosts[node_id] = self.all[machine] = host
         shared.addresses.assign(host.url, host)
