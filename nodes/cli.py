@@ -170,6 +170,13 @@ def node(
             help="With --station-ca: port for stations with a certificate.",
         ),
     ] = None,
+    scheduler: Annotated[
+        list[str] | None,
+        typer.Option(
+            envvar="RECARGA_SCHEDULERS",
+            help="A scheduler of your own that sites may name, as NAME=file.py:function (docs/schedulers.md). May be repeated.",
+        ),
+    ] = None,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     from nodes.http_server.root_path import parse_root_path
@@ -192,6 +199,7 @@ def node(
                 cluster=checked_node_id(cluster, "--cluster"),
                 strategy=strategy,
                 metering=metering,
+                schedulers=_schedulers(scheduler or []),
             ),
             host=host,
             port=port,
@@ -349,6 +357,26 @@ def _peer(text: str) -> tuple[str, str]:
     if not equals or not is_http_url(url) or "://" in node_id:
         raise ConfigError(f"--peer: expected id=http://host:port, got {redacted_url(text)[:100]!r}")
     return checked_node_id(node_id, "--peer"), url
+
+
+def _schedulers(texts: list[str]) -> dict[str, str]:
+    """Return the values of ``--scheduler`` by name, after a check that they load."""
+    sources: dict[str, str] = {}
+    for text in texts:
+        name, equals, source = text.partition("=")
+        if not equals:
+            raise ConfigError(f"--scheduler: expected NAME=file.py:function, got {text[:100]!r}")
+        if name in sources:
+            raise ConfigError(f"--scheduler: the name {name[:100]!r} is given twice")
+        sources[name] = source
+    if sources:
+        from nodes.power._loading import SchedulerError, load_schedulers
+
+        try:
+            load_schedulers(sources)
+        except SchedulerError as error:
+            raise ConfigError(f"--scheduler: {error}") from error
+    return sources
 
 
 def _own_url(text: str | None) -> str | None:

@@ -1,6 +1,7 @@
 """All limits and intervals of a node, each with its unit and the reason for its default."""
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from enum import StrEnum
 
 
@@ -284,3 +285,5 @@ class NodeConfig:
     nodes carry tokens: a forged birth message could direct them to an attacker. Then addresses come only from operators, and
     from what peers report over HTTP."""
     metering: Metering = Metering.CHARGERS
+    schedulers: Mapping[str, str] = field(default_factory=dict, hash=False)
+    """The operator's own schedulers, each as ``file.py:function`` or ``module:function``, by the name that sites use."""

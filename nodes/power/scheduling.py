@@ -21,7 +21,7 @@ class Car(NamedTuple):
     departure_s: float | None = None
     """``None`` if it is not known."""
     needed_wh: float | None = None
-    """What it still needs; ``None`` if that is not known."""
+    """What it still needs; ``None`` if that is not known. At 0 it has what its driver asked for, but would take more."""
     charged_wh: float = 0.0
     given_w: float = 0.0
     """What the last decision gave it."""
@@ -73,14 +73,14 @@ class Headroom:
     def useful_w(self, car: Car) -> float:
         """Return the most that a car can use until the next decision: its maximum, or less if it is nearly done."""
         needed_wh = car.needed_wh
-        if needed_wh is None:
+        if needed_wh is None or needed_wh <= 0:
             return car.max_w
-        if needed_wh <= 0:
-            return 0.0
         watts = needed_wh * self._periods_per_hour
         if watts < car.min_w:
             watts = car.min_w
-        return watts if watts < car.max_w else car.max_w
+        if watts > car.max_w:
+            watts = car.max_w
+        return watts
 
     def give(self, car: Car, watts: float = inf) -> float:
         """Raise a car's power to ``watts``, or as near as it can be; return what it has now.
