@@ -3,20 +3,22 @@
 A sweep's answer is made of them, so it agrees with the sweep's table.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from sim.experiments.measuring import Records, measured_span
-from sim.history import select_history
-from sim.measure.limits import Measured, judge_limit
+from sim.history import Json
+from sim.measure.intervals import Interval
+from sim.measure.limits import LimitVerdict, Measured, judge_limit
 from sim.measure.points import demand_by_point, point_figures, use_by_point
 from sim.measure.vehicle_outcomes import VehicleOutcomes
-from sim.report.model import Report
 from sim.report.run_files import RunFiles
 from sim.scenario.limits import OF_STATIONS
 
 _WITHOUT_WARM_UP = ("staleness_ms", *OF_STATIONS)
 """Figures that are of the whole run."""
+_OF_POINTS = ("gini", "utilisation", "charging_share", "idle_share")
+"""Figures that need those of each point."""
 
 
 @dataclass(slots=True)
@@ -30,33 +32,47 @@ class _AfterWarmUp(Measured):
         return [row for row in Measured._rows(self, kind) if intended_ns[row] >= self.from_ns]  # noqa: SLF001 - super() fails with slots
 
 
-def margins_of(report: Report, files: RunFiles, records: Records, from_s: float) -> dict[str, float | None]:
-    """Return the margins of the strict limits, or of all if none is strict. ``from_s``: the end of the warm-up.
+def margins_of(
+    verdicts: Sequence[LimitVerdict], files: RunFiles, records: Records, from_s: float, outcomes: Iterable[Json]
+) -> dict[str, float | None]:
+    """Return the margins of the strict limits, or of all if none is strict. Without nodes, limits without data don't count.
 
-    Without nodes, limits without data don't count.
+    ``verdicts``: of the limits over the whole run. ``from_s``: the end of the warm-up. ``outcomes``: the history's lines
+    about the vehicles' outcomes.
     """
-    judged = list(zip(files.scenario.slo, report.slo, strict=True))
+    judged = list(zip(files.scenario.slo, verdicts, strict=True))
     judged = [(limit, verdict) for limit, verdict in judged if limit.strict] or judged
     if not judged:
         return {}
-    measured = _measured(files, records, from_s)
+    measured = _measured(files, measured_span(records, from_s), from_s, outcomes)
     margins = {
         limit.limit: verdict.margin
         if any(figure.name in _WITHOUT_WARM_UP for figure in limit.comparison.figures)
         else judge_limit(limit, measured).margin
         for limit, verdict in judged
     }
-    return {limit: margin for limit, margin in margins.items() if report.run.has_nodes or margin is not None}
+    return {limit: margin for limit, margin in margins.items() if files.recording.begin.has_nodes or margin is not None}
 
 
-def _measured(files: RunFiles, records: Records, from_s: float) -> Measured:
-    recording, span = files.recording, measured_span(records, from_s)
-    use = use_by_point(files.databases, span, recording.vehicle_outcomes.full_ms)
-    points = point_figures(files.databases, demand_by_point(recording.operations), use, span)
+def limits_of(files: RunFiles) -> list[LimitVerdict]:
+    """Return the results of the limits over a whole run without nodes, as its report has them."""
+    if not files.scenario.slo:
+        return []
+    recording = files.recording
+    start_ms = recording.begin.civil_start_ms
+    measured = _measured(files, (start_ms, start_ms + max(1, round(recording.civil_duration_s * 1000))), 0.0, ())
+    return [judge_limit(limit, measured) for limit in files.scenario.slo]
+
+
+def _measured(files: RunFiles, span: Interval, from_s: float, outcomes: Iterable[Json]) -> Measured:
+    recording, points = files.recording, []
+    if any(figure.name in _OF_POINTS for limit in files.scenario.slo for figure in limit.comparison.figures):
+        use = use_by_point(files.databases, span, recording.vehicle_outcomes.full_ms)
+        points = point_figures(files.databases, demand_by_point(recording.operations), use, span)
     if not from_s:
         return Measured(recording, points)
     vehicle_outcomes = VehicleOutcomes()
-    for line in select_history(files.folder.history, ("fate",)):
+    for line in outcomes:
         if line["value"]["decided_ms"] >= span[0]:
             vehicle_outcomes.add(line["class"], line["value"], line["civil_ms"])
     return _AfterWarmUp(

@@ -1,13 +1,13 @@
 """Measures of one replication: their definitions, and their values after the warm-up."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import accumulate
 from pathlib import Path
 
-import orjson
-
+from nodes.domain.frozen import statically_frozen
 from nodes.domain.tariff import NO_CURRENCY
+from sim.history import Json, select_history
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.intervals import Interval, clipped
@@ -128,11 +128,7 @@ DEFAULT_MEASURES = ("served_share", "waiting_mean_s")
 """Measures that the stopping rule uses by default."""
 
 
-_FATE_MARK = b'"f":"fate"'
-"""Part of the history's lines about vehicle outcomes, about one in a hundred. The other lines are not parsed."""
-
-
-@dataclass(frozen=True, slots=True)
+@statically_frozen
 class VehicleRecord:
     """When one vehicle came and left, in seconds of civil time since the scenario's start."""
 
@@ -164,25 +160,27 @@ def read_records(run_dir: Path) -> Records:
     return records_of(read_run_files(run_dir))
 
 
-def records_of(files: RunFiles) -> Records:
-    """Return the records of a run whose files were read. Raises ``OSError``."""
-    vehicles = _read_vehicles(files.folder.history, files.recording.begin.civil_start_ms)
+def records_of(files: RunFiles, outcomes: Iterable[Json] | None = None) -> Records:
+    """Return the records of a run whose files were read. Raises ``OSError``.
+
+    ``outcomes``: the history's lines about the vehicles' outcomes; by default they are read.
+    """
+    if outcomes is None:
+        outcomes = select_history(files.folder.history, ("fate",))
+    vehicles = _vehicles_of(outcomes, files.recording)
     return Records(files.scenario, files.recording, files.databases, vehicles)
 
 
-def _read_vehicles(history: Path, start_ms: int) -> list[VehicleRecord]:
-    vehicles: list[VehicleRecord] = []
-    with history.open("rb") as file:
-        for text in file:
-            if _FATE_MARK in text:
-                line = orjson.loads(text)
-                value = line["value"]
-                ended_s = (line["civil_ms"] - start_ms) / 1000
-                decided_s = (value.get("decided_ms", line["civil_ms"]) - start_ms) / 1000
-                waited_s = value.get("waited_s") if value["fate"] == SERVED else None
-                vehicles.append(
-                    VehicleRecord(decided_s, ended_s, waited_s, value.get("wanted_wh", 0), value.get("energy_wh", 0))
-                )
+def _vehicles_of(outcomes: Iterable[Json], recording: Recording) -> list[VehicleRecord]:
+    """Return the vehicles of a history's lines about outcomes."""
+    vehicles, start_ms = [], recording.begin.civil_start_ms
+    for line in outcomes:
+        value = line["value"]
+        ended_s = (line["civil_ms"] - start_ms) / 1000
+        decided_s = (value.get("decided_ms", line["civil_ms"]) - start_ms) / 1000
+        waited_s = value.get("waited_s") if value["fate"] == SERVED else None
+        wanted_wh, energy_wh = value.get("wanted_wh", 0), value.get("energy_wh", 0)
+        vehicles.append(VehicleRecord(decided_s, ended_s, waited_s, wanted_wh, energy_wh))
     return vehicles
 
 
@@ -341,6 +339,10 @@ def _sold(records: Records, span: Interval) -> tuple[float, float]:
     for database in records.databases:
         for session in database.sessions:
             ended_ms = span[1] if session.ended_ms is None else session.ended_ms
+            if span[0] <= session.started_ms < ended_ms <= span[1]:
+                energy_wh += session.energy_wh
+                cost_minor += session.cost_minor
+                continue
             length_ms = ended_ms - session.started_ms
             for begin, end in clipped([(session.started_ms, ended_ms)], span):
                 energy_wh += session.energy_wh * (end - begin) / length_ms

@@ -1,4 +1,4 @@
-"""Runs one replication, audits and measures it.
+"""Runs one replication, audits and measures it. One without nodes and without a report is a quick run, if it can be.
 
 ``python -m sim.experiments.worker`` does this for a task on stdin, and writes the result to stdout as a line of JSON.
 Engines whose workers have threads and sockets need such a separate process, because virtual time forbids both in the
@@ -18,17 +18,24 @@ from typing import Any
 
 import orjson
 
+from nodes.util.infrequent_gc import infrequent_gc
 from sim.audit import audit
 from sim.child_python import child_environment, module_command
 from sim.errors import ExperimentError, LaboratoryError
-from sim.experiments._margins import margins_of
+from sim.experiments._margins import limits_of, margins_of
 from sim.experiments.measuring import Measured, measure, records_of
 from sim.experiments.replication import Result, Task
+from sim.history import select_history
 from sim.measure.recording import SharedReading
+from sim.measure.run_metadata import generator_health
+from sim.report._mode_notes import ignored_in_run
+from sim.report._notes import notes_of
 from sim.report.build import report_of
 from sim.report.html import render
 from sim.report.run_files import read_run_files
+from sim.report.verdict import explain_model, judge
 from sim.runs._event_loop import run_loop
+from sim.runs._quick_run import QuickRun, play_quickly
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, scenario_from_data
@@ -37,14 +44,37 @@ MISTAKE = "MISTAKE"
 
 
 def play(task: Task) -> Result:
-    """Run a task in a temporary folder. Raises ``DocumentError`` for an invalid scenario."""
+    """Run a task, in memory or in a temporary folder. Raises ``DocumentError`` for an invalid scenario."""
     started_s = time.process_time()
     loaded = scenario_from_data(task.data, f"seed {task.seed}")
     try:
+        if not (task.has_nodes or task.is_local or task.with_report):
+            with infrequent_gc():
+                if (run := play_quickly(loaded, task.command)) is not None:
+                    return _of_quick_run(task, loaded, run, started_s)
         with TemporaryDirectory(prefix="recarga-", ignore_cleanup_errors=True) as path:
             return _played(task, loaded, RunFolder(Path(path)), started_s)
     finally:
         gc.collect()  # frees reference cycles, so that thousands of runs in one process don't accumulate them
+
+
+def _of_quick_run(task: Task, loaded: LoadedScenario, run: QuickRun, started_s: float) -> Result:
+    """Return the result of a quick run. Its verdict and notes are those that its report would have."""
+    files, recording = run.files, run.files.recording
+    records = records_of(files, run.outcomes)
+    found, limits = measure(records, task.warm_up), limits_of(files)
+    generator, service = generator_health(recording.end, recording.begin.vehicles), recording.vehicle_outcomes.service()
+    return _result(
+        task,
+        loaded,
+        found,
+        started_s,
+        verdict=judge({}, generator, limits, has_nodes=False),
+        explanation=explain_model(generator, service, limits, None, ignored_in_run(files)),
+        trace_hash=None,
+        margins=margins_of(limits, files, records, found.from_s, run.outcomes),
+        notes=notes_of(files),
+    )
 
 
 def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: float) -> Result:
@@ -78,7 +108,7 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
         page = render(report).encode()
     records = records_of(files)
     found = measure(records, task.warm_up)
-    margins = margins_of(report, files, records, found.from_s)
+    margins = margins_of(report.slo, files, records, found.from_s, select_history(folder.history, ("fate",)))
     verdict: dict[str, Any] = {"verdict": report.verdict, "explanation": report.explanation, "trace_hash": trace_hash}
     return _result(task, loaded, found, started_s, **verdict, margins=margins, notes=report.notes, report=page)
 

@@ -36,7 +36,6 @@ class Driver:
         self.plan = plan
         self.client = client
         self.id = f"driver-{plan.vehicle}{client.driver_suffix}"
-        self.rng: Random = client.randomness.stream("act", plan.vehicle if plan.stream is None else plan.stream)
         self.attempts = 0
         """Number of reservations, trips or points tried."""
         self.barred_by = ""
@@ -56,6 +55,12 @@ class Driver:
         self._node_id = client.city.node_ids[plan.home % len(client.city.node_ids)]
         self._observed: dict[str, ObservedVersion] = {}
         """Versions of the points in the driver's last search result."""
+
+    @cached_property
+    def rng(self) -> Random:
+        """The random numbers of the driver's choices. Many have none to make, and seeding takes long."""
+        plan = self.plan
+        return self.client.randomness.stream("act", plan.vehicle if plan.stream is None else plan.stream)
 
     @cached_property
     def kind(self) -> VehicleClass:

@@ -30,6 +30,7 @@ from sim.scenario.schema import Scenario
 
 if TYPE_CHECKING:
     from sim.fleet.client import FleetClient
+    from sim.fleet.vehicle import Vehicle
 
 
 class Fleet:
@@ -99,9 +100,11 @@ class Fleet:
         plans = _drawn_ahead(self._plans(range(index, self.numbers, count)))
         self._prepared = chain(list(islice(plans, 1)), plans)
 
-    def start(self, client: "FleetClient") -> Event:
-        """Start every vehicle at its arrival time. The event triggers when all have finished."""
-        return client.environment.process(self._send_off(client))
+    def start(self, client: "FleetClient", kind: "type[Vehicle] | None" = None) -> Event:
+        """Start every vehicle at its arrival time, as a ``Vehicle`` or a subclass. The event triggers when all have finished."""
+        from sim.fleet.vehicle import Vehicle  # with all requests of nodes, which checking a scenario does not need
+
+        return client.environment.process(self._send_off(client, kind or Vehicle))
 
     def _plans(self, part: range | None = None) -> Iterator[Plan]:
         """Yield the plans of the vehicles that take part, by arrival. Each depends only on the vehicle's number and
@@ -135,15 +138,13 @@ class Fleet:
         at = bisect_right(self._visitors, vehicle, key=lambda each: each.vehicles.start)
         return self._visitors[at - 1] if at else None
 
-    def _send_off(self, client: "FleetClient") -> Generator[Event, Any, None]:
-        from sim.fleet.vehicle import Vehicle  # with all requests of nodes, which checking a scenario does not need
-
+    def _send_off(self, client: "FleetClient", kind: "type[Vehicle]") -> Generator[Event, Any, None]:
         def come_back(plan: Plan, previous: Process | None) -> Generator[Event, Any, tuple[Plan, int]]:
             """One return of a site's own vehicle, when its previous stay is over."""
             if previous is not None:
                 before, energy_wh = yield previous
                 plan = after(plan, before, energy_wh, environment.now)
-            vehicle = Vehicle(plan, client)
+            vehicle = kind(plan, client)
             yield from vehicle.run()
             return plan, vehicle.energy_wh
 
@@ -156,7 +157,7 @@ class Fleet:
             if client.closing.triggered:
                 break
             if plan.own is None:
-                process = environment.process(Vehicle(plan, client).run())
+                process = environment.process(kind(plan, client).run())
             else:
                 process = last_stays[plan.own] = environment.process(come_back(plan, last_stays.get(plan.own)))
             under_way[plan.vehicle] = process

@@ -200,7 +200,7 @@ def _choose_class(classes: Sequence[VehicleClass], rng: Random) -> VehicleClass:
 
 def _is_drawn(share: float, randomness: Randomness, stream: str, vehicle: int | str) -> bool:
     """Whether the vehicle belongs to a share that has its own stream: classes without it keep their plans."""
-    return share > 0 and randomness.stream(stream, vehicle).random() < share
+    return share == 1 or (share > 0 and randomness.stream(stream, vehicle).random() < share)
 
 
 def _trip_stops(kind: VehicleClass, randomness: Randomness, vehicle: int | str) -> int:

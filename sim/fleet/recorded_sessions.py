@@ -3,6 +3,7 @@
 from collections.abc import Container
 from dataclasses import replace
 from datetime import datetime, timedelta
+from functools import lru_cache
 from math import ceil, inf
 from pathlib import Path
 
@@ -20,6 +21,8 @@ from sim.scenario.schema import Network, Replay, Time
 
 __all__ = ["RecordedSession", "check_replay", "network_for", "read_sessions", "replay_plans", "stations_of"]
 
+_slug_from = lru_cache(maxsize=4_096)(slug_from)
+"""Many sessions have the same station."""
 _HEADROOM = 1.25
 """Factor on a session's mean power, so that the vehicle finishes charging before it leaves."""
 
@@ -133,8 +136,8 @@ def check_replay(sessions: list[RecordedSession], replay: Replay, time: Time, ci
 
 def _slug_of(session: RecordedSession, slugs: Container[str]) -> str:
     """Return the id of a session's point without its node: that of the connector, or else of the whole station."""
-    slug = slug_from(point_name(session))
-    return slug if slug in slugs else slug_from(session.station)
+    slug = _slug_from(point_name(session))
+    return slug if slug in slugs else _slug_from(session.station)
 
 
 def replay_plans(sessions: list[RecordedSession], replay: Replay, city: City, start: datetime) -> list[Plan]:

@@ -29,6 +29,8 @@ class Vehicle:
     Drivers on a trip (``Journey``) or without a reservation (``WalkIn``) replace steps 1 and 2.
     """
 
+    _WALK_IN = WalkIn
+
     def __init__(self, plan: Plan, client: FleetClient) -> None:
         self._plan = plan
         self._client = client
@@ -145,7 +147,7 @@ class Vehicle:
 
     def _walk_in(self) -> Generator[Event, Any, None]:
         """Charge without a reservation."""
-        driver, walk_in = self._driver, WalkIn(self._driver, self._stay)
+        driver, walk_in = self._driver, self._WALK_IN(self._driver, self._stay)
         wished_s = driver.now_s
         started = yield from walk_in.plug_in()
         if started is None or started is CLOSING:

@@ -8,7 +8,9 @@ Interval = tuple[int, int]
 def clipped(intervals: Iterable[Interval], bounds: Interval) -> list[Interval]:
     """Return the parts within the bounds, without empty ones."""
     low, high = bounds
-    cut = ((max(low, begin), min(high, end)) for begin, end in intervals)
+    cut = [
+        (begin, end) if low <= begin and end <= high else (max(low, begin), min(high, end)) for begin, end in intervals
+    ]
     return [(begin, end) for begin, end in cut if begin < end]
 
 
@@ -17,7 +19,8 @@ def union(intervals: Iterable[Interval]) -> list[Interval]:
     merged: list[Interval] = []
     for begin, end in sorted(intervals):
         if merged and begin <= merged[-1][1]:
-            merged[-1] = (merged[-1][0], max(merged[-1][1], end))
+            if end > merged[-1][1]:
+                merged[-1] = (merged[-1][0], end)
         else:
             merged.append((begin, end))
     return merged

@@ -1,0 +1,267 @@
+"""The world of a quick run (``sim.runs._quick_run``): points that only ever accept, and drivers who can rely on that.
+
+It knows the plain course of a visit: a free point, a window that the terms allow, a stop within the window. Anything else raises
+``NotQuick``, and the nodes' own rules (``ModelPoints``) play the run instead.
+"""
+
+from collections.abc import Collection, Generator, Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from simpy.events import Event, Timeout
+
+from nodes.domain.commands import Meter, PlugIn, Reserve, StartReservation, Stop
+from nodes.domain.ids import owner_of
+from nodes.domain.point import Connector, Point, PointSpec
+from nodes.domain.reservation_rules import _against_terms
+from nodes.domain.tariff import cost_minor, plausible_energy_wh
+from nodes.requests.request import Request
+from sim.fleet.client import Answered, Identity, ObservedVersion
+from sim.fleet.driver import _SEARCH_LIMIT
+from sim.fleet.plan import Plan
+from sim.fleet.point_queue import QueuePosition
+from sim.fleet.request_outcome import RequestOutcome
+from sim.fleet.target import PointSearch
+from sim.fleet.vehicle import Vehicle
+from sim.fleet.walk_in import WalkIn
+from sim.history import Json
+from sim.measure.columns import Operations, Outcome
+from sim.measure.databases import NodeDatabase, PointRecord, SessionRecord, WindowRecord
+from sim.worlds.model.client import ModelClient
+
+_SIGHT_MARGIN = 1.1
+"""Places are drawn on a flat map, and searched on a sphere."""
+
+
+class NotQuick(Exception):
+    """Something happened that only the nodes' rules decide."""
+
+
+@dataclass(slots=True)
+class _Pool:
+    """Equal points that the same drivers use. Which of them one takes changes no figure of a sweep, so nobody searches."""
+
+    points: frozenset[str]
+    connector: Connector | None
+    free: dict[str, None]
+
+
+@dataclass(slots=True)
+class _Window:
+    """A reserved window."""
+
+    start_ms: int
+    end_ms: int
+
+
+@dataclass(slots=True)
+class _QuickPoint:
+    """A point, and what has happened at it."""
+
+    state: Point
+    """Never changes."""
+    pool: _Pool | None = None
+    windows: dict[str, _Window] = field(default_factory=dict)
+    """Those in force, by the driver's id, which also serves as that of reservation and session."""
+    ended: list[SessionRecord] = field(default_factory=list)
+
+    def reserve(self, driver_id: str, start_ms: int, end_ms: int, now_ms: int) -> None:
+        """Reserve a window."""
+        if start_ms < now_ms or _against_terms(self.state, start_ms, end_ms, now_ms) is not None:
+            raise NotQuick
+        if self.windows:
+            self._require_free(start_ms, end_ms)
+        self.windows[driver_id] = _Window(start_ms, end_ms)
+
+    def begin(self, driver_id: str, now_ms: int) -> None:
+        """Begin a reserved window on time. By rounding that may be a millisecond early."""
+        window = self.windows[driver_id]
+        if not 0 <= window.start_ms - now_ms <= 1:
+            raise NotQuick
+        if now_ms < window.start_ms:
+            self._require_free(now_ms, window.start_ms)
+            window.start_ms = now_ms
+
+    def _require_free(self, start_ms: int, end_ms: int) -> None:
+        for other in self.windows.values():
+            if start_ms < other.end_ms and other.start_ms < end_ms:
+                raise NotQuick
+
+
+@dataclass(slots=True, kw_only=True)
+class QuickClient(ModelClient):
+    """Answers requests without recording them. It keeps the sessions, the reservations and the vehicles' outcomes."""
+
+    operations: Operations = field(default_factory=Operations)
+    """The requests to reserve."""
+    outcomes: list[Json] = field(default_factory=list)
+    """The history's lines about the vehicles' outcomes, as far as measures read them."""
+    _by_id: dict[str, _QuickPoint] = field(init=False)
+    _occupied: set[str] = field(default_factory=set)
+    _pools: dict[str | None, _Pool] = field(default_factory=dict)
+    """By site; None: the points of a scenario without sites."""
+
+    def __post_init__(self) -> None:
+        super(QuickClient, self).__post_init__()  # a dataclass with slots is another class than the one being defined
+        self._by_id = {point.id: _QuickPoint(point) for point in self.points}
+        for point in self.points:
+            terms = point.spec.terms
+            if not (terms.early_start_s and terms.no_show_s and terms.late_stop_s):
+                raise NotQuick  # without these tolerances a millisecond decides
+        for site, ids in self._car_parks():
+            points = [self._by_id[each] for each in ids]
+            if len({_offer(point.state.spec) for point in points}) == 1:
+                pool = self._pools[site] = _Pool(frozenset(ids), points[0].state.spec.connector, dict.fromkeys(ids))
+                for point in points:
+                    point.pool = pool
+
+    def _car_parks(self) -> Iterator[tuple[str | None, Sequence[str]]]:
+        """Yield the sets of points of which every driver sees all or none, each with its site's slug."""
+        network, fleet, city = self.scenario.network, self.scenario.fleet, self.city
+        if fleet.replay is not None and fleet.replay.site is None:
+            return
+        if fleet.replay is not None or not fleet.mean_vehicles(self.scenario.time.duration_s):
+            for spec, site in zip(network.sites, city.sites, strict=True):
+                if spec.points is None:
+                    yield site.slug, site.points
+        is_in_sight = _SIGHT_MARGIN * 2 * network.area.radius_m < fleet.look_radius_m
+        if (
+            is_in_sight
+            and not (network.sites or network.points_files or city.stations)
+            and len(city.points) <= _SEARCH_LIMIT
+        ):
+            yield None, list(city.by_id)
+
+    def pool_of(self, plan: Plan) -> _Pool | None:
+        """Return the points that a driver can use, if they are interchangeable."""
+        pool = self._pools.get(None if plan.site is None else plan.site.slug)
+        return pool if pool is not None and (plan.connectors is None or pool.connector in plan.connectors) else None
+
+    def search_points(self, caller: Identity, node_id: str, search: PointSearch) -> Event:
+        """See ``FleetClient.search_points``. Only drivers without reservations search, so what isn't occupied is free."""
+        del caller, node_id
+        without = () if search.free_from_ms is None else (self._occupied,)
+        near = self.points._near(search, without)  # noqa: SLF001 - of this package
+        return Answered(RequestOutcome("ok", 200, {"items": list(map(self._items.__getitem__, near[: search.limit]))}))
+
+    def request(
+        self,
+        caller: Identity,
+        f: str,
+        node_id: str,
+        request: Request,
+        value: Json,
+        seen: ObservedVersion | None = None,
+    ) -> Event:
+        """See ``FleetClient.request``. Raises ``NotQuick`` instead of refusing."""
+        del value, seen
+        point, action, now_ms = self._by_id[request.point_id], request.action, self.civil_ms()
+        if type(action) is Stop:
+            body = self._stop(point, action, now_ms)
+        elif type(action) is PlugIn and action.end_ms is not None and not point.windows:
+            point.reserve(action.driver_id, now_ms, action.end_ms, now_ms)
+            body = self._start(point, action.driver_id, now_ms)
+        elif type(action) is StartReservation:
+            point.begin(action.reservation_id, now_ms)
+            body = self._start(point, action.reservation_id, now_ms)
+        elif type(action) is Reserve:
+            start_ms, end_ms, time_ns = action.start_ms, action.end_ms, self.bridge.elapsed_ns()
+            point.reserve(action.driver_id, start_ms, end_ms, now_ms)
+            row = self.operations.send(f, node_id, request.point_id, time_ns, time_ns, caller.class_name)
+            self.operations.complete(row, Outcome.ACCEPTED, "", time_ns)
+            body = {"id": action.driver_id, "point_id": request.point_id, "start_ms": start_ms, "end_ms": end_ms}
+        elif type(action) is Meter and now_ms <= point.windows[action.session_id].end_ms:
+            body = {"status": "ACTIVE"}
+        else:
+            raise NotQuick
+        return Answered(RequestOutcome("ok", 200, body))
+
+    def _start(self, point: _QuickPoint, session_id: str, now_ms: int) -> Json:
+        identifier = point.state.id
+        self._occupied.add(identifier)
+        if point.pool is not None:
+            del point.pool.free[identifier]
+        return {"id": session_id, "point_id": identifier, "started_ms": now_ms}
+
+    def _stop(self, point: _QuickPoint, action: Stop, now_ms: int) -> Json:
+        identifier, spec, window = point.state.id, point.state.spec, point.windows.pop(action.session_id)
+        started_ms, energy_wh = window.start_ms, action.energy_wh or 0
+        if now_ms > window.end_ms or energy_wh > plausible_energy_wh(spec.max_power_w, now_ms - started_ms, None):
+            raise NotQuick
+        cost = cost_minor(energy_wh, spec.price_per_kwh_minor)
+        point.ended.append(SessionRecord(identifier, started_ms, now_ms, energy_wh, cost, spec.currency))
+        self._occupied.discard(identifier)
+        if point.pool is not None:
+            point.pool.free[identifier] = None
+        return {"ended_ms": now_ms, "energy_wh": energy_wh, "cost_minor": cost}
+
+    def wait_for(self, turn: Event, duration_s: float) -> Generator[Event, Any, None]:
+        """Wait for an event, at most that long or until the run closes: ``any_of`` in a fifth of the time."""
+        timeout, woken = Timeout(self.environment, duration_s), Event(self.environment)
+
+        def wake(_: Event) -> None:
+            if not woken.triggered:
+                woken.succeed()
+
+        timeout.callbacks.append(wake)
+        turn.callbacks.append(wake)
+        self._pauses[timeout] = None
+        yield woken
+        self._pauses.pop(timeout, None)
+
+    def record_vehicle_outcome(self, caller: Identity, outcome: str, **facts: Any) -> None:
+        """See ``FleetClient.record_vehicle_outcome``."""
+        facts["fate"] = outcome
+        self.outcomes.append({"value": facts, "class": caller.class_name, "civil_ms": self.civil_ms()})
+
+    def databases(self) -> list[NodeDatabase]:
+        """Return what the nodes' databases would hold. Raises ``NotQuick`` if a window is still in force."""
+        found = {node_id: NodeDatabase(node_id, 1, 0, [], [], [], {}) for node_id in self.city.node_ids}
+        for identifier, point in sorted(self._by_id.items()):
+            if point.windows:
+                raise NotQuick
+            database, spec = found[owner_of(identifier)], point.state.spec
+            database.points.append(PointRecord(identifier, spec.name, spec.max_power_w, spec.connector, spec.currency))
+            database.sessions.extend(point.ended)
+            database.windows.extend([WindowRecord(identifier, each[1], each[2] or 0) for each in point.ended])
+        return list(found.values())
+
+
+def _offer(spec: PointSpec) -> tuple[object, ...]:
+    return spec.max_power_w, spec.connector, spec.price_per_kwh_minor, spec.currency, spec.terms
+
+
+class _QuickWalkIn(WalkIn):
+    """Leaves out what only helps against refusals, and against points that become free without a vehicle leaving them."""
+
+    @property
+    def _client(self) -> QuickClient:
+        return self._driver.client  # type: ignore[return-value] # that of a ``QuickVehicle``
+
+    def _visible_points(
+        self, start_s: float | None, position: QueuePosition | None = None
+    ) -> Generator[Event, Any, list[str]]:
+        client = self._client
+        if (pool := client.pool_of(self._driver.plan)) is None:
+            return (yield from super()._visible_points(start_s, position))
+        for point_id in reversed(pool.free):
+            if not client.queue.is_claimed_before(point_id):
+                return [point_id]
+        return []
+
+    def _acceptable_points(self) -> Generator[Event, Any, Collection[str]]:
+        pool = self._client.pool_of(self._driver.plan)
+        return (yield from super()._acceptable_points()) if pool is None else pool.points
+
+    def _choose(self, free: list[str]) -> list[str]:
+        return free if len(free) < 2 else super()._choose(free)
+
+    def _next_point(self, position: QueuePosition, until_s: float) -> Generator[Event, Any, str | None]:
+        yield from self._client.wait_for(position.turn, max(0.0, until_s - self._driver.now_s))
+        return position.called_to
+
+
+class QuickVehicle(Vehicle):
+    """A vehicle whose client is a ``QuickClient``."""
+
+    _WALK_IN = _QuickWalkIn
