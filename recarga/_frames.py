@@ -11,7 +11,7 @@ from typing import Any, Literal, TypeAlias, overload
 
 from recarga._errors import Error
 from sim._wording import numeral
-from sim.report.row_tables import ROW_TABLES
+from sim.report.row_tables import _COLUMNS
 
 Library: TypeAlias = Literal["pandas", "polars", "plain"]
 Columns: TypeAlias = Mapping[str, list[Any]]
@@ -160,7 +160,7 @@ _READERS: dict[str, Callable[[str], Any]] = {
 
 def _read_csv(path: Path) -> dict[str, list[Any]]:
     """Return the columns of a CSV file. An empty cell is None."""
-    kinds = ROW_TABLES.get(path.stem, {})
+    kinds = _COLUMNS.get(path.stem, {})
     with path.open(encoding="utf-8", newline="") as file:
         rows = csv.reader(file)
         names = next(rows)

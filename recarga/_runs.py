@@ -173,6 +173,17 @@ class Run:
         """
         return self.table("points")
 
+    @cached_property
+    def load_profile(self) -> Any:
+        """A row per site and quarter of an hour: mean and peak power, the limit (watts), and the price. Only runs with
+        sites have it; ``table("sites")`` has their figures.
+
+        ::
+
+            run.load_profile.plot(x="from", y=["mean_w", "limit_w"])
+        """
+        return self.table("load_profile")
+
     @property
     def tables(self) -> list[str]:
         """The names that ``table`` takes. A table without rows isn't there.

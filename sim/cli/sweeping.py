@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from rich.table import Table
 from rich.text import Text
 
-from sim._wording import flow_text
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
+from sim.experiments._connection import value_words
 from sim.experiments.figures import format_estimate, format_range
 from sim.experiments.measuring import OF_BOOKINGS, REVENUE, Measure
 from sim.experiments.model import SweepReport
@@ -22,6 +22,10 @@ from sim.report.wording import listed
 __all__ = ["Sweeping", "cores", "settings_of"]
 
 _OF_DRIVERS = ("served_share", "satisfied_share", "energy_share", "waiting_mean_s", "busy_share", REVENUE)
+_OF_SITES = (
+    "peak_w", "peak_15min_w", "longest_queue", "vehicles_without_energy", "energy_cost_minor", "demand_charge_minor",
+    "optimum_share",
+)  # fmt: skip
 _WITH_RANGE = "served_share"
 """Of this figure the lowest and the highest run are shown, too: how much days differ."""
 _EXIT_CODES = {
@@ -77,7 +81,7 @@ class Sweeping(SweepPlan):
                 report=str(page),
             )
             return
-        for names in (_OF_DRIVERS, OF_BOOKINGS):
+        for names in (_OF_DRIVERS, _OF_SITES, OF_BOOKINGS):
             if shown := report.measured(names):
                 console().print(_table(report, shown))
         if report.assumptions:
@@ -116,7 +120,7 @@ def _table(report: SweepReport, shown: list[Measure]) -> Table:
         if measure.name == _WITH_RANGE:
             table.add_column("in single runs")
     for cell in report.cells:
-        row = [cell.label if only is None else flow_text(cell.settings[only.path]), str(len(cell.runs))]
+        row = [cell.label if only is None else value_words(only.path, cell.settings[only.path]), str(len(cell.runs))]
         for measure in shown:
             row.append(format_estimate(measure, cell) if measure.name in cell.estimates else "")
             if measure.name == _WITH_RANGE:

@@ -8,11 +8,13 @@ from dataclasses import dataclass, replace
 
 from sim.experiments.measuring import Records, measured_span
 from sim.history import Json
+from sim.measure._power import sites_power
 from sim.measure.intervals import Interval
 from sim.measure.limits import LimitVerdict, Measured, judge_limit
 from sim.measure.points import demand_by_point, point_figures, use_by_point
 from sim.measure.vehicle_outcomes import VehicleOutcomes
 from sim.report.run_files import RunFiles
+from sim.scenario._site_limits import OF_POWER
 from sim.scenario.limits import OF_STATIONS
 
 _WITHOUT_WARM_UP = ("staleness_ms", *OF_STATIONS)
@@ -66,15 +68,21 @@ def limits_of(files: RunFiles) -> list[LimitVerdict]:
 
 def _measured(files: RunFiles, span: Interval, from_s: float, outcomes: Iterable[Json]) -> Measured:
     recording, points = files.recording, []
-    if any(figure.name in _OF_POINTS for limit in files.scenario.slo for figure in limit.comparison.figures):
+    figures = [figure for limit in files.scenario.slo for figure in limit.comparison.figures]
+    if any(figure.name in _OF_POINTS for figure in figures):
         use = use_by_point(files.databases, span, recording.vehicle_outcomes.full_ms)
         points = point_figures(files.databases, demand_by_point(recording.operations), use, span)
+    is_of_sites = any(figure.site is not None or figure.name in OF_POWER for figure in figures)
+    power = sites_power(files.scenario, files.power, from_s) if is_of_sites else []
     if not from_s:
-        return Measured(recording, points)
+        return Measured(recording, points, power=power)
     vehicle_outcomes = VehicleOutcomes()
     for line in outcomes:
         if line["value"]["decided_ms"] >= span[0]:
             vehicle_outcomes.add(line["class"], line["value"], line["civil_ms"])
     return _AfterWarmUp(
-        replace(recording, vehicle_outcomes=vehicle_outcomes), points, from_ns=from_s / recording.begin.scale * 1e9
+        replace(recording, vehicle_outcomes=vehicle_outcomes),
+        points,
+        power=power,
+        from_ns=from_s / recording.begin.scale * 1e9,
     )

@@ -283,13 +283,16 @@ def _warnings(name: str, settings: Sequence[Side]) -> Iterator[str]:
 def _comparable(before: Side, after: Side) -> list[Measure]:
     """Return the measures to compare: revenue only within one currency."""
     currency = before.currency if before.currency == after.currency else None
-    return [each.in_currency(currency) for each in MEASURES.values() if currency is not None or each.name != REVENUE]
+    return [each.in_currency(currency) for each in MEASURES.values() if currency is not None or not each.is_money]
 
 
 def _revenue_note(before: Side, after: Side) -> str:
     """Return why revenue is not compared; empty if it is, or if neither side has that figure."""
+    has_revenue = any(run.figures.get(REVENUE) is not None for side in (before, after) for run in side.runs)
     if before.currency == after.currency:
         return ""
+    if not has_revenue:  # the currency is that of the sites' costs
+        return f"costs are not compared: they are in {before.currency or 'no currency'} before, and in {after.currency or 'none'} after"
     if before.currency is not None and after.currency is not None:
         return f"revenue is not compared: it is in {before.currency} before, and in {after.currency} after"
     name, side = ("before", before) if before.currency is None else ("after", after)

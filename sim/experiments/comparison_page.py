@@ -22,6 +22,8 @@ from sim.runs.run_folder import RunFolder
 _ORDER = (WORSE, BETTER, UNCLEAR, SAME)
 _HEADLINES = ("served_share", "satisfied_share", "energy_share", "waiting_mean_s", "waiting_p90_s", "reserve_p99_ms")
 """The figures that are shown large, if there is one setting."""
+_OF_SITES = ("satisfied_share", "energy_share", "peak_15min_w", "energy_cost_minor")
+"""Those that come first in runs with sites."""
 _HEADLINES_MAX = 5
 _BY_SETTING_MAX = 4
 """The same with several settings: columns of a table."""
@@ -103,6 +105,10 @@ def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapp
 def _main_figures(found: Comparison, most: int) -> list[str]:
     """Return the names of the figures at the top. Revenue is one if it differs: a new price changes no other."""
     names = [name for name in _HEADLINES if any(change.measure.name == name for change in found.changes)]
+    measured = {change.measure.name for change in found.changes}
+    if "peak_w" in measured:
+        of_sites = [name for name in _OF_SITES if name in measured]
+        names = list(dict.fromkeys([*of_sites, *names]))
     differing = {change.measure.name for change in found.changes if change.verdict != SAME}
     if REVENUE not in differing:
         return names[:most]

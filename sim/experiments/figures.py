@@ -10,8 +10,18 @@ from dataclasses import dataclass
 from markupsafe import Markup
 
 from nodes.domain.tariff import minor_digits
-from sim._wording import count, flow_text, numeral, percent
-from sim.experiments.measuring import KWH_PER_HOUR, MILLISECONDS, MINOR_PER_HOUR, PER_HOUR, SECONDS, SHARE, Measure
+from sim._wording import count, numeral, percent
+from sim.experiments._connection import is_scheduler, value_words
+from sim.experiments.measuring import (
+    _WATTS,
+    KWH_PER_HOUR,
+    MILLISECONDS,
+    MINOR_PER_HOUR,
+    PER_HOUR,
+    SECONDS,
+    SHARE,
+    Measure,
+)
 from sim.experiments.model import CellRow, Interval
 from sim.report.figures.canvas import Scale, Size, element, figure_svg, joined, line, number, round_ticks, text
 from sim.report.wording import NOTHING, milliseconds, share
@@ -78,16 +88,21 @@ def format_value(measure: Measure, value: float | None) -> str:
         return f"{_tenths(value / size)} {unit}"
     if measure.unit == MILLISECONDS:
         return f"{milliseconds(value)} ms"
-    if measure.unit == MINOR_PER_HOUR:
-        return _money_per_hour(measure, value)
-    return f"{_plain(value)} {_RATES[measure.unit]}"
+    return _money(measure, value) if measure.is_money else _amounts(measure, value)
 
 
-def _money_per_hour(measure: Measure, *amounts_minor: float) -> str:
+def _amounts(measure: Measure, *values: float) -> str:
+    """Return ``12.3 kW``; with a second value, ``12.3 ± 0.4 kW``."""
+    size, unit = _unit(measure, values[0])
+    return f"{' ± '.join(_plain(each / size) for each in values)} {unit}".rstrip()
+
+
+def _money(measure: Measure, *amounts_minor: float) -> str:
     """Return ``EUR 12.30 per h``; with a second amount, ``EUR 12.30 ± 0.45 per h``."""
     size, currency = _major_unit(measure)
     digits = len(str(size)) - 1
-    return f"{currency} {' ± '.join(f'{each / size:,.{digits}f}' for each in amounts_minor)} per h"
+    per = " per h" if measure.unit == MINOR_PER_HOUR else ""
+    return f"{currency} {' ± '.join(f'{each / size:,.{digits}f}' for each in amounts_minor)}{per}"
 
 
 def _major_unit(measure: Measure) -> tuple[int, str]:
@@ -115,11 +130,11 @@ def format_interval(measure: Measure, interval: Interval) -> str:
     if measure.unit == SECONDS:  # in the unit of the value
         size, unit = _time_unit(interval.value)
         return f"{_tenths(interval.value / size)} ± {_tenths(interval.half_width / size)} {unit}"
-    if measure.unit == MINOR_PER_HOUR:
-        return _money_per_hour(measure, interval.value, interval.half_width)
-    if measure.unit in _RATES:
-        return f"{_plain(interval.value)} ± {_plain(interval.half_width)} {_RATES[measure.unit]}"
-    return f"{value} ± {format_value(measure, interval.half_width)}"
+    if measure.is_money:
+        return _money(measure, interval.value, interval.half_width)
+    if measure.unit in (SHARE, MILLISECONDS):
+        return f"{value} ± {format_value(measure, interval.half_width)}"
+    return _amounts(measure, interval.value, interval.half_width)
 
 
 def format_estimate(measure: Measure, cell: CellRow) -> str:
@@ -157,6 +172,8 @@ def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
     )
     size, unit = _unit(measure, y_top)
     ticks = [size * tick for tick in round_ticks((min(y_top, 1.0) if measure.unit == SHARE else y_top) / size, 4)]
+    if is_scheduler(axis):
+        return _rows_figure(measure, axis, series, label, ticks[-1])
     low, high = min(places.values()), max(places.values())
     x = Scale(low, high if high > low else low + 1, _LEFT, PANEL.width - _RIGHT)
     y = Scale(0, ticks[-1], _HEIGHT - _FOOT, _TOP)
@@ -170,6 +187,33 @@ def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
             spots = [x(places[_key(cell, axis)]) for cell in cells]
             parts.append(_curve(measure, one, cells, spots, y, at))
     return figure_svg(PANEL, _HEIGHT, label, parts)
+
+
+_ROW_HEIGHT, _BAR_HEIGHT, _NAMES_WIDTH, _VALUES_WIDTH, _NAME_LETTERS_MAX = 24.0, 14.0, 124.0, 96.0, 18
+
+
+def _rows_figure(measure: Measure, axis: str, series: Sequence[Series], label: str, highest: float) -> Markup:
+    """Draw a bar with its interval for each cell: schedulers have no order, and long names."""
+    rows = [(at, cell) for at, one in enumerate(series) for cell in one.cells if measure.name in cell.estimates]
+    names = list(dict.fromkeys(_key(cell, axis) for _, cell in rows))
+    rows.sort(key=lambda row: names.index(_key(row[1], axis)))
+    x = Scale(0, highest, _NAMES_WIDTH, PANEL.width - _VALUES_WIDTH)
+    parts: list[str] = [line(x.at_low, 0, x.at_low, len(rows) * _ROW_HEIGHT, "axis")]
+    for row, (at, cell) in enumerate(rows):
+        each, middle = cell.estimates[measure.name], (row + 0.5) * _ROW_HEIGHT
+        low, end, high = (
+            x(_within(each.value if value is None else value, x)) for value in (each.low, each.value, each.high)
+        )
+        tooltip = element("title", f"{cell.label}: {format_interval(measure, each)}")
+        place = {"x": x.at_low, "y": middle - _BAR_HEIGHT / 2, "width": end - x.at_low, "height": _BAR_HEIGHT}
+        parts += [
+            text(_key(cell, axis)[-_NAME_LETTERS_MAX:], x.at_low - 6, middle + 4, "tick", "end"),
+            element("rect", tooltip, **place, class_=f"row-bar series-{at}"),
+            line(low, middle, high, middle, f"whisker series-{at}"),
+            marker(at, end, middle),
+            text(format_value(measure, each.value), PANEL.width, middle + 4, "tick", "end"),
+        ]
+    return figure_svg(PANEL, len(rows) * _ROW_HEIGHT, label, parts)
 
 
 def _top(interval: Interval) -> float:
@@ -190,7 +234,7 @@ def _axis_places(axis: str, series: Sequence[Series]) -> dict[str, float]:
 
 
 def _key(cell: CellRow, axis: str) -> str:
-    return flow_text(cell.settings[axis])
+    return value_words(axis, cell.settings[axis])
 
 
 def _axes(axis: str, places: dict[str, float], x: Scale, y: Scale, ticks: Sequence[tuple[float, str]]) -> Markup:
@@ -214,10 +258,12 @@ def _unit(measure: Measure, highest: float) -> tuple[float, str]:
     """Return size and name of the vertical axis's unit."""
     if measure.unit == SECONDS:
         return _time_unit(highest)
-    if measure.unit == MINOR_PER_HOUR:
+    if measure.is_money:
         size, currency = _major_unit(measure)
-        return size, f"{currency}/h"
-    return 1.0, {MILLISECONDS: "ms", SHARE: "", **_RATES}[measure.unit]
+        return size, f"{currency}/h" if measure.unit == MINOR_PER_HOUR else currency
+    if measure.unit == _WATTS:
+        return 1000.0, "kW"
+    return 1.0, {MILLISECONDS: "ms", **_RATES}.get(measure.unit, "")
 
 
 def _tick(measure: Measure, tick: float) -> str:

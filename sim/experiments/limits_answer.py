@@ -1,11 +1,12 @@
-"""Answers from which value of the setting on the scenario's limits hold, where a sweep varies one numeric setting."""
+"""Answers from which value of the setting on the scenario's limits hold, and which scheduler does best."""
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from itertools import pairwise
 
-from sim._wording import numeral, power
-from sim.experiments.model import AxisRow, CellRow, Interval
+from sim._wording import flow_text, numeral, power, share
+from sim.experiments._connection import is_connection, is_scheduler, value_words
+from sim.experiments.model import AxisRow, CellRow
 from sim.report.wording import listed
 from sim.scenario.limits import parse_limit
 from sim.scenario.schema import Scenario
@@ -31,6 +32,8 @@ def axis_title(path: str, scenario: Scenario) -> str:
     site = re.match(r"network\.sites\.(\d+)\.", path)
     sites = scenario.network.sites
     where = f" at {sites[int(site[1])].name}" if site is not None and len(sites) > 1 else ""
+    if is_connection(path):
+        return f"connection{where}"
     return setting_name(path).replace("_", " ") + _kind_of(path, scenario) + where
 
 
@@ -44,26 +47,77 @@ def _kind_of(path: str, scenario: Scenario) -> str:
     return f" of {power(power_w)}" + ("" if is_unique else f" (kind {int(found[2]) + 1})")
 
 
-def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
-    """Return the answer in up to three sentences; empty if there are no limits, or not one numeric setting varies."""
+def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow], scenario: Scenario | None = None) -> str:
+    """Return the answer in a few sentences; empty if there is none.
+
+    A sweep has one if one numeric setting varies and there are limits, if a connection and one other setting do, or if
+    only the scheduler does.
+    """
     limits = list(dict.fromkeys(limit for cell in cells for limit in cell.margins))
-    if len(axes) != 1 or not limits or any(not cell.runs for cell in cells):
+    if any(not cell.runs for cell in cells):
         return ""
     if any(all(cell.margins.get(limit) is None for cell in cells) for limit in limits):
         return ""  # a limit without data has no answer
-    path, title = axes[0].path, axes[0].title or axes[0].path
-    if any(isinstance(value, bool) or not isinstance(value, int | float) for value in axes[0].values):
+    if len(axes) == 1 and is_scheduler(axes[0].path):
+        return _of_schedulers(axes[0].path, cells, limits)
+    numeric = [axis for axis in axes if all(type(value) in (int, float) for value in axis.values)]
+    connection = next((axis for axis in numeric if is_connection(axis.path)), None)
+    if limits and connection is not None and len(axes) == 2:
+        return _smallest_connections(connection, axes[axes[0] is connection], cells, limits, scenario)
+    return _of_values(axes[0], cells, limits, scenario) if limits and len(axes) == len(numeric) == 1 else ""
+
+
+def _hold_all(cell: CellRow, limits: Sequence[str], *, is_whole: bool = False) -> bool:
+    """Whether all limits hold in a cell on average, or in the whole interval."""
+    margins = [(limit, cell.margins.get(limit)) for limit in limits]
+    ends = [(limit, each and (each.low if is_whole else each.value)) for limit, each in margins]
+    return all(end is not None and _holds(limit, end) for limit, end in ends)
+
+
+def _of_schedulers(path: str, cells: Sequence[CellRow], limits: Sequence[str]) -> str:
+    """Return the schedulers with which the most and the fewest drivers are satisfied, and those with which the limits hold."""
+    by_share: dict[str, list[str]] = {}
+    measured = [cell for cell in cells if "satisfied_share" in cell.estimates]
+    for cell in sorted(measured, key=lambda cell: -cell.estimates["satisfied_share"].value):
+        by_share.setdefault(share(cell.estimates["satisfied_share"].value, 1), []).append(cell.settings[path])
+    if not by_share:
         return ""
+    (most, best), *others = by_share.items()
+    first = f"With {listed(best) if others else 'each scheduler'}, {most} {_SHARE_WORDS['satisfied_share']} on average"
+    first += f"; with {listed(others[-1][1])}, {others[-1][0]}." if others else "."
+    if not limits:
+        return first
+    enough = [cell.settings[path] for cell in cells if _hold_all(cell, limits)]
+    which = "each of them" if len(enough) == len(cells) else listed(enough) or "none of them"
+    return f"{first} On average, {_what(limits)} with {which}."
+
+
+def _smallest_connections(
+    connection: AxisRow, other: AxisRow, cells: Sequence[CellRow], limits: Sequence[str], scenario: Scenario | None
+) -> str:
+    """Return the smallest connection that is enough for each value of another setting."""
+    path, parts = connection.path, []
+    for value in other.values:
+        enough = [
+            cell.settings[path] for cell in cells if cell.settings[other.path] == value and _hold_all(cell, limits)
+        ]
+        setting = flow_text(value) if is_scheduler(other.path) else _named(value_words(other.path, value), other.title)
+        parts.append(f"{value_words(path, min(enough), scenario) if enough else 'none'} with {setting}")
+    return f"The smallest tested {connection.title} with which {_what(limits)} on average: {listed(parts)}."
+
+
+def _of_values(axis: AxisRow, cells: Sequence[CellRow], limits: Sequence[str], scenario: Scenario | None) -> str:
+    """Return the values of a numeric setting at which the limits hold."""
+    path, title = axis.path, axis.title or axis.path
     ordered = sorted(cells, key=lambda cell: cell.settings[path])
-    values = [cell.settings[path] for cell in ordered]
-
-    def held(holds: Callable[[str, Interval], bool]) -> list[bool]:
-        found = [[(limit, cell.margins.get(limit)) for limit in limits] for cell in ordered]
-        return [all(each is not None and holds(limit, each) for limit, each in margins) for margins in found]
-
-    on_average, at_worst = held(lambda limit, each: _holds(limit, each.value)), held(_holds_whole)
+    numbers = [cell.settings[path] for cell in ordered]
+    values = [value_words(path, each, scenario) if ".power." in path else numeral(each) for each in numbers]
+    on_average = [_hold_all(cell, limits) for cell in ordered]
+    at_worst = [_hold_all(cell, limits, is_whole=True) for cell in ordered]
     average, whole = _where(values, on_average, title), _where(values, at_worst, title)
-    untried = _untried(values, on_average, at_worst)
+    untried = _untried(numbers, values, on_average, at_worst)
+    if is_connection(path) and all(on_average):
+        untried += " A smaller connection may do, too."
     what = _what(limits)
     if average is None:
         every = _named(_span(values), title)
@@ -77,14 +131,14 @@ def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     return f"{first}. {'At no tested setting does this hold' if whole is None else f'{whole} this holds even'} {end}.{untried}"
 
 
-def _untried(values: Sequence[float], *held: Sequence[bool]) -> str:
+def _untried(numbers: Sequence[float], values: Sequence[str], *held: Sequence[bool]) -> str:
     """Return a sentence, after a space, about the gaps in which the limits begin or cease to hold; empty if there are none.
 
     Consecutive whole numbers have no gap.
     """
     gaps = [
-        f"between {numeral(low)} and {numeral(high)}"
-        for at, (low, high) in enumerate(pairwise(values))
+        f"between {values[at]} and {values[at + 1]}"
+        for at, (low, high) in enumerate(pairwise(numbers))
         if any(each[at] != each[at + 1] for each in held) and not (isinstance(low, int) and high == low + 1)
     ]
     return f" Values {listed(gaps)} were not tried." if gaps else ""
@@ -92,10 +146,6 @@ def _untried(values: Sequence[float], *held: Sequence[bool]) -> str:
 
 def _holds(limit: str, margin: float) -> bool:
     return margin > 0 or (margin == 0 and "=" in parse_limit(limit).relation)
-
-
-def _holds_whole(limit: str, margin: Interval) -> bool:
-    return margin.low is not None and _holds(limit, margin.low)
 
 
 def _what(limits: Sequence[str]) -> str:
@@ -107,18 +157,20 @@ def _what(limits: Sequence[str]) -> str:
     return f"the limit {limits[0]} holds"
 
 
-def _span(values: Sequence[float]) -> str:
-    return f"{numeral(values[0])} to {numeral(values[-1])}"
+def _span(values: Sequence[str]) -> str:
+    return f"{values[0]} to {values[-1]}"
 
 
 def _named(value: str, title: str) -> str:
+    if title.partition(" ")[0] == "connection" and value.endswith(("kW", "A", ")")):
+        return f"a connection of {value}{title.removeprefix('connection')}"
     if not title.startswith(_COUNTED):
         return f"{title} {value}"
     noun, space, rest = title.partition(" ")
     return f"{value} {noun.removesuffix('s') if value == '1' else noun}{space}{rest}"
 
 
-def _where(values: Sequence[float], held: Sequence[bool], title: str) -> str | None:
+def _where(values: Sequence[str], held: Sequence[bool], title: str) -> str | None:
     """Return ``From 7 chargers on,`` for the values at which the limits held; None: at no value."""
     good = [value for value, holds in zip(values, held, strict=True) if holds]
     if not good:
@@ -126,7 +178,7 @@ def _where(values: Sequence[float], held: Sequence[bool], title: str) -> str | N
     if len(good) == len(values):
         return f"With all tested settings ({_named(_span(values), title)})"
     if good == list(values[-len(good) :]):
-        return f"From {_named(numeral(good[0]), title)} on,"
+        return f"From {_named(good[0], title)} on,"
     if good == list(values[: len(good)]):
-        return f"Up to {_named(numeral(good[-1]), title)},"
-    return f"With {_named(listed(map(numeral, good)), title)}"
+        return f"Up to {_named(good[-1], title)},"
+    return f"With {_named(listed(good), title)}"

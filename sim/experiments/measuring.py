@@ -7,7 +7,9 @@ from pathlib import Path
 
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.tariff import NO_CURRENCY
+from sim.experiments._power_measures import power_figures
 from sim.history import Json, select_history
+from sim.measure._power import sites_power
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.intervals import Interval, clipped
@@ -24,6 +26,7 @@ SHARE, SECONDS, MILLISECONDS, PER_HOUR, KWH_PER_HOUR = "share", "s", "ms", "per_
 MINOR_PER_HOUR = "minor_per_h"
 """Money per hour, in the minor unit of a currency, such as cents."""
 REVENUE = "revenue_minor_per_h"
+_WATTS, _NUMBER, _MINOR = "w", "number", "minor"
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +46,12 @@ class Measure:
 
     def in_currency(self, currency: str | None) -> "Measure":
         """Return the measure for values of runs with this currency: itself, unless it is one of money."""
-        return replace(self, currency=currency) if self.unit == MINOR_PER_HOUR else self
+        return replace(self, currency=currency) if self.is_money else self
+
+    @property
+    def is_money(self) -> bool:
+        """Whether its values can be combined only within one currency."""
+        return self.unit in (MINOR_PER_HOUR, _MINOR)
 
 
 WAITING, LATENCY = "waiting_s", "reserve_ms"
@@ -115,6 +123,15 @@ _ALL = (
     Measure(
         REVENUE, "revenue", MINOR_PER_HOUR, 0, "What drivers were billed per hour, if all prices have one currency."
     ),
+    # Of sites. More power and higher costs come with more energy, so they have no better side.
+    Measure("peak_w", "peak", _WATTS, 0, "Highest power of a site's chargers together; of several sites, the highest."),
+    Measure("peak_15min_w", "peak of 15 minutes", _WATTS, 0, "The same of the mean over a quarter of an hour."),
+    Measure("simultaneity", "simultaneity factor", _NUMBER, 0, "The peak, divided by the installed power."),
+    Measure("longest_queue", "longest queue", _NUMBER, 0, "Most vehicles that waited at once for a site's chargers."),
+    Measure("vehicles_without_energy", "without energy", _NUMBER, -1, "Vehicles of a run that came and got nothing."),
+    Measure("energy_cost_minor", "cost of energy", _MINOR, 0, "What the sites paid for the energy of a run."),
+    Measure("demand_charge_minor", "demand charge", _MINOR, 0, "What the sites paid for their peaks of 15 minutes."),
+    Measure("optimum_share", "share of optimum", SHARE, 1, "Delivered energy, of the most that any schedule could."),
 )
 MEASURES = {measure.name: measure for measure in _ALL}
 
@@ -148,6 +165,8 @@ class Records:
     recording: Recording
     databases: list[NodeDatabase]
     vehicles: list[VehicleRecord]
+    power: Sequence[Json] = ()
+    """The records of the sites' power."""
 
     @property
     def start_ms(self) -> int:
@@ -168,7 +187,7 @@ def records_of(files: RunFiles, outcomes: Iterable[Json] | None = None) -> Recor
     if outcomes is None:
         outcomes = select_history(files.folder.history, ("fate",))
     vehicles = _vehicles_of(outcomes, files.recording)
-    return Records(files.scenario, files.recording, files.databases, vehicles)
+    return Records(files.scenario, files.recording, files.databases, vehicles, files.power)
 
 
 def _vehicles_of(outcomes: Iterable[Json], recording: Recording) -> list[VehicleRecord]:
@@ -271,6 +290,8 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         "energy_kwh_per_h": energy_wh / 1_000 / hours,
         REVENUE: None if currency is None else revenue_minor / hours,
     }
+    of_sites, currency = power_figures(sites_power(records.scenario, records.power, from_s), currency)
+    figures |= of_sites
     histograms = {WAITING: waiting, LATENCY: latency}
     return Measured(from_s, cut_s is not None, figures, histograms, currency, _later_energy_share(records, span[1]))
 

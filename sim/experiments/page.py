@@ -18,6 +18,7 @@ from pydantic import TypeAdapter
 
 from sim._wording import flow_text, percent
 from sim.errors import ExperimentError
+from sim.experiments._connection import is_scheduler, value_words
 from sim.experiments.figures import (
     Series,
     format_difference,
@@ -35,6 +36,7 @@ from sim.files import read_versioned, replace_file
 from sim.measure.run_metadata import PASS, VIRTUAL
 from sim.report import wording
 from sim.report.tables import write_csv
+from sim.scenario._site_limits import OF_POWER
 from sim.scenario.limits import parse_limit
 
 SERIES_MAX = 6
@@ -44,6 +46,8 @@ _FIRST_MAX = 4
 _OF_DRIVERS = ("served_share", "waiting_mean_s", "waiting_p90_s", "busy_share", "satisfied_share", "energy_share")
 _OF_SERVERS = ("reserve_p99_ms", "granted_per_h", "unanswered_share", "refused_share")
 _OF_POINTS = ("charging_share", "idle_share", "served_per_h", "energy_kwh_per_h", REVENUE)
+_OF_SHARING = ("satisfied_share", "energy_share", "energy_cost_minor", "vehicles_without_energy", "peak_15min_w")
+"""What comes first if a setting of a site's power varies."""
 _SERVER_SETTINGS = ("virtual.", "client.", "faults", "random_faults.", "network.strategy")
 """Beginnings of the settings that are varied to learn about the servers."""
 _TABLE = (
@@ -96,6 +100,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
     panels = _panels(report, series, _by_interest(report))
     main = next(iter(report.measured(_by_interest(report))), None)
     verdicts = sum((Counter(cell.verdicts) for cell in report.cells), Counter[str]())
+    without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
     return {
         "report": report,
         "style": style_of_pages(),
@@ -112,10 +117,12 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "series_left_out": max(0, _series_count(report) - SERIES_MAX),
         "tables": [
             (subject, measures)
-            for subject, names in (("drivers", _TABLE), ("requests", OF_BOOKINGS))
+            for subject, names in (("drivers", _TABLE), ("power", tuple(OF_POWER)), ("requests", OF_BOOKINGS))
             if (measures := report.measured(names)) or subject == "drivers"
         ],
-        "all_measures": [each for each in MEASURES.values() if report.has_nodes or each.name not in OF_NODES],
+        "all_measures": [each for each in MEASURES.values() if each.name not in without],
+        "value_words": value_words,
+        "are_bars": bool(report.axes) and is_scheduler(report.axes[0].path),
         "formatted": format_estimate,
         "two_lines": _two_lines,
         "range_of_runs": format_range,
@@ -133,9 +140,11 @@ def _by_interest(report: SweepReport) -> list[str]:
     limits_servers = any(limit.needs_nodes for limit in limits)
     is_about_servers = report.has_nodes and (report.mode != VIRTUAL or varies_servers or limits_servers)
     names = [*_OF_SERVERS, *_OF_DRIVERS] if is_about_servers else [*_OF_DRIVERS, *_OF_SERVERS]
+    if any(".power." in axis.path for axis in report.axes):
+        names = [*_OF_SHARING, *names]
     asked = {figure.name for limit in limits for figure in limit.figures}
     asked |= {REVENUE} if any("price" in axis.path for axis in report.axes) else set()
-    return sorted([*names, *_OF_POINTS], key=lambda name: name not in asked)
+    return sorted(dict.fromkeys([*names, *OF_POWER, *_OF_POINTS]), key=lambda name: name not in asked)
 
 
 def _key_figure(report: SweepReport, measure: Measure) -> str:
@@ -188,7 +197,7 @@ def _panels(report: SweepReport, series: Sequence[Series], names: Sequence[str])
     panels: list[tuple[Measure, Markup]] = []
     currencies = {cell.currency for one in series for cell in one.cells} - {None}
     for name in names:
-        if name == REVENUE and len(currencies) != 1:  # an axis has one unit
+        if MEASURES[name].is_money and len(currencies) != 1:  # an axis has one unit
             continue
         measure = MEASURES[name].in_currency(next(iter(currencies), None))
         if any(name in cell.estimates for one in series for cell in one.cells) and not _is_nothing(series, name):
@@ -207,7 +216,7 @@ def _two_lines(words: str) -> tuple[str, str]:
     """Split ``2.1 ± 0.3 min`` into ``2.1 min`` and ``0.3 min``: the rows of a column may have different units."""
     value, _, width = words.partition(" ± ")
     unit = width.partition(" ")[2]
-    return (value if value.endswith(unit) else f"{value} {unit}"), width
+    return (value if not unit or value.endswith(unit) else f"{value} {unit}"), width
 
 
 def _difference(cell: CellRow, measure: Measure) -> tuple[str, bool]:
@@ -247,7 +256,7 @@ def _table(report: SweepReport) -> str:
         settings = [value if type(value) in (int, float) else yaml_text(value) for value in values]
         for name, each in cell.estimates.items():
             figures = [each.value, each.low, each.high, each.half_width, each.count]
-            rows.append([cell.number, *settings, name, *figures, cell.currency if name == REVENUE else None])
+            rows.append([cell.number, *settings, name, *figures, cell.currency if MEASURES[name].is_money else None])
     text = io.StringIO(newline=None)  # lines end with LF
     write_csv(text, header, rows)
     return text.getvalue()

@@ -10,7 +10,7 @@ from math import ceil, inf
 from statistics import fmean
 
 from sim.experiments.grid import Cell
-from sim.experiments.measuring import MEASURES, REVENUE, Measure
+from sim.experiments.measuring import MEASURES, Measure
 from sim.experiments.replication import Result, Task
 from sim.statistics.estimate import Estimate, estimate, pooled
 from sim.statistics.samples import Histogram
@@ -23,9 +23,9 @@ def estimates_of(results: Sequence[Result]) -> dict[str, Estimate]:
 
 
 def measures_of(results: Sequence[Result]) -> dict[str, Measure]:
-    """Return the measures whose values can be combined over these results: revenue only within one currency."""
+    """Return the measures whose values can be combined over these results: money only within one currency."""
     has_one = currency_of(results) is not None
-    return {name: measure for name, measure in MEASURES.items() if has_one or name != REVENUE}
+    return {name: measure for name, measure in MEASURES.items() if has_one or not measure.is_money}
 
 
 def currency_of(results: Sequence[Result]) -> str | None:

@@ -86,7 +86,7 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         explanation=explanation,
         cpu_s=round(sum(result.cpu_s for result in results), 1),
         cells=rows,
-        answer=limits_answer(axes, rows),
+        answer=limits_answer(axes, rows, first.scenario),
         mode="local" if options.is_local else VIRTUAL if options.has_nodes else MODEL,
         warnings=[
             *_notes(schedule, is_warning=True),

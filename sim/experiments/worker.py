@@ -101,7 +101,7 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
     history = SharedReading()
     promises = audit(folder.path, history.take).to_json()
     files = read_run_files(folder.path, recording=history.recording)
-    report = report_of(files, promises)
+    report = report_of(files, promises, optimum=False)
     page = b""
     # without nodes a run fails only by limits, which is a result like any other, and its report has nothing to explain
     if task.with_report or (task.has_nodes and report.verdict != "PASS"):

@@ -2,9 +2,10 @@
 
 from array import array
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from sim.measure._ocpp import OcppMeasures
+from sim.measure._power import ClassEnergy, SitePower, over_sites
 from sim.measure.columns import TIMEOUTS, Outcome
 from sim.measure.contention import concentration, fairness
 from sim.measure.points import PointFigures
@@ -12,6 +13,7 @@ from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS
 from sim.measure.simulated_latency import is_about_latency
 from sim.measure.vehicle_outcomes import NO_SHOW, ClassOutcomes
+from sim.scenario._site_limits import OF_POWER, is_named
 from sim.scenario.limits import (
     COUNTS,
     FUNCTIONS,
@@ -66,6 +68,7 @@ class Measured:
     """False: ``latency_ms`` counts from the send time, too."""
 
     ocpp: OcppMeasures | None = None
+    power: Sequence[SitePower] = ()
 
     def value(self, figure: Figure) -> float | None:
         """Return a figure; None if there is no data for it."""
@@ -77,10 +80,30 @@ class Measured:
             return self._of_distribution(figure)
         if figure.name in COUNTS:
             return float(self._counted(figure))
+        if figure.name in OF_POWER:
+            return over_sites(figure.name, self._sites(figure))
+        if figure.site is not None or figure.vehicle_class is not None:
+            return self._of_group(figure)
         return _SCALARS[figure.name](self)
 
+    def _sites(self, figure: Figure) -> list[SitePower]:
+        names = [each.site for each in self.power]
+        return [each for each in self.power if is_named(each.site, figure.site, names)]
+
+    def _of_group(self, figure: Figure) -> float | None:
+        """Return a share of the vehicles of a site, of a class, or of both."""
+        groups: Sequence[ClassEnergy]
+        if figure.site is None:
+            groups = [ClassEnergy.of_outcomes(each) for each in self.fates]
+        else:
+            groups = [each for site in self._sites(figure) for each in site.classes]
+        names = [each.name for each in groups]
+        groups = [each for each in groups if is_named(each.name, figure.vehicle_class, names)]
+        part, whole = (sum(getattr(each, name) for each in groups) for name in _SHARES[figure.name])
+        return part / whole if whole else None
+
     def _of_distribution(self, figure: Figure) -> float | None:
-        same = Figure(figure.name, figure.kind, figure.outcome)
+        same = replace(figure, function=None)
         if same not in self._ordered:
             self._ordered[same] = self._distribution(same)
         ordered = self._ordered[same]
@@ -92,7 +115,14 @@ class Measured:
 
     def _distribution(self, figure: Figure) -> Sequence[float]:
         if figure.name == "waited_s":
-            return self.recording.vehicle_outcomes.waited_s()
+            by_group = self.recording.vehicle_outcomes.waited_by_group()
+            sites, classes = [site for site, _ in by_group], [name for _, name in by_group]
+            return sorted(
+                waited_s
+                for (site, name), waits in by_group.items()
+                if is_named(site, figure.site, sites) and is_named(name, figure.vehicle_class, classes)
+                for waited_s in waits
+            )
         return sorted(self._times(figure)) if figure.name in OF_REQUESTS else self.staleness_ms
 
     def _times(self, figure: Figure) -> "array[float]":
@@ -175,6 +205,12 @@ class Measured:
         return self.recording.faults.longest_recovery_s()
 
 
+_SHARES = {
+    "served_share": ("served", "vehicles"),
+    "satisfied_share": ("satisfied", "vehicles"),
+    "energy_share": ("energy_wh", "wanted_wh"),
+}
+"""The part and the whole of each share, as members of ``ClassEnergy``."""
 _SCALARS: Mapping[str, Callable[[Measured], float | None]] = {
     "jain_fairness": Measured.jain,
     "gini": Measured.gini,

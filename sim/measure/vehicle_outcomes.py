@@ -161,6 +161,8 @@ class ClassOutcomes:
 class _Sums:
     fates: Counter[str] = field(default_factory=Counter)
     waited_s: "array[float]" = field(default_factory=lambda: array("d"))
+    waited_at: defaultdict[str, "array[float]"] = field(default_factory=lambda: defaultdict(lambda: array("d")))
+    """The same by site."""
     attempts: int = 0
     attempted: int = 0
     tried: Counter[int] = field(default_factory=Counter)
@@ -224,6 +226,7 @@ class VehicleOutcomes:
                 sums.tried_in_vain[number] += 1
         if is_served:
             sums.waited_s.append(value["waited_s"])
+            sums.waited_at[value.get("site", "")].append(value["waited_s"])
             sums.wanted_wh += value.get("wanted_wh", 0)
             sums.energy_wh += value["energy_wh"]
             sums.cost_minor += value["cost_minor"]
@@ -233,6 +236,10 @@ class VehicleOutcomes:
     def waited_s(self) -> list[float]:
         """Return the waiting times of served vehicles, rising."""
         return sorted(waited_s for sums in self._classes.values() for waited_s in sums.waited_s)
+
+    def waited_by_group(self) -> dict[tuple[str, str], Sequence[float]]:
+        """Return the waiting times of served vehicles by site and class. The site is empty for vehicles that came to none."""
+        return {(site, name): waits for name, sums in self._classes.items() for site, waits in sums.waited_at.items()}
 
     def times(self) -> list[VehicleTimes]:
         """Return the times of every vehicle."""

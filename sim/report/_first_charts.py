@@ -5,6 +5,8 @@ from sim.report.model import Report
 from sim.scenario.limits import parse_limit
 
 _CHARTS_MIN, _CHARTS_MAX = 3, 4
+_BESIDE_POWER = 2
+"""Runs with sites have one or two charts of power among their answers."""
 _SITES_MAX = 12
 """Rows up to which the bars by site are no taller than a chart."""
 _OF_DRIVERS = ("vehicles", "waiting", "sites", "hours", "demand", "heatmap")
@@ -29,7 +31,8 @@ def first_charts(report: Report) -> list[str]:
     first = ["connections"] if are_stations_load else []
     first = [*first, *(name for name in _by_interest(report) if has_data[name])][:_CHARTS_MAX]
     others = [name for name in _OF_DRIVERS if has_data[name] and name not in first]
-    return [*first, *others][: max(len(first), _CHARTS_MIN)]
+    first = [*first, *others][: max(len(first), _CHARTS_MIN)]
+    return first[:_BESIDE_POWER] if report.power else first
 
 
 def _by_interest(report: Report) -> tuple[str, ...]:

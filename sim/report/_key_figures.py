@@ -2,8 +2,10 @@
 
 from collections import Counter
 
+from sim.measure._power import by_interest
 from sim.measure.latency import ALL
 from sim.measure.run_metadata import FAIL, PASS
+from sim.report._power import peak_words
 from sim.report.captions import first_faults
 from sim.report.model import Report
 from sim.report.wording import count, energy, milliseconds, request_name, share
@@ -13,6 +15,11 @@ def drivers(report: Report) -> str:
     """Return how many drivers charged, and how much."""
     charged = report.drivers.outcomes.get("served", 0)
     return f"{charged:,} of {report.drivers.vehicles:,} charged, {energy(sum(each.energy_wh for each in report.fates))}"
+
+
+def power(report: Report) -> str:
+    """Return the peak of the first site."""
+    return peak_words(by_interest(report.power)[0])
 
 
 def occupancy(report: Report) -> str:

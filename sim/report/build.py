@@ -8,6 +8,7 @@ from typing import Any
 from nodes.documents import DocumentError
 from sim.errors import MeasureError, ReportError
 from sim.measure._ocpp import OCPP
+from sim.measure._power import sites_power
 from sim.measure.begun_windows import begun_share
 from sim.measure.columns import Operations, Tally
 from sim.measure.contention import concentration, fairness
@@ -62,8 +63,10 @@ def build_report(
         raise ReportError(str(error.problems[0])) from error
 
 
-def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
-    """Measure a run whose files were read. ``audit`` is the audit's result as JSON data."""
+def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True) -> Report:
+    """Measure a run whose files were read. ``audit`` is the audit's result as JSON data. Without ``optimum``, the optimal
+    schedule of sites is computed only if a limit needs it.
+    """
     scenario, recording, databases = files.scenario, files.recording, files.databases
     operations, start_ms = recording.operations, recording.begin.civil_start_ms
     played: Interval = (start_ms, start_ms + max(1, round(recording.civil_duration_s * 1000)))
@@ -86,7 +89,8 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         recording.vehicle_outcomes.by_class(),
         recording.vehicle_outcomes.service(),
     )
-    measured = Measured(recording, points, sorted(view_staleness.behind_ms), ocpp=files.ocpp)
+    power = sites_power(scenario, files.power, optimum=optimum, charts=True)
+    measured = Measured(recording, points, sorted(view_staleness.behind_ms), ocpp=files.ocpp, power=power)
     is_valid = generator.verdict != INVALID
     is_fixed = recording.begin.mode == VIRTUAL and has_fixed_latency(scenario, has_cpu=recording.begin.cpu is not None)
     limits = [judge_limit(limit, measured, valid=is_valid, has_fixed_latency=is_fixed) for limit in scenario.slo]
@@ -143,6 +147,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any]) -> Report:
         outages=recording.outages.figures(databases, played),
         scenario=files.scenario_text,
         stations=stations,
+        power=power,
         notes=notes_of(files),
         diagrams=diagrams(files, promises, faults),
     )

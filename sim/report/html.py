@@ -21,7 +21,7 @@ from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import ClassOutcomes
-from sim.report import _key_figures, _stations, answers, captions, wording
+from sim.report import _key_figures, _power, _stations, answers, captions, wording
 from sim.report._first_charts import first_charts
 from sim.report.captions import WAY_PARTS
 from sim.report.charts import chart_data, drawings
@@ -118,6 +118,7 @@ SITES_MAX = 30
 FAULTS_MAX = 50
 """Faults shown."""
 _TITLES = {
+    "power": "Power",
     "drivers": "Drivers",
     "occupancy": "Chargers",
     "contention": "Reservations",
@@ -136,6 +137,7 @@ _SERVERS_FIRST = (
     "faults",
     "contention",
     "races",
+    "power",
     "drivers",
     "occupancy",
     "appendix",
@@ -237,6 +239,7 @@ def _context(report: Report) -> Mapping[str, object]:
         "has_conflicts": any(row.conflicts for row in report.occupancy.rows),
         **_assets(report),
         **drawings(report),
+        **_power.page_parts(report),
         **page_facts(report),
     }
 
@@ -252,6 +255,7 @@ def _sections(report: Report) -> list[str]:
     shown = {"latency": report.run.has_nodes, "contention": reserved, "faults": broke}
     if has_only_stations:
         shown |= {"drivers": False, "latency": bool(report.latency_ms)}
+    shown["power"] = bool(report.power)
     shown["stations"] = report.stations is not None
     shown["races"] = any(diagram.kind in ("race", "trip") for diagram in report.diagrams)
     return [name for name in order if shown.get(name, True)]

@@ -6,6 +6,7 @@ from typing import Any
 from pydantic import BaseModel, ConfigDict
 
 from sim.measure._ocpp import OCPP, StationLoad
+from sim.measure._power import SitePower
 from sim.measure.columns import Tally
 from sim.measure.contention import Concentration, Fairness
 from sim.measure.drivers import Drivers
@@ -156,6 +157,8 @@ class Report(BaseModel):
     """Chargers that failed, or were out of service by plan; None in files of older versions."""
     stations: StationLoad | None = None
     """What charging stations saw of their central system; None: there were none."""
+    power: list[SitePower] = []
+    """Power and energy of each site."""
     notes: list[Note] = []
     """Limits and defaults that changed the figures, warnings first."""
     diagrams: list[Diagram] = []

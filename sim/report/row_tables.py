@@ -1,4 +1,6 @@
-"""Tables with a row per vehicle, charging session or request. They are written row by row, because a run may have millions."""
+"""Tables with a row per vehicle, charging session, request or quarter of an hour. They are written row by row, because a run
+may have millions.
+"""
 
 import os
 import sqlite3
@@ -7,15 +9,18 @@ from contextlib import ExitStack
 from datetime import datetime, tzinfo
 from functools import lru_cache
 from heapq import merge
+from itertools import zip_longest
 from operator import itemgetter
 from pathlib import Path
 from typing import Any, Literal, TypeAlias
 
 from nodes.domain.ids import owner_of
 from nodes.domain.tariff import NO_CURRENCY
+from sim._power_log import read_power_log
 from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import LaboratoryError, ReportError
 from sim.history import FUNCTIONS, Json, read_history, select_history
+from sim.measure._power import QUARTER_S, has_sites, site_logs
 from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.recording import OBSERVERS
 from sim.measure.vehicle_outcomes import SERVED
@@ -83,16 +88,33 @@ REQUESTS: Columns = {
     "latency_ms": "number",
 }
 ROW_TABLES: Mapping[str, Columns] = {"vehicles": VEHICLES, "sessions": SESSIONS, "requests": REQUESTS}
+"""The tables that every run has."""
+_COLUMNS: Mapping[str, Columns] = {
+    **ROW_TABLES,
+    "load_profile": {
+        "site": "text",
+        "from": "time",
+        "from_s": "number",
+        "mean_w": "integer",
+        "peak_w": "integer",
+        "limit_w": "integer",
+        "lowest_limit_w": "integer",
+        "price": "number",
+    },
+}
 
 
 def write_row_tables(run_dir: Path) -> None:
-    """Write ``tables/vehicles`` and ``tables/sessions`` of a run, as CSV and, if pyarrow is installed, as Parquet.
+    """Write ``tables/vehicles`` and ``tables/sessions`` of a run, and ``tables/load_profile`` if it has sites, as CSV and,
+    if pyarrow is installed, as Parquet.
 
     Raises ``ReportError`` and ``DocumentError``.
     """
     folder = RunFolder(run_dir)
     _write(folder, "vehicles", _vehicles)
     _write(folder, "sessions", _sessions)
+    if folder.power.exists() and has_sites(load_scenario(folder.scenario).scenario):
+        _write(folder, "load_profile", _load_profile)
 
 
 def write_requests(run_dir: Path) -> None:
@@ -106,7 +128,7 @@ def _write(
     rows_of: Callable[[RunFolder], Iterable[Row]],
 ) -> None:
     zone = load_scenario(folder.scenario).scenario.time.zone
-    path, columns = folder.tables / f"{name}.csv", ROW_TABLES[name]
+    path, columns = folder.tables / f"{name}.csv", _COLUMNS[name]
     written = path.with_name(f"{path.name}.new")
     are_times = [kind == "time" for kind in columns.values()]
     try:
@@ -203,6 +225,18 @@ def _vehicles(folder: RunFolder) -> Iterator[Row]:
             " ".join(value.get("limited_by", ())) or None,
             value.get("own"),
         )
+
+
+def _load_profile(folder: RunFolder) -> Iterator[Row]:
+    """Yield each site's quarters of an hour, from the scenario's start until the last vehicle has left any site."""
+    logs = site_logs(load_scenario(folder.scenario).scenario, read_power_log(folder.power))
+    until_s = max((log.until_s for log in logs), default=0)
+    for log in logs:
+        profile = log.profile(0, until_s, QUARTER_S)
+        columns = profile.mean_w, profile.peak_w, profile.limit_w, profile.lowest_limit_w, profile.price
+        for at, values in enumerate(zip_longest(*columns)):
+            from_ms = profile.start_ms + 1000 * at * QUARTER_S
+            yield log.name, from_ms, (from_ms - log.start_ms) / 1000, *values
 
 
 _SESSIONS = (

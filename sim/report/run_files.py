@@ -1,9 +1,13 @@
 """A run's files as measures need them: scenario, history and databases, each read once."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from sim._power_log import Json, read_power_log
+from sim.errors import LaboratoryError, MeasureError
 from sim.measure._ocpp import OCPP, OcppMeasures, measure_stations
+from sim.measure._power import has_sites
 from sim.measure.databases import NodeDatabase, read_databases
 from sim.measure.recording import OnLines, Recording, read_recording
 from sim.runs.run_folder import RunFolder
@@ -21,6 +25,8 @@ class RunFiles:
     recording: Recording
     databases: list[NodeDatabase]
     ocpp: OcppMeasures | None = None
+    power: Sequence[Json] = ()
+    """The records of ``power.jsonl``, if the scenario has sites."""
 
 
 def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording: Recording | None = None) -> RunFiles:
@@ -36,4 +42,8 @@ def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording:
     node_ids = () if begin.mode == OCPP else scenario.network.node_ids
     databases = read_databases(folder.nodes, node_ids, begin.driver_suffix, begin.unused_points)
     text = folder.scenario.read_text(encoding="utf-8")
-    return RunFiles(folder, scenario, text, recording, databases, measure_stations(folder.ocpp, folder.stations))
+    try:
+        power = read_power_log(folder.power) if has_sites(scenario) else []
+    except LaboratoryError as error:
+        raise MeasureError(str(error)) from error
+    return RunFiles(folder, scenario, text, recording, databases, measure_stations(folder.ocpp, folder.stations), power)

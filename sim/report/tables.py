@@ -2,12 +2,13 @@
 
 import csv
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict, fields
+from dataclasses import asdict, fields, replace
 from io import StringIO
 from itertools import chain
 from typing import Any, TextIO
 
 from sim.measure._ocpp import OcppAction, StationLoad
+from sim.measure._power import OptimalSchedule, SitePower
 from sim.measure.columns import BOOKINGS, Outcome, Tally
 from sim.measure.faults import Moment, ViewsMeanwhile
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes, Waiting
@@ -30,6 +31,8 @@ def tables(report: Report) -> dict[str, bytes]:
         "nodes": [_flat(asdict(node)) for node in report.nodes],
         "queues": [asdict(queue) for queue in report.queues.nodes],
         "classes": [_flat(_with_all_fates(each), drop=("attempts", "gave_up")) for each in report.fates],
+        "sites": [_site(each) for each in report.power],
+        "site_classes": [{"site": site.site, **asdict(each)} for site in report.power for each in site.classes],
         "hours": [asdict(each) for each in report.service_by_hour],
         "attempts": _attempts(report),
         "faults": [_flat(asdict(fault)) for fault in report.faults],
@@ -97,6 +100,11 @@ def _flat(row: Row, prefix: str = "", drop: Iterable[str] = ()) -> dict[str, Any
 def _with_all_fates(vehicles: ClassOutcomes) -> Row:
     """Return the row of a class with every outcome, so that the columns of all runs are the same."""
     return asdict(vehicles) | {"fates": dict.fromkeys(FATES, 0) | vehicles.fates}
+
+
+def _site(site: SitePower) -> Row:
+    row = asdict(replace(site, profile=None, peak_day=None, optimum=site.optimum or OptimalSchedule()))
+    return _flat(row, drop=("classes", "profile", "peak_day"))
 
 
 def _stations(load: StationLoad) -> dict[str, Sequence[Row]]:

@@ -15,7 +15,7 @@ from rich.text import Text
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
-from sim.report import _stations
+from sim.report import _power, _stations
 from sim.report.answers import outage_words, shortage
 from sim.report.captions import first_faults
 from sim.report.model import Report
@@ -34,6 +34,9 @@ from sim.report.wording import (
 from sim.runs.run_folder import RunFolder
 
 _POINTS_MAX = 5
+_SITES_MAX = 10
+_OF_SITES = ("Site", "Satisfied", "Limit", "Peak", "15 min", "Energy cost")
+"""The columns that fit a terminal."""
 _VIOLATIONS_MAX = 3
 _STYLES = {"PASS": "green", "FAIL": "red", "INVALID": "yellow", NO_DATA: "dim"}
 
@@ -54,9 +57,10 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None) 
     generator = ["", "Load generator", report.generator.verdict, _lateness(report)]
     promises = [_promises(report.promises, [generator])] if report.run.has_nodes else []
     requests = [_requests(report)] if report.operations or report.stations is None else []
-    sections = [*promises, *_limits(report), *requests, *_contended(report), *_ocpp(report)]
+    sections = [*_sites(report), *promises, *_limits(report), *requests, *_contended(report), *_ocpp(report)]
     warnings, answers = [f"WARNING: {text}" for text in report.warnings], [*_answers(report), *_assumptions(report)]
     answers += [] if report.stations is None else [" ".join(_stations.sentences(report.stations))]
+    answers = [*_power.lines(report), *answers]
     if console.is_terminal:
         console.print(_banner(report))
         for warning in warnings:
@@ -169,6 +173,16 @@ def _promises(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = (
     unchecked = listed(name for name in promises if name not in checked)
     title = f"Promises ({unchecked}: no data)" if unchecked else "Promises"
     return _Section(title, ["", "Promise", "Verdict", "Facts compared"], [*rows, *more], words=3)
+
+
+def _sites(report: Report) -> list[_Section]:
+    if len(report.power) < 2:
+        return []
+    titles, rows = _power.table(report.power)
+    shown = [at for at, title in enumerate(titles) if title in _OF_SITES]
+    more = f" (the first {_SITES_MAX} of {len(report.power):,})" if len(report.power) > _SITES_MAX else ""
+    cells = [[row[at] for at in shown] for row in rows[:_SITES_MAX]]
+    return [_Section(f"Sites{more}", [titles[at] for at in shown], cells)]
 
 
 def _limits(report: Report) -> list[_Section]:

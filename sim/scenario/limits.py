@@ -7,7 +7,7 @@ Examples: ``p99(reserve.latency_ms) < 50``, ``goodput >= 0.9 * offered``. The gr
     sum      = product {("+" | "-") product}
     product  = factor {("*" | "/") factor}
     factor   = number ["%"] | figure | function "(" figure ")" | "(" sum ")"
-    figure   = [kind "."] [outcome "."] name
+    figure   = [kind "."] [outcome "."] name | ["site." site "."] ["class." class "."] name
     function = "p50" | "p90" | "p99" | "p99_9" | … | "mean" | "min" | "max"
 
 ``NAME_FUNCTION`` is short for ``FUNCTION(NAME)``: ``staleness_ms_p99``. ``p99.9`` may be written for ``p99_9``.
@@ -23,6 +23,7 @@ from pydantic import Field, GetJsonSchemaHandler, model_validator
 from pydantic_core import CoreSchema
 
 from nodes.documents.problems import suggestion
+from sim.scenario._site_limits import OF_GROUPS, OF_POWER
 from sim.scenario.quantities import ScenarioModel, Seconds
 
 KINDS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read")
@@ -84,6 +85,7 @@ SCALARS: dict[str, str] = {
     "charging_share": "of the points' time, the share in which a vehicle took energy",
     "idle_share": "of the points' time, the share in which a vehicle had its energy and was still plugged in",
     "recovery_s": "longest time from a fault's end to full recovery, by the history's clock",
+    **OF_POWER,
 }
 """Figures with a single value for the run."""
 LIVE_SCALARS = frozenset(
@@ -116,8 +118,9 @@ def figure_names() -> Iterator[str]:
 Operator = Literal["+", "-", "*", "/"]
 Relation = Literal["<", "<=", ">", ">="]
 _RELATIONS = ("<", "<=", ">", ">=")
+_GROUP = r"(?:(?:site|class)\.[\w -]+\.)*"
 _TOKEN = re.compile(
-    r"\s*(?:(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\s*%?)|([a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*)|(<=|>=|[<>()+*/-]))"
+    rf"\s*(?:(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\s*%?)|({_GROUP}[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*)|(<=|>=|[<>()+*/-]))"
 )
 _DEPTH_MAX = 20
 """Of nested brackets: bounds the parser's recursion."""
@@ -140,6 +143,10 @@ class Figure:
     outcome: str | None = None
     """Outcome of the requests; None: all."""
     function: str | None = None
+    site: str | None = None
+    """Name of a site, as the limit has it; None: all."""
+    vehicle_class: str | None = None
+    """The same of a class of vehicles."""
 
     @property
     def needs_nodes(self) -> bool:
@@ -149,7 +156,8 @@ class Figure:
     @property
     def is_live(self) -> bool:
         """Whether the figure is known during the run."""
-        return self.name in COUNTS or self.name in LIVE_SCALARS or self.name in LIVE_DISTRIBUTIONS
+        is_known = self.name in COUNTS or self.name in LIVE_SCALARS or self.name in LIVE_DISTRIBUTIONS
+        return is_known and self.site is None
 
 
 @dataclass(frozen=True, slots=True)
@@ -300,14 +308,21 @@ class _Parser:
         words = self._next.split(".")
         if words[0] == "ocpp":
             return self._parse_ocpp(words, function)
+        groups: dict[str, str] = {}
+        while len(words) > 2 and words[0] in ("site", "class") and words[0] not in groups:
+            groups[words[0]] = words[1]
+            del words[:2]
         kind = words.pop(0) if len(words) > 1 and words[0] in KINDS else None
         outcome = words.pop(0) if len(words) > 1 and words[0] in OUTCOMES else None
         name = ".".join(words)
         if function is None:
             name, function = _short_form(name)
         self._check(name, kind, outcome, function)
+        for group, known in (("site", (*OF_GROUPS, *OF_POWER)), ("class", OF_GROUPS)):
+            if group in groups and name not in known:
+                raise self._wrong(f"{name} doesn't exist by {group}; there are {', '.join(known)}")
         self._take()
-        return Figure(name, kind, outcome, function)
+        return Figure(name, kind, outcome, function, groups.get("site"), groups.get("class"))
 
     def _parse_ocpp(self, words: list[str], function: str | None) -> Figure:
         action = words.pop(1) if len(words) > 2 else None
@@ -327,6 +342,10 @@ class _Parser:
 
     def _check(self, name: str, kind: str | None, outcome: str | None, function: str | None) -> None:
         """Check that the figure exists and has the given kind, outcome and function."""
+        before, _, last = name.rpartition(".")
+        if before and last in (*OF_GROUPS, *OF_POWER):
+            forms = f"site.NAME.{last}" + (f", class.NAME.{last} or site.NAME.class.NAME.{last}" * (last in OF_GROUPS))
+            raise self._wrong(f"there is no figure {name!r}; expected {forms}")
         if name not in COUNTS and name not in DISTRIBUTIONS and name not in SCALARS:
             known = list(figure_names())
             raise self._wrong(
@@ -378,7 +397,8 @@ class Limit(ScenarioModel):
         if self.abort_after_s is not None:
             for figure in comparison.figures:
                 if not figure.is_live:
-                    raise ValueError(f"abort_after_s: {figure.name} is known only when the run is over")
+                    what = figure.name if figure.site is None else f"{figure.name} of a site"
+                    raise ValueError(f"abort_after_s: {what} is known only when the run is over")
         return self
 
     @property

@@ -12,7 +12,13 @@ _SHORT_S = 60
 """Durations below this are mostly minutes or hours."""
 _FEW_POINTS = 2
 """Drivers who see fewer mostly find none that is free."""
-_SHARES = (*(name for name in SCALARS if name.endswith("_share")), "utilisation", "jain_fairness", "gini")
+_SHARES = (
+    *(name for name in SCALARS if name.endswith("_share")),
+    "utilisation",
+    "jain_fairness",
+    "gini",
+    "simultaneity",
+)
 """Figures from 0 to 1."""
 
 Finding = tuple[Path, str]
@@ -29,6 +35,10 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
         if (share := _share_in_percent(limit.comparison)) is not None:
             name, value = share
             yield ("slo", number), f"{name} is a share, 1 at most; write {numeral(value)} % with the percent sign"
+        match limit.comparison.left, limit.comparison.right:
+            case (Figure(name=name), Number(value=value)) | (Number(value=value), Figure(name=name)):
+                if name in ("peak_w", "peak_15min_w") and 0 < value < USUAL_POWER_W_MIN:
+                    yield ("slo", number), f"{numeral(value)} W is below 1 kW; the unit of {name} is watts"
 
 
 def _powers(scenario: Scenario) -> Iterator[Finding]:

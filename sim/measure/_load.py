@@ -1,0 +1,118 @@
+"""The load of a site over time, from the segments of its charges: energy, peak and level of a step function per interval.
+
+A segment is ``(from_s, until_s, first_w, last_w, energy_wh)``: power is constant, or falls exponentially. ``edges`` are rising
+times; interval ``n`` lasts from ``edges[n]`` to just before ``edges[n + 1]``.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from itertools import pairwise
+from math import ceil, expm1, floor, log
+
+Segment = Sequence[float]
+Steps = Sequence[tuple[float, float]]
+"""A step function, such as limits or prices: from when on each value holds, rising."""
+
+_LAST_SHARE_MIN = 1e-9
+"""An exponential never reaches 0: a last power that was rounded to it counts as this share of the first."""
+_MICRO = 1_000_000
+"""Sums of constant powers are kept in whole microwatts, so that they don't drift over a year of changes."""
+
+
+def clock_edges(from_s: float, until_s: float, step_s: float, clock_s: float) -> list[float]:
+    """Return the multiples of the step on a clock that shows ``clock_s`` at time 0, so that they enclose the time."""
+    phase_s = clock_s % step_s
+    first, last = floor((from_s + phase_s) / step_s), ceil((until_s + phase_s) / step_s)
+    return [number * step_s - phase_s for number in range(first, max(last, first + 1) + 1)]
+
+
+def energies_wh(segments: Iterable[Segment], edges: Sequence[float]) -> list[float]:
+    """Return the energy in each interval."""
+    # Index 0 is the time before the first edge, the last index the time after the last one.
+    energy_wh, rate_changes = [0.0] * (len(edges) + 1), [0.0] * (len(edges) + 1)
+    for segment in segments:
+        from_s, until_s, first_w, last_w, whole_wh = segment
+        first, last = bisect_right(edges, from_s), bisect_left(edges, until_s)
+        if first >= last:
+            energy_wh[first] += whole_wh
+        elif (
+            last_w >= first_w
+        ):  # the intervals between the first and the last are filled below, for all segments at once
+            wh_per_s = whole_wh / (until_s - from_s)
+            energy_wh[first] += wh_per_s * (edges[first] - from_s)
+            energy_wh[last] += wh_per_s * (until_s - edges[last - 1])
+            rate_changes[first + 1] += wh_per_s
+            rate_changes[last] -= wh_per_s
+        else:
+            decay, before_wh = _decay(segment), 0.0
+            for at in range(first, last):
+                until_wh = whole_wh * expm1(decay * (edges[at] - from_s) / (until_s - from_s)) / expm1(decay)
+                energy_wh[at] += until_wh - before_wh
+                before_wh = until_wh
+            energy_wh[last] += whole_wh - before_wh
+    found, wh_per_s = [], 0.0
+    for at in range(1, len(edges)):
+        wh_per_s += rate_changes[at]
+        found.append(max(0.0, energy_wh[at] + wh_per_s * (edges[at] - edges[at - 1])))
+    return found
+
+
+def peaks_w(segments: Iterable[Segment], edges: Sequence[float]) -> list[tuple[float, float]]:
+    """Return the highest total power in each interval, and when it was first reached.
+
+    No segment rises, so the total is highest where a segment or the interval begins.
+    """
+    changes: defaultdict[float, int] = defaultdict(int, dict.fromkeys(edges, 0))
+    tapers_from: defaultdict[float, list[Segment]] = defaultdict(list)
+    for segment in segments:
+        from_s, until_s, first_w, last_w, _ = segment
+        if last_w >= first_w:
+            power_uw = int(first_w * _MICRO)
+            changes[from_s] += power_uw
+            changes[until_s] -= power_uw
+        else:
+            tapers_from[from_s].append(segment)
+    peaks = [(0.0, edge) for edge in edges[:-1]]
+    constant_uw, at = 0, -1
+    tapers: list[Segment] = []
+    tapers_w = 0.0  # an upper bound of their total: they are evaluated only where that could be a new peak
+    for now_s in sorted(changes.keys() | tapers_from.keys()):
+        if now_s >= edges[-1]:
+            break
+        at += now_s >= edges[at + 1]
+        constant_uw += changes.get(now_s, 0)
+        for segment in tapers_from.get(now_s, ()):
+            tapers.append(segment)
+            tapers_w += segment[2]
+        if at < 0 or constant_uw / _MICRO + tapers_w <= peaks[at][0]:
+            continue
+        tapers = [segment for segment in tapers if segment[1] > now_s]
+        tapers_w = sum(_taper_w(segment, now_s) for segment in tapers)
+        if constant_uw / _MICRO + tapers_w > peaks[at][0]:
+            peaks[at] = constant_uw / _MICRO + tapers_w, now_s
+    return peaks
+
+
+def _decay(segment: Segment) -> float:
+    return log(max(segment[3] / segment[2], _LAST_SHARE_MIN))
+
+
+def _taper_w(segment: Segment, now_s: float) -> float:
+    from_s, until_s, first_w, _, _ = segment
+    return first_w * (1 + expm1(_decay(segment) * (now_s - from_s) / (until_s - from_s)))
+
+
+def levels(steps: Steps, edges: Sequence[float]) -> list[tuple[float, float, float]]:
+    """Return the lowest, the mean and the highest value of a step function in each interval. Its first value also holds
+    before it begins.
+    """
+    times = [from_s for from_s, _ in steps]
+    found = []
+    for from_s, until_s in pairwise(edges):
+        first = max(0, bisect_right(times, from_s) - 1)
+        last = max(first + 1, bisect_left(times, until_s))
+        values, bounds = [value for _, value in steps[first:last]], [from_s, *times[first + 1 : last], until_s]
+        area = sum(value * (bounds[at + 1] - bounds[at]) for at, value in enumerate(values))
+        found.append((min(values), area / (until_s - from_s), max(values)))
+    return found

@@ -1,0 +1,44 @@
+"""The figures that limits have by site and by class of vehicles, and how limits name those."""
+
+import re
+from collections.abc import Sequence
+
+OF_POWER: dict[str, str] = {
+    "peak_w": "highest power of a site's chargers together",
+    "peak_15min_w": "their highest mean power in a quarter of an hour by the clock",
+    "simultaneity": "their peak, as a share of their installed power",
+    "energy_cost_minor": "cost of their energy by the site's prices",
+    "demand_charge_minor": "charge for the peak of 15 minutes",
+    "vehicles_without_energy": "vehicles that came to a site, wanted energy, and got none",
+    "longest_queue": "most vehicles that waited at once for a site's chargers",
+    "optimum_share": "delivered energy, as a share of the most that any schedule could deliver under the limit",
+}
+"""Figures of a site's power. Without a site: of the worst one; costs and vehicles: of all together."""
+OF_GROUPS = ("served_share", "satisfied_share", "energy_share", "waited_s")
+"""Figures of vehicles that can be restricted to a site, a class, or both."""
+_LISTED_MAX = 20
+
+
+def name_among(written: str, names: Sequence[str], what: str) -> str:
+    """Return the site or class (``what``) that a limit means. Raises ``ValueError``.
+
+    Unless a name is written exactly, case doesn't matter, and ``_`` stands for spaces and other signs.
+    """
+    found = [written] if written in names else [name for name in names if _spelled(name) == _spelled(written)]
+    if len(found) > 1:
+        raise ValueError(f"{written!r} may be the {what} {' or '.join(map(repr, found))}; rename one of them")
+    if not found:
+        known = ", ".join(map(_spelled, names[:_LISTED_MAX])) + (", …" if len(names) > _LISTED_MAX else "")
+        raise ValueError(f"there is no {what} {written!r}; there are {known or 'none'}")
+    return found[0]
+
+
+def is_named(name: str, written: str | None, names: Sequence[str]) -> bool:
+    """Whether a limit means this one of the sites or classes that a run has; None means all."""
+    if written is None or written in names:
+        return written in (None, name)
+    return _spelled(name) == _spelled(written)
+
+
+def _spelled(name: str) -> str:
+    return re.sub(r"[\W_]+", "_", name.casefold()).strip("_")
