@@ -4,7 +4,8 @@ Times are seconds since the scenario's start. Every line has ``type`` and ``site
 
 ``site``     ``id``; ``node`` (null: several); ``definition``, its entry in the node's points file (null: it has no limit);
              ``points``, the highest power by point; ``loads``, by point the pairs of an index in ``limits_w`` and the watts
-             there per watt; ``prices``, pairs of a time and the price per kWh from then on; ``demand_charge_per_kw``
+             there per watt; ``prices``, pairs of a time and the price per kWh from then on; ``demand_charge_per_kw``;
+             ``ends_s``, when its files of ``prices``, ``load`` and ``solar`` end, if that may be within the run
 ``limit``    ``from_s``; ``limit_w``, what the connection leaves for the chargers; ``limits_w``, of every circuit and phase
 ``charge``   one visit: ``point`` (null: it found no charger); ``vehicle``; ``class``; ``arrival_s``, when it came;
              ``plugged_s`` (null: never); ``departure_s``, as planned; ``unplugged_s``, or when it gave up; ``wanted_wh``;
@@ -76,6 +77,10 @@ class PowerLog:
                 "segments": segments,
             }
         )
+
+    def problem(self, site: str, at_s: float, text: str) -> None:
+        """Record why a scheduler's result was not used."""
+        self.write({"type": "problem", "site": site, "at_s": at_s, "text": text})
 
 
 def read_power_log(path: Path) -> list[Json]:

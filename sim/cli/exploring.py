@@ -184,7 +184,7 @@ class Exploring:
 
     def _load(self) -> LoadedScenario:
         loaded = load_scenario(self.scenario, self.changes)
-        city = Fleet(loaded.scenario).city  # reads the files that the scenario names
+        city = Fleet(loaded.scenario, loaded.problem).city  # reads the files that the scenario names
         warn([*loaded.warnings(), *city.warnings], json=self.json)
         return loaded
 

@@ -77,7 +77,7 @@ class SweepPlan:
         no_effect = list(self._check_effect_in_mode(varied))
         cells = cells_of(self.scenario, axes)
         no_effect += self._check_effect_in_scenario(varied, cells)
-        city = Fleet(cells[0].loaded.scenario).city  # reads the files that the scenario names
+        city = Fleet(cells[0].loaded.scenario, cells[0].loaded.problem).city  # reads the files that the scenario names
         ignored = [] if self.has_nodes else self._warnings_without_nodes(cells[0].loaded.scenario)
         ignored += self._check_local(cells) if self.is_local else []
         warn([*no_effect, *repeated(self.changes), *cells[0].loaded.warnings(), *city.warnings, *ignored])

@@ -9,7 +9,10 @@ from simpy.events import Event
 from nodes.domain.commands import Meter, StartReservation, Stop
 from nodes.domain.frozen import statically_frozen
 from nodes.requests.request import Request
+from sim._power_log import Segment
 from sim.battery import AC_CONNECTORS, Battery, Curve, linear_taper, typical_curve
+from sim.fleet._intake import Intake, ended_at
+from sim.fleet._supply import Supply, connect
 from sim.fleet.driver import Driver
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
@@ -21,7 +24,7 @@ _ROUNDING_WH = 1e-7
 
 @statically_frozen
 class Charge:
-    """What a driver charges at one point, whose whole power is offered all the time."""
+    """What a driver charges at one point. Durations and energies are those with its whole power."""
 
     power_w: float
     """Maximum power: the smaller of the vehicle's and the point's."""
@@ -55,6 +58,10 @@ class Charge:
         """Return the energy charged after some time, in whole Wh rounded down."""
         return min(int(self._battery.energy_wh(self.power_w, elapsed_s) + _ROUNDING_WH), self.target_wh)
 
+    def intake(self, now_s: float) -> Intake:
+        """Return the charge as it begins now, with power that may change."""
+        return Intake(self._battery, self.power_w, self.target_wh, now_s)
+
     @property
     def _battery(self) -> Battery:
         if self.taper_from is None:
@@ -69,6 +76,10 @@ _IDLE_MIN_S = 1.0
 """A full vehicle that unplugs within this time has not stood idle."""
 
 
+def _whole_wh(intake: Intake, now_s: float) -> int:
+    return int(min(intake.charged_wh(now_s) + _ROUNDING_WH, intake.target_wh))
+
+
 class Stay:
     """Plugs in, charges and unplugs on behalf of a driver. The methods are parts of the vehicle's SimPy process."""
 
@@ -76,6 +87,8 @@ class Stay:
         self.driver = driver
         self._charges: dict[str, Charge] = {}
         """By point."""
+        self._came_s: float | None = None
+        """When the driver came to the last reserved point."""
 
     def arrive(self, reservation: Json, until_s: float) -> Generator[Event, Any, RequestOutcome]:
         """Drive to the reserved point and plug in. Waits for a point that is still in use, until ``until_s``.
@@ -86,6 +99,7 @@ class Stay:
         arrival_s = driver.simulated_s(reservation["start_ms"]) + driver.plan.lateness_s
         yield from driver.wait(arrival_s - driver.now_s)
         came_s, charge = driver.now_s, self.charge_of(reservation["point_id"])
+        self._came_s = came_s
         action = StartReservation(reservation["id"], driver.id, charge.room_wh)
         value = {"reservation_id": reservation["id"], "max_energy_wh": charge.room_wh}
         while not driver.client.closing.triggered:
@@ -118,43 +132,104 @@ class Stay:
 
         ``end_civil_s`` is the end of the reserved window, in seconds since 1970. The outcome holds the bill.
         """
-        driver, client = self.driver, self.driver.client
-        charge = self.charge_of(session["point_id"])
-        plugged_s, overstay_s = driver.now_s, driver.plan.overstay_s
-        charging_s = charge.duration_s
+        driver, client, point_id = self.driver, self.driver.client, session["point_id"]
+        charge, plan = self.charge_of(point_id), driver.plan
+        plugged_s, overstay_s = driver.now_s, plan.overstay_s
         window_end_s = end_civil_s - driver.civil_ms(0) / _MS
         leaves_s = max(plugged_s, window_end_s + overstay_s)
-        leaves_when_full = driver.plan.leaves_when_full and not overstay_s
-        done_s = min(leaves_s, plugged_s + charging_s) if leaves_when_full else leaves_s
-        while driver.now_s < done_s and not client.closing.triggered:
-            yield from driver.wait(min(client.reading_due_s(window_end_s - driver.now_s), done_s - driver.now_s))
-            if driver.now_s < done_s and not client.closing.triggered:
-                energy_wh = charge.energy_wh(driver.now_s - plugged_s)
-                reading = {"id": session["id"], "energy_wh": energy_wh}
-                meter = Meter(session["id"], energy_wh, driver.id)
-                request = Request(session["point_id"], meter, driver.new_key())
-                metered = yield from driver.request("meter", request, reading)
-                if metered.error == "session-over" or (metered.kind == "ok" and metered.body["status"] != "ACTIVE"):
-                    break
-        energy_wh = charge.energy_wh(driver.now_s - plugged_s)
-        if client.closing.triggered and driver.now_s < done_s:
+        leaves_when_full = plan.leaves_when_full and not overstay_s
+        intake = charge.intake(plugged_s)
+        supply = connect(driver, session, intake, window_end_s, tells_when_full=leaves_when_full)
+        yield from self._stay_plugged(session, intake, supply, window_end_s, leaves_s, leaves_when_full)
+        unplugged_s, energy_wh = driver.now_s, _whole_wh(intake, driver.now_s)
+        done_s = min(leaves_s, intake.full_s) if leaves_when_full else leaves_s
+        if supply is not None:
+            supply.unplug()
+        intake.offer(unplugged_s, 0.0)
+        if client.closing.triggered and unplugged_s < done_s:
             driver.limited_by.add("drain_s")
-        elif driver.now_s >= leaves_s and not is_satisfied(energy_wh, charge.target_wh):
-            driver.limited_by.add("stay_s" if driver.plan.leaves_s is None else "ready_by")
-        elif done_s < leaves_s and driver.now_s >= done_s:
+        elif unplugged_s >= leaves_s and not is_satisfied(energy_wh, charge.target_wh):
+            unlimited_wh = energy_wh if supply is None else charge.energy_wh(unplugged_s - plugged_s)
+            if unlimited_wh > energy_wh + 1:
+                driver.limited_by.add("power")
+            if not is_satisfied(unlimited_wh, charge.target_wh):
+                driver.limited_by.add("stay_s" if plan.leaves_s is None else "ready_by")
+        elif done_s < leaves_s and unplugged_s >= done_s:
             driver.limited_by.add("leaves_when_full")
-        if overstay_s and driver.now_s > window_end_s:
+        if overstay_s and unplugged_s > window_end_s:
             driver.limited_by.add("overstay_share")
-        if (idle_s := driver.now_s - plugged_s - charging_s) > _IDLE_MIN_S:
+        if (idle_s := unplugged_s - intake.full_s) > _IDLE_MIN_S:
             driver.idle_s += idle_s
             started_ms = session["started_ms"]
-            driver.full.append((session["point_id"], started_ms, started_ms + round(charging_s * _MS)))
-        request = Request(session["point_id"], Stop(session["id"], energy_wh, driver.id), driver.new_key())
+            driver.full.append((point_id, started_ms, started_ms + round((intake.full_s - plugged_s) * _MS)))
+        request = Request(point_id, Stop(session["id"], energy_wh, driver.id), driver.new_key())
         outcome = yield from driver.request("stop", request, {"id": session["id"], "energy_wh": energy_wh})
-        client.queue.freed(session["point_id"])
+        client.queue.freed(point_id)
+        segments = intake.segments
         if outcome.kind == "ok":
             driver.limited_by.update(self._limits_of(session, outcome.body, round(end_civil_s * _MS)))
+            ended_ms = outcome.body.get("ended_ms")
+            if ended_ms is not None and (ended_s := driver.simulated_s(ended_ms)) < unplugged_s - _IDLE_MIN_S:
+                segments = ended_at(segments, ended_s)  # the point had ended the session, and with it the power
+        self._log(point_id, charge, plugged_s, window_end_s, unplugged_s, segments)
         return outcome
+
+    def _stay_plugged(
+        self,
+        session: Json,
+        intake: Intake,
+        supply: Supply | None,
+        window_end_s: float,
+        leaves_s: float,
+        when_full: bool,
+    ) -> Generator[Event, Any, None]:
+        """Send meter readings until the driver leaves, the session is over, or the run closes.
+
+        With a ``supply``, the time at which the vehicle is full changes with its share.
+        """
+        driver, client = self.driver, self.driver.client
+        done_s = min(leaves_s, intake.full_s) if when_full and supply is None else leaves_s
+
+        def stays() -> bool:
+            is_done = driver.now_s >= done_s or (when_full and driver.now_s >= intake.full_s)
+            return not is_done and not client.closing.triggered
+
+        while stays():
+            wait_s = min(client.reading_due_s(window_end_s - driver.now_s), done_s - driver.now_s)
+            yield from driver.wait(wait_s) if supply is None else supply.wait(wait_s)
+            if stays():
+                energy_wh = _whole_wh(intake, driver.now_s)
+                reading = {"id": session["id"], "energy_wh": energy_wh}
+                request = Request(session["point_id"], Meter(session["id"], energy_wh, driver.id), driver.new_key())
+                metered = yield from driver.request("meter", request, reading)
+                if metered.error == "session-over" or (metered.kind == "ok" and metered.body["status"] != "ACTIVE"):
+                    return
+
+    def _log(
+        self,
+        point_id: str,
+        charge: Charge,
+        plugged_s: float,
+        planned_s: float,
+        unplugged_s: float,
+        segments: list[Segment],
+    ) -> None:
+        plan, client = self.driver.plan, self.driver.client
+        self.driver.has_charged = True
+        if (site := client.city.power_site_of.get(point_id)) is not None:
+            client.power_log.charge(
+                site.name,
+                point_id,
+                plan.vehicle,
+                plan.class_name,
+                arrival_s=min(plugged_s, plan.wished_s if self._came_s is None else self._came_s),
+                plugged_s=plugged_s,
+                departure_s=planned_s,
+                unplugged_s=unplugged_s,
+                wanted_wh=charge.target_wh,
+                max_w=charge.power_w,
+                segments=segments,
+            )
 
     def _limits_of(self, session: Json, bill: Json, window_end_ms: int) -> Iterator[str]:
         """Yield the keys of the point's terms that ended a session, and those of the battery that limited it."""
@@ -177,6 +252,12 @@ class Stay:
             plan, point = self.driver.plan, self.driver.client.city.by_id.get(point_id)
             connector, point_w = (None, plan.power_w) if point is None else (point.connector, point.max_power_w)
             vehicle_w = min(plan.power_w, plan.ac_power_w) if connector in AC_CONNECTORS else plan.power_w
+            if (
+                plan.station is not None
+                and (site := self.driver.client.city.power_site_of.get(point_id))
+                and site.power
+            ):
+                vehicle_w = point_w  # the recorded mean power would hide how fast the site fills
             power_w, curve = min(vehicle_w, point_w), typical_curve(connector, point_w)
             charge = Charge(power_w, plan.capacity_wh, plan.soc, plan.taper_from, plan.wanted_wh, vehicle_w, curve)
             self._charges[point_id] = charge

@@ -11,6 +11,7 @@ from nodes.documents import DocumentError
 from nodes.domain.ids import owner_of, point_id, slug_from
 from nodes.domain.point import Terms
 from sim.engine.randomness import Randomness
+from sim.fleet._power_sites import PowerSite
 from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_points
 from sim.fleet.popularity import PointGroup, choose
 from sim.history import Json
@@ -59,6 +60,10 @@ class City:
     """Stations that speak OCPP. Their points aren't in ``points``: only drivers of stations use them."""
     sites: list[CitySite] = field(default_factory=list)
     """The sites of the scenario, in its order. Their points are in ``points``, too."""
+    power_sites: list[PowerSite] = field(default_factory=list)
+    """The sites by which power is shared and counted: those of the scenario, and one for all other points."""
+    power_site_of: dict[str, PowerSite] = field(default_factory=dict)
+    """By point, also of stations."""
     by_id: dict[str, CityPoint] = field(init=False)
     by_owner: dict[str, list[str]] = field(init=False)
     """Ids of each node's points."""

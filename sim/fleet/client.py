@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Coroutine, Generator
 from dataclasses import dataclass, field
-from typing import Any, ClassVar, Protocol
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from simpy import Environment
 from simpy.events import Event, Timeout
@@ -11,6 +11,7 @@ from simpy.events import Event, Timeout
 from nodes.domain.frozen import replaced
 from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
 from nodes.responses.answer import Answer
+from sim._power_log import PowerLog
 from sim.engine.pacing import Lateness
 from sim.engine.randomness import Randomness
 from sim.fleet.city import City
@@ -19,6 +20,10 @@ from sim.fleet.request_outcome import RequestOutcome, read_answer, recorded_answ
 from sim.fleet.target import NoAnswerError, NotSentError, PointSearch, Target
 from sim.history import HistoryWriter, Json
 from sim.scenario.schema import Scenario
+
+if TYPE_CHECKING:
+    from sim.fleet._power_sites import PowerSite
+    from sim.fleet._shared_power import SharedPower
 
 _BUSY_STATUSES = (429, 503)
 """HTTP statuses whose ``Retry-After`` the history keeps."""
@@ -155,6 +160,7 @@ class FleetClient:
     """What drivers wait for in ``pause``."""
     driver_suffix: str = field(default="", kw_only=True)
     """Ends the id of every driver, on nodes that have other clients and earlier runs. Empty: the nodes are the run's own."""
+    power_log: PowerLog = field(default_factory=PowerLog, kw_only=True)
 
     start_ms: int = field(init=False)
     """Civil time at the scenario's start."""
@@ -163,6 +169,8 @@ class FleetClient:
         assert self.closing.callbacks is not None
         self.closing.callbacks.append(self._end_pauses)
         self.start_ms = int(self.scenario.time.start.timestamp() * 1000)
+        for site in self.city.power_sites:
+            site.log(self.power_log)
 
     @property
     def requests(self) -> int:
@@ -197,6 +205,11 @@ class FleetClient:
         """Return the time until a vehicle's next meter reading. ``window_left_s``: until its window ends."""
         del window_left_s
         return self.scenario.fleet.meter_every_s
+
+    def shared_power(self, site: "PowerSite") -> "SharedPower | None":
+        """Return what shares the power of a site with a limit; None: its node does."""
+        del site
+        return None
 
     def next_change(self) -> Event:
         """Return an event that triggers, with the point's id, when the next request to change a point is sent."""

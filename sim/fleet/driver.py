@@ -48,6 +48,8 @@ class Driver:
         """For how long, in all of them."""
         self.energy_wh = 0
         """Energy that the vehicle has left with."""
+        self.has_charged = False
+        """Whether the vehicle has been plugged in, so that the power log has its visit."""
         self._was_answered = True
         """Whether a server decided the last request."""
         self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle)
@@ -213,6 +215,32 @@ class Driver:
         if self.full:
             facts["full"], facts["idle_s"] = self.full, round(self.idle_s, 1)
         self.client.record_vehicle_outcome(self._identity, outcome, decided_ms=decided_ms, wished_ms=wished_ms, **facts)
+        if not self.has_charged and "wanted_wh" in facts:
+            self._log_visit_without_charger(facts["wanted_wh"])
+
+    def _log_visit_without_charger(self, wanted_wh: int) -> None:
+        plan, city = self.plan, self.client.city
+        if not city.power_sites:
+            return
+        if plan.site is not None:
+            name = plan.site.name
+        elif plan.station is None and len(city.power_sites) == len(city.sites) + 1:
+            name = city.power_sites[-1].name
+        else:
+            point_id = plan.station or min(city.points, key=lambda point: plan.place.distance_m(point.place)).id
+            name = city.power_site_of[point_id].name
+        self.client.power_log.charge(
+            name,
+            None,
+            plan.vehicle,
+            plan.class_name,
+            arrival_s=plan.wished_s,
+            plugged_s=None,
+            departure_s=plan.end_of_stay_s(plan.wished_s),
+            unplugged_s=max(self.now_s, plan.wished_s),
+            wanted_wh=wanted_wh,
+            max_w=plan.power_w,
+        )
 
     def civil_ms(self, simulated_s: float) -> int:
         """Convert simulated time to a node's civil time."""

@@ -11,6 +11,7 @@ from simpy.events import AllOf, Event, Process
 
 from sim.engine.randomness import Randomness
 from sim.fleet._own_fleet import after, own_plans
+from sim.fleet._power_sites import Locate, add_power_sites
 from sim.fleet.arrivals import arrival_times, count_vehicles
 from sim.fleet.city import City, build_city
 from sim.fleet.far_points import far_points_warnings
@@ -34,9 +35,12 @@ if TYPE_CHECKING:
 
 
 class Fleet:
-    """The vehicles of a scenario and their city. Raises ``DocumentError`` for invalid files."""
+    """The vehicles of a scenario and their city. Raises ``DocumentError`` for invalid files.
 
-    def __init__(self, scenario: Scenario) -> None:
+    ``locate`` gives problems of the scenario their position: ``LoadedScenario.problem``.
+    """
+
+    def __init__(self, scenario: Scenario, locate: Locate | None = None) -> None:
         self._scenario = scenario
         self._randomness = Randomness(scenario.seed)
         replay = scenario.fleet.replay
@@ -52,6 +56,7 @@ class Fleet:
         self.city: City = build_city(network, zipf_s, self._randomness, stations, start)
         if replay is not None:
             check_replay(self._sessions, replay, scenario.time, self.city)
+        add_power_sites(self.city, scenario, self.end_s, locate)
         duration_s = scenario.time.duration_s
         count = len(self._sessions) or count_vehicles(scenario.fleet, duration_s, self._randomness)
         self._visitors: list[SiteVisitors] = visitors_of(scenario, self.city.sites, self._randomness, count)

@@ -14,6 +14,7 @@ from simpy.events import Event
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
 from nodes.util.process import allow_open_files
+from sim._power_log import PowerLog
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.fleet._pooled_client import PooledClient
@@ -87,7 +88,7 @@ class LocalRun:
         self._folder = folder
         self._command = command
         self._on_progress = on_progress
-        self._fleet = Fleet(loaded.scenario)
+        self._fleet = Fleet(loaded.scenario, loaded.problem)
         self._vehicles = SplitFleet(self._fleet, loaded, workers) if workers else WholeFleet(self._fleet)
         self._recent = RecentRequests()
         self._namespaces = _namespaces(loaded)
@@ -157,14 +158,14 @@ class LocalRun:
             await self._vehicles.prepare(
                 Assignment(self._scenario, self._fleet, self.urls, self._credentials, self._run_id, self.driver_suffix)
             )
-            with self._folder.history.open("wb") as file:
-                await self._run_vehicles(target, file, start_ms)
+            with self._folder.history.open("wb") as file, PowerLog.open(self._folder.power) as power_log:
+                await self._run_vehicles(target, file, power_log, start_ms)
         finally:
             await target.close()
             self._on_progress(Progress("stopping the network", departed=self._fleet.departed, vehicles=vehicles))
             await uninterrupted(self._world.stop())  # remote nodes' exports say what to give back
 
-    async def _run_vehicles(self, target: HttpTarget, file: BinaryIO, start_ms: int) -> None:
+    async def _run_vehicles(self, target: HttpTarget, file: BinaryIO, power_log: PowerLog, start_ms: int) -> None:
         """Play the scenario on nodes that are ready, and write the history."""
         scenario, scale = self._scenario, self._scenario.time.scale
         environment = Environment()
@@ -189,6 +190,7 @@ class LocalRun:
             scale=scale,
             fleet_size=self._fleet.numbers,
             driver_suffix=self.driver_suffix,
+            power_log=power_log,
         )
         record = RunRecord(self._loaded, self._fleet, client)
         record.begin(command=self._command, scale=scale, **self._mode_members)

@@ -8,6 +8,7 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.util.infrequent_gc import infrequent_gc
+from sim._power_log import PowerLog
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet
 from sim.fleet.operator import Operator
@@ -55,7 +56,7 @@ class ModelRun:
         self._folder = folder
         self._command = command
         self._on_progress = on_progress
-        self._fleet = Fleet(loaded.scenario)
+        self._fleet = Fleet(loaded.scenario, loaded.problem)
         self._environment = Environment()
         self._limits = LimitWatch(loaded.scenario, self._environment)
 
@@ -72,13 +73,14 @@ class ModelRun:
         with (
             self._folder.history.open("wb", buffering=_BUFFER_BYTES) as file,
             ModelTables.open(self._folder.nodes, city.node_ids, start_ms) as tables,
+            PowerLog.open(self._folder.power) as power_log,
             infrequent_gc(),
             ExitStack() as at_end,
         ):
             points = ModelPoints(city.files, start_ms, tables.add)
             history = BufferedHistoryWriter(file, on_record=self._limits.on_record)
             at_end.callback(history.flush)
-            client = self._client(history, points)
+            client = self._client(history, points, power_log)
             record = RunRecord(self._loaded, self._fleet, client)
             record.begin("model", self._command, 1.0)
             self._environment.run(until=self._environment.process(self._phases(client, record)))
@@ -92,7 +94,7 @@ class ModelRun:
             record.end(figures={"requests": client.requests}, aborted_by=self._limits.aborted_by)
         return float(self._environment.now)
 
-    def _client(self, history: HistoryWriter, points: ModelPoints) -> ModelClient:
+    def _client(self, history: HistoryWriter, points: ModelPoints, power_log: PowerLog) -> ModelClient:
         return ModelClient(
             scenario=self._scenario,
             environment=self._environment,
@@ -106,6 +108,7 @@ class ModelRun:
             scale=1.0,
             fleet_size=self._fleet.numbers,
             points=points,
+            power_log=power_log,
         )
 
     def _phases(self, client: ModelClient, record: RunRecord) -> Generator[Event, Any, None]:

@@ -16,6 +16,7 @@ from simpy.events import Event
 
 from nodes.domain.ids import owner_of
 from nodes.util.infrequent_gc import infrequent_gc
+from sim._power_log import PowerLog
 from sim.engine.loop import VirtualLoop
 from sim.engine.pacing import TasklessBridge, VirtualBridge
 from sim.engine.randomness import Randomness
@@ -117,7 +118,7 @@ class VirtualRun:
         self._folder = folder
         self._command = command
         self._on_progress = on_progress
-        self._fleet = Fleet(loaded.scenario)
+        self._fleet = Fleet(loaded.scenario, loaded.problem)
         self._randomness = Randomness(loaded.scenario.seed)
         self._environment = Environment(initial_time=-_WARM_UP_S)
         shuffle = self._randomness.stream("shuffle") if loaded.scenario.virtual.shuffle else None
@@ -139,16 +140,21 @@ class VirtualRun:
         self._folder.write_scenario(self._loaded.resolved)
         self._on_progress(Progress("starting the network", vehicles=self._fleet.size))
         log = node_log(self._folder.nodes / "nodes.log", self._loop)
-        with self._folder.history.open("wb", buffering=1 << 18) as file, log, infrequent_gc():
+        with (
+            self._folder.history.open("wb", buffering=1 << 18) as file,
+            PowerLog.open(self._folder.power) as power_log,
+            log,
+            infrequent_gc(),
+        ):
             history = BufferedHistoryWriter(file, on_line=self._trace.note, on_record=self._limits.on_record)
-            playing = self._play(history, planted)
+            playing = self._play(history, power_log, planted)
             try:
                 return self._loop.run_until_complete(playing)
             finally:
                 playing.close()  # an error of the loop does not reach the coroutine: closing it runs its cleanup
                 history.flush()
 
-    async def _play(self, history: BufferedHistoryWriter, planted: str | None) -> VirtualResult:
+    async def _play(self, history: BufferedHistoryWriter, power_log: PowerLog, planted: str | None) -> VirtualResult:
         record: RunRecord | None = None
 
         def on_gauges(node_id: str, gauges: list[dict[str, Any]]) -> None:
@@ -167,7 +173,7 @@ class VirtualRun:
             await world.wait_until_ready(_WARM_UP_S * 0.9)
             await world.stations.register(self._fleet.city.stations)
             await asyncio.sleep(-self._loop.time())  # the clock starts at -_WARM_UP_S, the scenario at 0
-            client = self._fleet_client(history, world)
+            client = self._fleet_client(history, power_log, world)
             record = RunRecord(self._loaded, self._fleet, client)
             through_api = self._scenario.virtual.through_api
             profile = self._scenario.virtual.cpu_profile()
@@ -194,7 +200,7 @@ class VirtualRun:
             if world.stations.log:
                 (self._folder.nodes / "stations.log").write_text("\n".join(world.stations.log) + "\n", encoding="utf-8")
 
-    def _fleet_client(self, history: HistoryWriter, world: VirtualWorld) -> FleetClient:
+    def _fleet_client(self, history: HistoryWriter, power_log: PowerLog, world: VirtualWorld) -> FleetClient:
         return FleetClient(
             scenario=self._scenario,
             environment=self._environment,
@@ -208,6 +214,7 @@ class VirtualRun:
             closing=self._environment.event(),
             scale=1.0,
             fleet_size=self._fleet.numbers,
+            power_log=power_log,
         )
 
     def _phases(

@@ -12,6 +12,7 @@ from nodes.domain.fields import Member
 from nodes.domain.point import Terms
 from nodes.domain.tariff import CURRENCY_PATTERN
 from nodes.responses.record_models import ModelOf
+from sim.scenario.power import NetworkPower, Power
 from sim.scenario.quantities import NOT_NODES, NodeId, ScenarioModel
 from sim.scenario.sites import ChargerKind, Site, SiteChargers, area_around
 from sim.scenario.stations import Stations
@@ -70,7 +71,8 @@ class Network(ScenarioModel):
     """The nodes and their charging points: at sites, scattered over an area, or from points files."""
 
     nodes: Annotated[int, Field(ge=1, le=50)] | Annotated[list[NodeId], Field(min_length=1, max_length=50)] = 3
-    """Number of nodes (``server1``, ``server2``, …), or their ids. Default with ``sites``: the nodes that these name."""
+    """Number of nodes (``server1``, ``server2``, …), or their ids. Default with ``sites``: the nodes that these name;
+    with ``power``: 1."""
     sites: Annotated[list[Site], Field(max_length=10_000)] = []
     """Places with their own chargers and their own demand."""
     points_per_node: Annotated[int, Field(ge=1, le=POINTS_MAX)] | None = 20
@@ -89,6 +91,9 @@ class Network(ScenarioModel):
     points_files: dict[NodeId, str] = {}
     """Points files by node, instead of generated points. Paths are relative to the scenario file."""
     stations: Stations = Stations()
+    power: NetworkPower | None = None
+    """The grid connection that all points in no site share, and what its energy costs (docs/site_power.md). Default: no
+    limit."""
 
     @property
     def node_ids(self) -> list[str]:
@@ -106,6 +111,14 @@ class Network(ScenarioModel):
                 listed = (place,) if isinstance(site.chargers, list) else ()
                 yield ("sites", number, "chargers", *listed), chargers
 
+    def power_sections(self) -> Iterator[tuple[tuple[str | int, ...], Power]]:
+        """Yield every section ``power``, with its path in this section."""
+        for number, site in enumerate(self.sites):
+            if site.power is not None:
+                yield ("sites", number, "power"), site.power
+        if self.power is not None:
+            yield ("power",), self.power
+
     @property
     def has_outages(self) -> bool:
         """Whether chargers fail, or are out of service by plan."""
@@ -118,15 +131,18 @@ class Network(ScenarioModel):
     @classmethod
     def _only_sites_by_default(cls, data: object) -> object:
         """With sites, there are no other points, no nodes without points, and vehicles come where the sites are, unless the
-        scenario says so.
+        scenario says so. Points that share their power are on one node.
         """
-        if not isinstance(data, dict) or not isinstance(sites := data.get("sites"), list) or not sites:
+        if not isinstance(data, dict):
+            return data
+        sites = sites if isinstance(sites := data.get("sites"), list) else []
+        if not sites and data.get("power") is None:
             return data
         named = [each.get("node") if isinstance(each, dict) else getattr(each, "node", None) for each in sites]
         files = data.get("points_files")
         ids = [*named, *(files if isinstance(files, dict) else ())]
         nodes = list(dict.fromkeys(each for each in ids if isinstance(each, str))) or ["server1"]
-        return {"nodes": nodes, "points_per_node": None} | area_around(sites) | data
+        return {"nodes": nodes} | ({"points_per_node": None} if sites else {}) | area_around(sites) | data
 
     @model_validator(mode="after")
     def _has_valid_sites(self) -> "Network":
@@ -148,6 +164,19 @@ class Network(ScenarioModel):
                 raise ValueError(
                     f"sites[{number}].chargers: {node} would have {counts[node]}; expected at most {POINTS_MAX}"
                 )
+        return self
+
+    @model_validator(mode="after")
+    def _points_have_one_connection(self) -> "Network":
+        first: dict[tuple[str, str], Site] = {}
+        for number, site in enumerate(self.sites):
+            for place, point in enumerate(site.points or ()):
+                other = first.setdefault((site.node or self.node_ids[0], point), site)
+                if other is not site and (site.power or other.power):
+                    raise ValueError(
+                        f"sites[{number}].points[{place}]: {point} is in the site {other.name!r} already; a point has one "
+                        "grid connection, so use power.circuits for a part of a site"
+                    )
         return self
 
     @model_validator(mode="after")

@@ -134,3 +134,25 @@
         ocpp: 200, batch: 150, record: 25}
       writer_us: {batch: 200, record: 50}
       fsync_ms: {lognormal: [0.3, 0.2]}
+- network:
+    nodes: 2
+    currency: EUR
+    power: &power
+      limit_w: 100000
+      scheduler: my_scheduler.py:schedule
+      period_s: 300
+      min_power_w: 0
+      knows_departures: true
+      prices: prices.csv
+      demand_charge_per_kw: 12.5
+      schedule: {Mo-Fr 17:00-20:00: 40000}
+      load: building.csv
+      solar: roof.csv
+      circuits: [{name: hall, limit_w: 50000}, {name: left, parent: hall, limit_a: 32, chargers: [1, 2]}]
+      voltage_v: 240
+      phases: 1
+      rotates_phases: false
+      reserved_w: 1500
+    sites: [{name: Depot, chargers: 25, power: *power}]
+    points_per_node: 4
+- network: {power: {limit_a: 63, per_node: true}, sites: [{name: Depot, chargers: 4, power: {limit_a: 63}}], points_per_node: 4}

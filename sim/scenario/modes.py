@@ -20,6 +20,9 @@ _OTHER_CONNECTIONS = 64
 """To a node, besides those of stations and vehicles: of other nodes on the same machine, and of the run itself."""
 _ONLY_VIRTUAL = "happens in virtual runs only"
 _NO_REMOTE_FAULTS = "a remote run injects no faults: it has no control over the nodes"
+_NO_REMOTE_LIMITS = (
+    "a remote run sets no limits on the nodes' points; remove this key, or play the scenario in another mode"
+)
 _NO_REMOTE_CHARGERS = "a remote run creates no chargers; list the nodes' own under points, instead of chargers"
 
 
@@ -29,6 +32,10 @@ _OWN_POINTS = _ALL - {"remote"}
 _REAL = frozenset({"local", "remote"})
 _SIMULATED = _ALL - _REAL
 _VIRTUAL = frozenset({"virtual"})
+_POWER_KEYS = (
+    "limit_w limit_a scheduler period_s min_power_w knows_departures prices demand_charge_per_kw schedule load solar "
+    "circuits voltage_v phases rotates_phases"
+)
 
 
 def _each(part: str, keys: str, modes: frozenset[str]) -> dict[str, frozenset[str]]:
@@ -44,6 +51,10 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network", "points_per_node terms currency", _OWN_POINTS),
     **_each("network", "strategy", _WITH_NODES - {"remote"}),
     **_each("network", "stations", _WITH_NODES),
+    **_each("network.power", f"{_POWER_KEYS} per_node", _ALL),
+    **_each("network.power", "reserved_w", _WITH_NODES),
+    **_each("network.sites[].power", _POWER_KEYS, _ALL),
+    **_each("network.sites[].power", "reserved_w", _WITH_NODES),
     **_each("network.kinds[]", "max_power_w connector price_per_kwh_minor share", _OWN_POINTS),
     **_each("network.kinds[]", "mtbf_h repair_h", _SIMULATED),
     **_each("network.sites[]", "name node location points vehicles_per_day vehicles_per_h arrivals classes", _ALL),
@@ -102,6 +113,7 @@ def _ignored_at_central_system(scenario: Scenario) -> list[str]:
     given = {
         "fleet.vehicles": scenario.fleet.mean_vehicles(scenario.time.duration_s) or scenario.fleet.replay,
         "network.sites": scenario.network.sites,
+        "network.power": scenario.network.power,
         "network.stations.reserve_share": stations.reserve_share and "reserve_share" in stations.model_fields_set,
         "network.stations.app_share": stations.app_share and "app_share" in stations.model_fields_set,
         "virtual.crowds_per_hour": scenario.virtual.crowds_per_hour,
@@ -147,6 +159,7 @@ def ignored_without_nodes(scenario: Scenario) -> list[str]:
         "client": scenario.client != Client(),
         "network.strategy": scenario.network.strategy != "mailbox",
         "network.stations": scenario.network.stations.per_node > 0,
+        "power.reserved_w": any(power.reserved_w for _, power in scenario.network.power_sections()),
     }
     return [path for path, is_given in given.items() if is_given]
 
@@ -198,6 +211,11 @@ def check_remote(loaded: LoadedScenario) -> None:
         loaded.problem(("network", "sites", at), _NO_REMOTE_CHARGERS)
         for at, site in enumerate(scenario.network.sites)
         if site.points is None
+    ]
+    problems += [
+        loaded.problem(("network", *path, "limit_w" if power.limit_a is None else "limit_a"), _NO_REMOTE_LIMITS)
+        for path, power in scenario.network.power_sections()
+        if power.has_limit
     ]
     problems += _stations_problems(loaded)
     problems += _outage_problems(loaded)

@@ -2,15 +2,14 @@
 
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, Field, model_validator
 
-from nodes.documents import Path as DataPath
 from sim.scenario.quantities import Name, ScenarioModel
 from sim.scenario.week import WeekTimes, check_overlaps
 
-FILE_KEYS = ("prices", "load", "solar")
+_FILE_KEYS = ("prices", "load", "solar")
 """Keys whose value is the path of a file."""
 _LIMIT_W_MIN = 1_000
 """Below it no car charges: 6 A are 1,380 W on one phase."""
@@ -96,21 +95,18 @@ class Power(_Limited):
     """Circuits behind the grid connection, with limits of their own."""
     voltage_v: Annotated[int, Field(ge=100, le=400)] = 230
     """Voltage of a phase, to convert amperes to watts."""
+    phases: Literal[1, 3] | None = None
+    """Phases of each charger. Default: one for chargers of up to 7,400 W, else three."""
     rotates_phases: bool = True
     """Whether each charger is wired one phase further than the one before, so that single phases are loaded evenly."""
     reserved_w: Watts = 0
     """What each charger may give without asking its node, such as while it is offline. The others don't get it."""
 
-    @property
-    def own_scheduler(self) -> tuple[str, str] | None:
-        """File and function of the user's own scheduler, if it is in a file."""
-        return own_scheduler(self.scheduler)
-
     def files(self) -> Iterator[tuple[str, str]]:
         """Yield key and path of each file that the section names."""
-        yield from ((key, path) for key in FILE_KEYS if (path := getattr(self, key)) is not None)
-        if self.own_scheduler is not None:
-            yield "scheduler", self.own_scheduler[0]
+        yield from ((key, path) for key in _FILE_KEYS if (path := getattr(self, key)) is not None)
+        if own := _own_scheduler(self.scheduler):
+            yield "scheduler", own[0]
 
     @model_validator(mode="after")
     def _limits_need_a_connection(self) -> "Power":
@@ -137,7 +133,9 @@ class Power(_Limited):
         return self
 
     @model_validator(mode="after")
-    def _cheapest_has_prices(self) -> "Power":
+    def _scheduler_can_work(self) -> "Power":
+        if not self.has_limit and (self.scheduler == "cheapest" or ":" in self.scheduler):
+            raise ValueError("scheduler: expected limit_w or limit_a too; without a limit nothing is scheduled")
         if self.scheduler == "cheapest" and self.prices is None:
             raise ValueError("scheduler: cheapest needs prices, a file of time,price")
         return self
@@ -150,11 +148,7 @@ class NetworkPower(Power):
     """Whether the points of each node have such a connection of their own. Points that share one have to be on one node."""
 
 
-PowerAt = tuple[DataPath, Power]
-"""A section ``power``, and its path in the scenario."""
-
-
-def own_scheduler(text: str) -> tuple[str, str] | None:
+def _own_scheduler(text: str) -> tuple[str, str] | None:
     """Return file and function of ``file.py:function``; None for other texts."""
     file, _, function = text.rpartition(":")
     return (file, function) if file.endswith(".py") else None
@@ -164,7 +158,7 @@ def with_files_in(section: Any, folder: Path) -> Any:
     """Return plain data that has a key ``power`` with that section's files in a folder. Wrong types are left as they are."""
     if not isinstance(section, dict) or not isinstance(power := section.get("power"), dict):
         return section
-    paths = {key: str(folder / name) for key in FILE_KEYS if isinstance(name := power.get(key), str) and name}
-    if isinstance(name := power.get("scheduler"), str) and (own := own_scheduler(name)):
+    paths = {key: str(folder / name) for key in _FILE_KEYS if isinstance(name := power.get(key), str) and name}
+    if isinstance(name := power.get("scheduler"), str) and (own := _own_scheduler(name)):
         paths["scheduler"] = f"{folder / own[0]}:{own[1]}"
     return section | {"power": power | paths}

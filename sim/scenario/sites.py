@@ -13,6 +13,7 @@ from nodes.domain.point import Connector
 from nodes.points.draft import connector_from, connector_hint
 from nodes.points.places import Near
 from sim.scenario.distribution import Distribution, within
+from sim.scenario.power import Power
 from sim.scenario.quantities import Name, NodeId, ScenarioModel
 from sim.scenario.week import (
     DAY_MIN,
@@ -139,6 +140,8 @@ class Site(ScenarioModel):
     """The site's chargers: their number, one kind, or a list of kinds."""
     points: Annotated[list[str], Field(min_length=1)] | None = None
     """Instead of ``chargers``: ids of points in the node's points file (``network.points_files``)."""
+    power: Power | None = None
+    """The grid connection that the chargers share, and what its energy costs (docs/site_power.md). Default: no limit."""
     vehicles_per_day: Amount | ByDay | None = None
     """Vehicles that come on a calendar day, on average; or by weekday, such as ``{Mo-Fr: 60, Sa: 90}``. Spread over the
     day by ``arrivals``."""

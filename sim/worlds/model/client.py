@@ -2,7 +2,7 @@
 
 import math
 from dataclasses import dataclass, field
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from simpy.events import Event
 
@@ -14,6 +14,10 @@ from sim.fleet.target import NotSentError, PointSearch
 from sim.history import Json
 from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.trips import ModelTrips
+
+if TYPE_CHECKING:
+    from sim.fleet._power_sites import PowerSite
+    from sim.fleet._shared_power import SharedPower
 
 _SEARCH: Json = {"what": "points"}
 
@@ -38,6 +42,8 @@ class ModelClient(FleetClient):
     _items: dict[str, Json] = field(init=False)
     """What a search tells of each point."""
     _chargers_fail: bool = field(init=False)
+    _shared: "dict[str, SharedPower]" = field(init=False, default_factory=dict)
+    """By the name of the site."""
 
     def __post_init__(self) -> None:
         super(ModelClient, self).__post_init__()  # a dataclass with slots is another class than the one being defined
@@ -72,6 +78,14 @@ class ModelClient(FleetClient):
         outcome = RequestOutcome("ok", 200, {"items": items})
         self._record(caller, "read", node_id, None, _SEARCH, outcome, {"count": len(items), "stale": 0})
         return Answered(outcome)
+
+    def shared_power(self, site: "PowerSite") -> "SharedPower":
+        """See ``FleetClient.shared_power``."""
+        if site.name not in self._shared:
+            from sim.fleet._shared_power import SharedPower  # runs without a limit don't import the schedulers
+
+            self._shared[site.name] = SharedPower(self.environment, site, self.power_log)
+        return self._shared[site.name]
 
     def reading_due_s(self, window_left_s: float) -> float:
         """Return the time until the first reading after the window's end: before, none changes anything.

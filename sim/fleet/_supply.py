@@ -1,0 +1,66 @@
+"""Where a plugged-in vehicle's power comes from: all of its point's, or a share of a site's."""
+
+from collections.abc import Generator
+from typing import TYPE_CHECKING, Any
+
+from simpy.events import Event
+
+from sim.fleet._intake import Intake
+from sim.fleet.driver import Driver
+from sim.history import Json
+
+if TYPE_CHECKING:
+    from sim.fleet._shared_power import SharedPower
+
+
+class Supply:
+    """Changes a vehicle's offer from now until ``unplug``."""
+
+    def __init__(self, driver: Driver, full: Event | None) -> None:
+        self._driver = driver
+        self._full = full
+        """Triggered when the vehicle has its energy."""
+
+    def wait(self, duration_s: float) -> Generator[Event, Any, None]:
+        """Wait, at most until the run closes or the vehicle becomes full."""
+        client = self._driver.client
+        if self._full is None or self._full.triggered:
+            yield from self._driver.wait(duration_s)
+        else:
+            yield client.environment.any_of((client.environment.timeout(duration_s), self._full, client.closing))
+
+    def unplug(self) -> None:
+        """End the supply."""
+
+
+class _ModelSupply(Supply):
+    """A share that the laboratory itself decides."""
+
+    def __init__(
+        self,
+        driver: Driver,
+        full: Event | None,
+        shared: "SharedPower",
+        point_id: str,
+        intake: Intake,
+        departure_s: float,
+    ) -> None:
+        super().__init__(driver, full)
+        self._shared = shared
+        self._plug = shared.plug_in(point_id, intake, departure_s, driver.plan.priority, full)
+
+    def unplug(self) -> None:
+        self._shared.unplug(self._plug)
+
+
+def connect(
+    driver: Driver, session: Json, intake: Intake, departure_s: float, *, tells_when_full: bool
+) -> Supply | None:
+    """Begin to offer power to a vehicle. None: its site has no limit, so the offer will not change."""
+    client = driver.client
+    site = client.city.power_site_of.get(session["point_id"])
+    if site is None or site.definition is None or (shared := client.shared_power(site)) is None:
+        intake.offer(driver.now_s, intake.max_w)
+        return None
+    full = client.environment.event() if tells_when_full else None
+    return _ModelSupply(driver, full, shared, session["point_id"], intake, departure_s)
