@@ -172,7 +172,7 @@ class SiteLog:
 
 def has_sites(scenario: Scenario) -> bool:
     """Whether runs of the scenario have figures of power."""
-    return bool(scenario.network.sites) or getattr(scenario.network, "power", None) is not None
+    return bool(scenario.network.sites) or scenario.network.power is not None
 
 
 def site_logs(scenario: Scenario, records: Iterable[Json]) -> list[SiteLog]:
@@ -181,7 +181,7 @@ def site_logs(scenario: Scenario, records: Iterable[Json]) -> list[SiteLog]:
     return [
         SiteLog(scenario, each)
         for name, each in by_site(records).items()
-        if name in names or getattr(scenario.network, "power", None) is not None
+        if name in names or scenario.network.power is not None
     ]
 
 

@@ -10,6 +10,7 @@ from typing import Annotated
 from pydantic import Field, model_validator
 
 from sim.scenario._fleet import VEHICLES_MAX, Fleet, RateStep
+from sim.scenario._limit_checks import check_figure
 from sim.scenario._network import POINTS_MAX, Area, Network, PointKind, TermsModel
 from sim.scenario._ramp import steps_of_ramp
 from sim.scenario._replay import ColumnName, ColumnNames, Replay, ReplayColumns
@@ -257,6 +258,16 @@ class Scenario(ScenarioModel):
             raise ValueError(f"network.stations.per_node: expected at most {2 * POINTS_MAX} connectors")
         if self.network.strategy == "none" and self._may_end_nodes():
             raise ValueError("network.strategy: none plays without faults: a node could not be started again")
+        return self
+
+    @model_validator(mode="after")
+    def _has_what_limits_name(self) -> "Scenario":
+        for number, limit in enumerate(self.slo):
+            try:
+                for figure in limit.comparison.figures:
+                    check_figure(figure, self.network, self.fleet, self.time.duration_s)
+            except ValueError as error:
+                raise ValueError(f"slo[{number}]: {error}") from error
         return self
 
     def _may_end_nodes(self) -> bool:
