@@ -19,6 +19,7 @@ from sim.audit.p9_billing import check_billing
 from sim.audit.p10_bounds import check_bounds
 from sim.audit.p11_energy import check_energy
 from sim.audit.p12_privacy import check_privacy
+from sim.audit.p13_power import check_power
 from sim.audit.run_metadata import has_nodes, mode_of
 from sim.audit.verdicts import Findings, PromiseResult, Verdict
 from sim.audit.violation_story import violation_story
@@ -38,6 +39,7 @@ CHECKS: dict[str, Check] = {
     "P10": check_bounds,
     "P11": check_energy,
     "P12": check_privacy,
+    "P13": check_power,
 }
 """The check function of every promise."""
 

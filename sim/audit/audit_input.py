@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from sim.audit._sites import Site, read_sites
 from sim.audit.databases import Database, read_databases
 from sim.audit.history import History, OnLine, Operation, read_operations
 from sim.audit.point_model import PointLog, point_logs
@@ -22,6 +23,8 @@ class AuditInput:
     databases: dict[str, Database]
     stations: Stations | None = None
     """What the charging stations measured; None: there were none."""
+    sites: list[Site] = field(default_factory=list)
+    """Those with a limit, and what flowed at them."""
     requests: list[Request] = field(init=False)
     callers: Callers = field(init=False)
     logs: dict[str, PointLog] = field(init=False)
@@ -95,4 +98,4 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
     if history.metadata.mode == "remote":  # elsewhere nodes have no keys, and know a client's as it was sent
         sent = {operation.key for operation in history.operations if operation.key is not None}
         databases = {node_id: under_clients_keys(found, sent) for node_id, found in databases.items()}
-    return AuditInput(history, databases, read_stations(folder))
+    return AuditInput(history, databases, read_stations(folder), read_sites(folder, history.metadata.civil_start_ms))

@@ -31,6 +31,8 @@ class Violation:
     operations: tuple[Operation, ...] = ()
     events: tuple[Event, ...] = ()
     rows: tuple[Row, ...] = ()
+    facts: tuple[str, ...] = ()
+    """Evidence from elsewhere, such as the stations' meters, in lines."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,11 +69,12 @@ class Findings:
         operations: Iterable[Operation] = (),
         events: Iterable[Event] = (),
         rows: Iterable[Row] = (),
+        facts: Iterable[str] = (),
     ) -> None:
         """Add a violation with the operations, events and rows that show it."""
         self.violation_count += 1
         if len(self.violations) < VIOLATIONS_KEPT:
-            evidence = tuple(operations), tuple(events), tuple(rows)
+            evidence = tuple(operations), tuple(events), tuple(rows), tuple(facts)
             self.violations.append(Violation(self.promise, check, point, message, *evidence))
 
     def result(self) -> PromiseResult:

@@ -94,6 +94,7 @@ def violation_story(violation: Violation) -> list[str]:
         *(text for _, text in history),
         *(_event_line(event) for _, event in events),
         *(_row_line(row) for row in violation.rows),
+        *(f"  {fact}" for fact in violation.facts),
     ]
 
 

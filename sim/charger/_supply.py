@@ -6,7 +6,7 @@ from itertools import count
 from nodes.ports import Clock
 from sim.charger.connector import Connector
 from sim.charger.energy import Conduct
-from sim.charger.limits import VOLTAGE_V, Charging, limit_w, next_change_ms, own_profile
+from sim.charger.limits import Charging, limit_w, next_change_ms, own_profile
 from sim.charger.memory import Memory, Transaction
 from sim.charger.timers import Timers
 from sim.scenario.quirks import Quirk
@@ -46,14 +46,14 @@ class Supply:
         phases = connector.phases if profile is None else min(connector.phases, profile.phases)
         usable_w = offered_w
         if connector.is_ac:  # the vehicle is told a current, and draws it on the phases that it has
-            is_enough = offered_w >= vehicle.min_current_a * VOLTAGE_V * phases
+            is_enough = offered_w >= vehicle.min_current_a * connector.voltage_v * phases
             usable_w = offered_w * min(vehicle.phases, phases) // phases if is_enough else 0
         signal = 0 if transaction.is_asleep else usable_w, self._conduct(connector, transaction, limited)
         if transaction.signal is None or connector.reaction_s == 0:
             connector.usable_w, connector.conduct = signal
         elif signal != transaction.signal:
-            name = "follow", next(self._serials)
-            self._timers.after_s(name, connector.reaction_s, lambda: self._follow(connector, transaction, signal))
+            name, due_ms = ("follow", next(self._serials)), now_ms + round(1000 * connector.reaction_s)
+            self._timers.at_ms(name, due_ms, lambda: self._follow(connector, transaction, signal))
         transaction.signal = signal
 
         if left_ms := vehicle.full_after_ms(connector.usable_w):
@@ -71,6 +71,7 @@ class Supply:
         """Compare the offer with the profiles that the station has accepted, whether it still has them or not."""
         accepted, now_ms = self._memory.accepted_profiles, self._clock.now_ms()
         if connector.offered_w > limit_w(accepted, limited, now_ms):
+            connector.has_disobeyed = True
             return Conduct.DISOBEYS
         if own_profile(accepted, limited, now_ms) is not None:
             return Conduct.OBEYS

@@ -7,7 +7,7 @@ from sim.charger.cards import ACCEPTED
 from sim.charger.configuration import Setting
 from sim.charger.connector import Connector, Permit
 from sim.charger.dialect import Call
-from sim.charger.limits import VOLTAGE_V, Profile, Purpose, add_profile, schedule
+from sim.charger.limits import Profile, Purpose, add_profile, schedule
 from sim.charger.memory import Authorization, Json, Reservation, Transaction
 from sim.charger.station import Station
 from sim.scenario.quirks import Quirk
@@ -213,7 +213,7 @@ class Commands:
         station = self._station
         charging = station.charging.limited(station.connectors.get(number))
         steps = schedule(station.memory.profiles, charging, station.clock.now_ms(), duration_s * 1000)
-        divisor = 1 if unit == "W" else VOLTAGE_V * station.model.phases
+        divisor = 1 if unit == "W" else station.model.voltage_v * station.model.phases
         return [
             {"startPeriod": -(-after_ms // 1000), "limit": round(limit_w / divisor, 1)} for after_ms, limit_w in steps
         ]

@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from sim.charger.energy import Conduct, Meter, Vehicle
+from sim.charger.limits import VOLTAGE_V
 from sim.charger.memory import Authorization, Reading, Transaction
 
 
@@ -56,9 +57,11 @@ class Connector:
         """What it can take of that, with its phases and its minimum current, once it has reacted."""
         self.conduct = Conduct.UNMANAGED
         """Of ``usable_w``."""
+        self.has_disobeyed = False
         self.phases = 3
         self.is_ac = True
         self.reaction_s = 0.0
+        self.voltage_v = VOLTAGE_V
 
     def measure(self, now_ms: int) -> None:
         """Count the energy up to now. Call it before ``usable_w`` or the vehicle changes."""
@@ -69,7 +72,8 @@ class Connector:
         self.measure(now_ms)
         power_w = min(self.vehicle.wanted_w(), self.usable_w) if self.vehicle else 0
         soc = self.vehicle.soc if self.vehicle else None
-        return Reading(now_ms, self.meter.register_wh, power_w, self.offered_w, soc, context, self.phases_used)
+        register_wh = self.meter.register_wh
+        return Reading(now_ms, register_wh, power_w, self.offered_w, soc, context, self.phases_used, self.voltage_v)
 
     @property
     def phases_used(self) -> int:

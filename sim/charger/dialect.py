@@ -8,7 +8,6 @@ from typing import ClassVar, Protocol
 from nodes.ocpp.schemas import Version
 from sim.charger.configuration import Configuration
 from sim.charger.connector import Connector, Status
-from sim.charger.limits import VOLTAGE_V
 from sim.charger.memory import Authorization, Json, Reading, StoredMessage, Transaction
 
 Call = tuple[str, Json]
@@ -32,14 +31,14 @@ def samples(reading: Reading, measurands: Iterable[str], phases: int) -> list[Sa
         register.measurand: register,
         "Power.Active.Import": Sample("Power.Active.Import", reading.power_w, "W"),
         "Power.Offered": Sample("Power.Offered", reading.offered_w, "W"),
-        "Voltage": Sample("Voltage", VOLTAGE_V, "V"),
+        "Voltage": Sample("Voltage", reading.voltage_v, "V"),
     }
     if reading.soc is not None:
         known["SoC"] = Sample("SoC", reading.soc, "Percent")
     found = []
     for name in measurands:
         if name == "Current.Import":
-            current_a = round(reading.power_w / VOLTAGE_V / min(phases, reading.phases), 1)
+            current_a = round(reading.power_w / reading.voltage_v / min(phases, reading.phases), 1)
             by_phase = [Sample(name, current_a * (pin < reading.phases), "A", f"L{pin + 1}") for pin in range(phases)]
             found += by_phase if reading.phases < phases else [Sample(name, current_a, "A")]
         elif name in known:

@@ -35,6 +35,19 @@ class Flow:
     conduct: Conduct
 
 
+@dataclass(frozen=True, slots=True)
+class Visit:
+    """Whose a vehicle is and what it came for, for the log of a run. Times are seconds since the scenario's start."""
+
+    vehicle: int | str
+    class_name: str
+    wanted_wh: float
+    arrival_s: float | None = None
+    """None: when it is plugged in."""
+    departure_s: float | None = None
+    """As planned."""
+
+
 @dataclass(slots=True)
 class _Period:
     """A time in which a vehicle is offered the same power."""
@@ -69,6 +82,7 @@ class Vehicle:
     """With AC it takes nothing if it is offered less."""
     flows: list[Flow] | None = field(default=None, repr=False, compare=False)
     """If this is a list, it gets all that the meter counts for the vehicle."""
+    visit: Visit | None = field(default=None, repr=False, compare=False)
     _period: _Period | None = field(default=None, init=False, repr=False, compare=False)
 
     @property

@@ -81,7 +81,9 @@ class Profile:
         yield from (start_ms + length_ms for length_ms in (self.duration_ms, self.recurrence_ms) if length_ms)
 
 
-def read_profile(content: dict[str, Any], connector_id: int, transaction: str | None, phases: int) -> Profile:
+def read_profile(
+    content: dict[str, Any], connector_id: int, transaction: str | None, phases: int, voltage_v: int = VOLTAGE_V
+) -> Profile:
     """Read a profile from a message. Raises ``ValueError``: the reason why the station rejects it."""
     schedule = content["chargingSchedule"]
     if isinstance(schedule, list):  # 2.0.1, where more than one is for ISO 15118
@@ -116,7 +118,7 @@ def read_profile(content: dict[str, Any], connector_id: int, transaction: str | 
         periods=tuple(
             (
                 period["startPeriod"] * 1000,
-                int(period["limit"] * (1 if in_watts else VOLTAGE_V * min(phases, period.get("numberPhases", 3)))),
+                int(period["limit"] * (1 if in_watts else voltage_v * min(phases, period.get("numberPhases", 3)))),
             )
             for period in periods
         ),

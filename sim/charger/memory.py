@@ -6,7 +6,7 @@ from typing import Any
 
 from sim.charger.configuration import Configuration
 from sim.charger.energy import Conduct
-from sim.charger.limits import Profile
+from sim.charger.limits import VOLTAGE_V, Profile
 
 Json = dict[str, Any]
 
@@ -55,6 +55,7 @@ class Reading:
     context: str = "Sample.Periodic"
     phases: int = 3
     """On how many the power flows."""
+    voltage_v: int = VOLTAGE_V
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,6 +16,7 @@ from sim.charger.configuration import Configuration
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect
 from sim.charger.energy import Vehicle
+from sim.charger.limits import VOLTAGE_V
 from sim.charger.memory import Charge, Memory
 from sim.charger.statuses import Statuses
 from sim.charger.timers import Timers
@@ -53,6 +54,7 @@ class Model:
     """Time from a new limit until the vehicle's current follows it. Real ones take 10 to 60 s."""
     wired_phases: int | None = None
     """None: ``power_w`` says how many."""
+    voltage_v: int = VOLTAGE_V
 
     @property
     def phases(self) -> int:
@@ -93,6 +95,7 @@ class Station:
         is_ac = typical_curve(model.standard, model.power_w) == typical_curve(None, 0)
         for connector in self.connectors.values():
             connector.phases, connector.is_ac, connector.reaction_s = model.phases, is_ac, model.reaction_s
+            connector.voltage_v = model.voltage_v
         self.dialect = dialect(self)
         self._describe_profiles()
         self.quirks = Firmware(clock, self.memory, self.timers, self.dialect, model.quirks, self.restart)
@@ -127,6 +130,9 @@ class Station:
         self.previous_password = model.password
         self.announcements: list[Call] = []
         """Messages to send when the station is online."""
+        self.on_plug_in: Callable[[Connector], None] = lambda _: None
+        self.on_unplug: Callable[[Connector], None] = lambda _: None
+        """Both are called while the vehicle is at the connector."""
         self._write = tell
         self._began_ms = clock.now_ms()
         self._serial = 0
@@ -198,11 +204,13 @@ class Station:
         vehicle = vehicle or Vehicle(power_w=self.model.power_w)
         vehicle.curve = typical_curve(self.model.standard, self.model.power_w)
         self.charging.plug_in(self.connectors[connector], vehicle)
+        self.on_plug_in(self.connectors[connector])
         if self.model.free_card is not None and self.connectors[connector].transaction is None:
             self.present_card(connector, self.model.free_card)
 
     def unplug(self, connector: int) -> None:
         """Unplug the vehicle."""
+        self.on_unplug(self.connectors[connector])
         self.charging.unplug(self.connectors[connector])
 
     def present_card(self, connector: int, card: str) -> "asyncio.Task[bool]":

@@ -244,7 +244,7 @@ class Dialect16(Dialect):
             transaction = next((each.key for each in started if self.station.quirks.id_of(each) == remote_id), None)
             if transaction is None:
                 raise ValueError("the transaction isn't running")
-        return read_profile(content, number, transaction, self.station.model.phases)
+        return read_profile(content, number, transaction, self.station.model.phases, self.station.model.voltage_v)
 
     def _set_profile(self, payload: Json) -> Json:
         number = payload["connectorId"]

@@ -173,7 +173,9 @@ class Answers:
         profile = None
         if (content := payload.get("chargingProfile")) is not None:
             try:
-                profile = read_profile(content, connector.id, None, self._station.model.phases)
+                profile = read_profile(
+                    content, connector.id, None, self._station.model.phases, self._station.model.voltage_v
+                )
             except ValueError:
                 return _status(is_accepted=False)
             if profile.purpose is not Purpose.TRANSACTION:
@@ -231,7 +233,9 @@ class Answers:
         if content["chargingProfilePurpose"] == "ChargingStationExternalConstraints":  # those of others than the CSMS
             return _status(is_accepted=False)
         try:
-            profile = read_profile(content, number, transaction, self._station.model.phases)
+            profile = read_profile(
+                content, number, transaction, self._station.model.phases, self._station.model.voltage_v
+            )
             self._check_profile(profile)
         except ValueError as error:
             return _status(is_accepted=False) | {

@@ -34,7 +34,7 @@ from sim.scenario.load import LoadedScenario, load_scenario
 from sim.scenario.schema import Scenario
 
 _FAILED_SHOWN = 20
-_NOT_FAULTS = ("requests", "messages", "vehicles", "commits", "starts", "callbacks")
+_NOT_FAULTS = ("requests", "messages", "vehicles", "commits", "starts", "callbacks", "shared_wh")
 _OF_MESSAGES = ("lost", "duplicated", "reordered", "cut")
 
 
@@ -63,6 +63,8 @@ def summary(tally: Tally) -> list[str]:
         lines.append(
             f"{count(crashes, 'crash', 'crashes')}, {count(figures['partition'] + figures['one_way'], 'partition')}; {_others(figures)}"
         )
+    if "shared_wh" in figures:
+        lines.append(f"stations at sites with a limit delivered {figures['shared_wh'] / 1000:,.0f} kWh")
     return lines
 
 

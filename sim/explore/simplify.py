@@ -19,6 +19,8 @@ _BASELINE: Json = {
     "repeat_share": 0.0,
     "crowds_per_hour": 0.0,
     "operator_acts_per_hour": 0.0,
+    "meter_values_per_hour": 0.0,
+    "grid_limits_per_hour": 0.0,
     "nuisance_per_hour": 0.0,
     "view_reads_per_hour": 0.0,
     "point_reads_per_hour": 0.0,

@@ -27,6 +27,9 @@ stations            if there are any, their connections break up to 6 times an h
                     in half they restart, up to once an hour; in a third connectors fail, and in half the stations'
                     clocks are wrong by seconds or hours
 quirks              if the scenario lists any, a station has each with a chance of 10, 25 or 50 %; in one seed of 8, none
+shared power        if stations share ``network.power``: its schedule and its reserved shares are each left out in half of the
+                    seeds; a quarter has a building's meter, a quarter a grid operator. Stations are offline more often, more of
+                    their clocks are wrong by up to 50 s, and they have fewer quirks
 client timeout      the scenario's in half of the seeds, else at most 1 s or 0.6 s
 overload            in a tenth of the seeds mailboxes and batches hold one or two requests, disks are slow, and crowds
                     are frequent and large
@@ -100,6 +103,14 @@ _STATION_FAULTS: dict[str, tuple[float | Json, ...]] = {
     "clock_skew_s": (0, 0, {"uniform": [-5, 5]}, {"uniform": [-7_200, 7_200]}),
 }
 _QUIRK_SHARES = (0.0, 0.1, 0.1, 0.25, 0.25, 0.25, 0.5, 0.5)
+_SHARING_STATIONS: dict[str, tuple[float | Json, ...]] = {
+    "offline_per_hour": (0.0, 1.0, 3.0),
+    "clock_skew_s": (0, {"uniform": [-50, 50]}, {"uniform": [-50, 50]}, {"uniform": [-7_200, 7_200]}),
+    "quirk_share": (0.0, 0.05, 0.1, 0.1, 0.25),
+}
+"""One station that can't be managed leaves the others little power, and so hides what goes wrong between them."""
+_TOLD_LIMITS_PER_HOUR = {"meter_values_per_hour": 30.0, "grid_limits_per_hour": 2.0}
+_TOLD_LIMITS_SHARE = 0.25
 _FINAL_CRASHES_SHARE = 0.15
 _FINAL_CRASHES_S = 60.0
 _OLD_BACKUP_SHARE = 0.04
@@ -151,6 +162,8 @@ def swarm(data: Json, seed: int) -> Json:
     drawn = data | {"seed": seed, "virtual": virtual, "random_faults": rates, "client": _client(randomness, data)}
     if (network := data.get("network") or {}).get("stations"):
         drawn["network"] = network | {"stations": _stations(randomness, network["stations"])}
+        if network.get("power"):
+            drawn["network"] |= _shared_power(randomness, network, virtual)
     scenario = Scenario.model_validate_json(json.dumps(drawn))
     for name, value in _world(randomness, scenario.network.node_ids).items():
         virtual.setdefault(name, value)
@@ -254,6 +267,22 @@ def _stations(randomness: Randomness, given: Json) -> Json:
     if given.get("quirks"):
         drawn["quirk_share"] = randomness.stream("swarm", "quirk_share").choice(_QUIRK_SHARES)
     return drawn | given
+
+
+def _shared_power(randomness: Randomness, network: Json, virtual: Json) -> Json:
+    """Return ``stations`` and ``power`` of a network whose stations share a connection, and set up ``virtual`` for it."""
+
+    def rng(name: str) -> Random:
+        return randomness.stream("swarm", f"power.{name}")
+
+    for name, per_hour in _TOLD_LIMITS_PER_HOUR.items():
+        virtual.setdefault(name, per_hour if rng(name).random() < _TOLD_LIMITS_SHARE else 0.0)
+    left_out = [name for name in ("schedule", "reserved_w") if rng(name).random() < 0.5]
+    drawn = {name: rng(name).choice(values) for name, values in _SHARING_STATIONS.items()}
+    return {
+        "stations": _stations(randomness, drawn | network["stations"]),
+        "power": {name: value for name, value in network["power"].items() if name not in left_out},
+    }
 
 
 def _links(rng: Random, node_ids: list[str]) -> list[Json]:

@@ -3,13 +3,14 @@
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
+from math import inf
 from random import Random
 
 from nodes.domain.commands import Cancel, PlugIn, Reserve, Stop
 from nodes.requests.request import Request
 from nodes.util._backoff import backoff
 from sim.charger.connector import Connector
-from sim.charger.energy import MJ_PER_WH, Vehicle
+from sim.charger.energy import MJ_PER_WH, Vehicle, Visit
 from sim.charger.station import Station
 from sim.fleet.city import CityStation
 from sim.fleet.client import FleetClient, SingleUseIdentities
@@ -32,6 +33,8 @@ _AHEAD_S = (30.0, 1_200.0)
 _OVERSTAY_SHARE = 0.2
 """Share of drivers who stay until the battery is full, whatever they have reserved."""
 _NEARLY_FULL_PERCENT = (85, 98)
+_ONE_PHASE_W_MAX = 7_400
+_MIN_CURRENTS_A = (6, 6, 6, 6, 6, 6, 8)
 _SECOND_CAR_SHARE = 0.5
 """At a station that loses the ids of refused transactions: share of visits with a card that charges at another connector."""
 _RESISTED_STOP_S = 1_200.0
@@ -130,6 +133,7 @@ class StationDrivers:
         stays_idle = self._settings.idle_share > 0 and rng.random() < self._settings.idle_share
         if stays_idle:
             vehicle.soc_percent = rng.randint(*_NEARLY_FULL_PERCENT)
+        self._describe(vehicle, connector, driver, energy_wh)
         session: str | None = None
         if uses_app:
             session = await self._start_by_app(connector, driver, vehicle)
@@ -144,6 +148,16 @@ class StationDrivers:
         if connector.vehicle is vehicle:
             station.unplug(connector.id)
         return None
+
+    def _describe(self, vehicle: Vehicle, connector: Connector, driver: StationDriver, energy_wh: int) -> None:
+        """Say what a vehicle wants and, where power is shared, how it takes it."""
+        room_wh = vehicle.capacity_wh * (100 - vehicle.soc_percent) / 100
+        vehicle.visit = Visit(driver.id, "station", min(energy_wh, room_wh))
+        point_id = self._place.points[connector.id - 1].id
+        site = None if self._client is None else self._client.city.power_site_of.get(point_id)
+        if site is not None and site.definition is not None:
+            vehicle.phases = 1 if vehicle.power_w <= _ONE_PHASE_W_MAX else 3
+            vehicle.min_current_a = self._rng.choice(_MIN_CURRENTS_A)
 
     async def _start_by_app(self, connector: Connector, driver: StationDriver, vehicle: Vehicle) -> str | None:
         """Start through the API, plug in before or after that, and wait for the energy. Return the session."""
@@ -172,9 +186,10 @@ class StationDrivers:
             await self.pause(self._rng.uniform(5, 120))
 
     async def _charge(self, connector: Connector, vehicle: Vehicle, energy_wh: int) -> None:
-        """Wait until the vehicle has that energy, or the transaction is over."""
+        """Wait until the vehicle has that energy, the transaction is over, or the driver has to leave."""
         transaction, stays = connector.transaction, self._rng.random() < _OVERSTAY_SHARE
-        while connector.transaction is transaction and not self._closing.done():
+        until_s = inf if self._settings.stay_s is None else self._now_s() + self._settings.stay_s.draw(self._rng)
+        while connector.transaction is transaction and not self._closing.done() and self._now_s() < until_s:
             connector.read(self._station.clock.now_ms())
             if vehicle.wanted_w() == 0 or (vehicle.charged_mj >= energy_wh * MJ_PER_WH and not stays):
                 return

@@ -142,6 +142,12 @@ PROMISES: dict[str, PromiseText] = {
         "No response, event or MQTT message shows a driver's name, card or trip to other drivers, readers or the public.",
         "nobody was shown another driver's data",
     ),
+    "P13": PromiseText(
+        "No circuit is overloaded",
+        "Stations that obey never exceed a limit of their site, whatever crashes; one that doesn't, for 5 minutes at most, "
+        "if the node can make room for it.",
+        "the nodes overloaded no circuit",
+    ),
 }
 
 

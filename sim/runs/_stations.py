@@ -26,7 +26,7 @@ async def own_stations(scenario: Scenario, city: City, urls: Mapping[str, str]) 
     registry = StationRegistry(urls, {})
     accounts = [account_of(place, scenario.network.stations) for place in city.stations]
     await registry.register(accounts)
-    return LiveStations(scenario, accounts, registry.endpoints)
+    return LiveStations(scenario, accounts, registry.endpoints, city.power_site_of)
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,7 +16,7 @@
       {delivery_s: 300, storms: [{at_s: 600, share: 0.5, restart: true}],
       per_node: 2, connectors: 1, ocpp201_share: 1, energy_wh: {uniform: [5000, 20000]}, reserve_share: 0.5, app_share: 0.5,
       breaks_per_hour: 2, offline_per_hour: 0.5, offline_s: {uniform: [600, 7200]}, restarts_per_hour: 0.5,
-      failures_per_hour: 0.1, clock_skew_s: {uniform: [-60, 60]}, forgets_share: 1,
+      failures_per_hour: 0.1, clock_skew_s: {uniform: [-60, 60]}, forgets_share: 1, stay_s: 3600, reaction_s: 20,
       quirks: [no-stop, id-max], quirk_share: 0.3, idle_share: 0.2, idle_s: {uniform: [3600, 7200]}}
   fleet:
     vehicles: 150
@@ -78,6 +78,8 @@
     crash_at_commit_share: 0.001
     repeat_share: 0.01
     operator_acts_per_hour: 6
+    meter_values_per_hour: 60
+    grid_limits_per_hour: 1
     nuisance_per_hour: 60
     view_reads_per_hour: 600
     point_reads_per_hour: 60

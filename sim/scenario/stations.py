@@ -71,3 +71,7 @@ class Stations(ScenarioModel):
     """Share of drivers who come with a nearly full battery, and leave the car plugged in when it is full."""
     idle_s: DurationS = Distribution(uniform=(3_600, 36_000))
     """How long such a car stays when it is full."""
+    stay_s: DurationS | None = None
+    """How long a driver waits for the energy at most. Default: until the car has it."""
+    reaction_s: DurationS = Distribution(uniform=(10, 55))
+    """Time from a new limit until the cars of a station follow it, drawn once per station of a site with a limit."""

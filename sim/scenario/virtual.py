@@ -77,6 +77,11 @@ class Virtual(ScenarioModel):
     """Number of drivers in a crowd."""
     operator_acts_per_hour: PerHour = 0
     """How often the operator changes a price, or takes a point out of service for a while."""
+    meter_values_per_hour: PerHour = 0
+    """How often a building's meter reports a random load to each site of stations that has a limit. The meter falls silent now
+    and then; a third of the connection is firm. Only the audit knows these limits: the report's figures don't."""
+    grid_limits_per_hour: PerHour = 0
+    """How often a grid operator lowers the limit of each such site for 5 to 30 minutes, with or without notice."""
     nuisance_per_hour: PerHour = 0
     """How often a misbehaving client sends unusual requests: a window that begins now, a reused idempotency key,
     another driver's reservation, an outdated version."""

@@ -24,6 +24,7 @@ from sim.charger.client import Client, ConnectError
 from sim.charger.station import Station
 from sim.engine.pacing import Lateness
 from sim.errors import LaboratoryError
+from sim.fleet._power_sites import PowerSite
 from sim.fleet.client import FleetClient
 from sim.scenario.schema import Scenario
 from sim.worlds._stations import StationAccount, StationFleet
@@ -101,8 +102,14 @@ class LiveStations(StationFleet):
     3. ``leave`` ends that in good order.
     """
 
-    def __init__(self, scenario: Scenario, accounts: Sequence[StationAccount], urls: Mapping[str, str]) -> None:
-        """``urls``: by node, the address to which a station appends its id.
+    def __init__(
+        self,
+        scenario: Scenario,
+        accounts: Sequence[StationAccount],
+        urls: Mapping[str, str],
+        site_of: Mapping[str, PowerSite] | None = None,
+    ) -> None:
+        """``urls``: by node, the address to which a station appends its id. ``site_of``: by point.
 
         Raises ``LaboratoryError`` if the process may not open a socket for each.
         """
@@ -115,6 +122,7 @@ class LiveStations(StationFleet):
         self._start_ns: int | None = None
         self._log: BinaryIO
         self._accounts = list(accounts)
+        self._site_of = site_of or {}
         # A context of its own for each connection would take about 1 MB and 20 ms.
         trust = ssl.create_default_context() if any(url.startswith("wss:") for url in urls.values()) else None
         self._clients: dict[str, _MeasuredClient] = {}
@@ -193,6 +201,7 @@ class LiveStations(StationFleet):
 
     async def _switch_off(self) -> None:
         self.messages.is_over = True
+        self._close_meters()
         for station in self._stations:
             station.has_network = False
             station.uplink.disconnect()

@@ -2,8 +2,8 @@
 
 import asyncio
 from abc import ABC, abstractmethod
-from collections.abc import Coroutine, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Coroutine, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import partial
 from random import Random
 from typing import Any
@@ -15,6 +15,7 @@ from sim.charger.station import Model, Station
 from sim.charger.v16 import Dialect16
 from sim.charger.v201 import Dialect201
 from sim.engine.randomness import Randomness
+from sim.fleet._power_sites import PowerSite
 from sim.fleet.city import CityStation
 from sim.fleet.client import FleetClient, SingleUseIdentities
 from sim.fleet.station_drivers import StationDriver, StationDrivers
@@ -22,6 +23,7 @@ from sim.history import Json
 from sim.scenario.quirks import Quirk
 from sim.scenario.schema import Scenario
 from sim.scenario.stations import Stations, Storm
+from sim.worlds._station_meters import StationMeters
 
 _FAILURE_S = (1.0, 600.0)
 """How long a connector is out of order."""
@@ -83,6 +85,10 @@ class StationFleet(ABC):
         self._tasks: list[asyncio.Task[Any]] = []
         self._visiting: list[asyncio.Task[None]] = []
         self._is_healed = False
+        self._site_of: Mapping[str, PowerSite] = {}
+        """By point. Empty if the central system isn't the run's own."""
+        self._skews_ms: list[float] = []
+        self._meters: list[StationMeters] = []
 
     @abstractmethod
     def _clock(self, rng: Random, skew_ms: float) -> Clock:
@@ -116,12 +122,23 @@ class StationFleet(ABC):
         model = Model(
             place.id, len(place.points), power_w, register_wh, account.password, quirks=quirks, standard=standard
         )
-        clock = self._clock(rng, 1000 * self._settings.clock_skew_s.draw(rng))
+        self._skews_ms.append(1000 * self._settings.clock_skew_s.draw(rng))
+        clock, model = self._clock(rng, self._skews_ms[-1]), self._as_wired(model, account)
         station = kind(model, clock, Dialect201 if is_201 else Dialect16, partial(self._tell, place.id))
         station.configuration["MeterValueSampleInterval"] = str(round(self._scenario.fleet.meter_every_s))
         station.uplink.new_connection = partial(MeasuredConnection, self.messages, place.id, station.dialect)
         self._stations.append(station)
         return station
+
+    def _as_wired(self, model: Model, account: StationAccount) -> Model:
+        """Return the model of a station as its site has it, if that has a limit."""
+        site = self._site_of.get(account.place.points[0].id)
+        if site is None or site.power is None or site.definition is None:
+            return model
+        reaction_s = self._settings.reaction_s.draw(self._randomness.stream("station_reaction", account.name))
+        slug = account.place.points[0].id.partition(".")[2]
+        phases = next(len(each["phases"]) for each in site.definition["points"] if each["point_id"] == slug)
+        return replace(model, reaction_s=reaction_s, wired_phases=phases, voltage_v=site.power.voltage_v)
 
     def _draw_quirks(self, account: StationAccount, *, is_201: bool) -> tuple[Quirk, ...]:
         """Return the quirks of a station. Each has its own random stream, so that leaving one out changes no other."""
@@ -142,6 +159,8 @@ class StationFleet(ABC):
         rng = self._randomness.stream("station_drivers", account.name)
         visits = StationDrivers(client, station, account.place, account.drivers, self._settings, self._identities, rng)
         self._visits.append(visits)
+        if client is not None and account.place.points[0].id in self._site_of:
+            self._meters.append(StationMeters(station, account.place, client, self._skews_ms[number]))
         delay_s = self._place_in_ramp(number) * self._settings.ramp_s
 
         async def run_drivers() -> None:
@@ -242,6 +261,10 @@ class StationFleet(ABC):
         for number in sorted(range(len(self._visits)), key=self._place_in_ramp if span_s else None):
             await self._sleep(self._place_in_ramp(number) * span_s - (loop.time() - began_s) * self._scale)
             self._visits[number].close()
+
+    def _close_meters(self) -> None:
+        for meters in self._meters:
+            meters.close()
 
     def record(self) -> Json:
         """Return what the stations have measured, and whose their cards are."""

@@ -12,11 +12,13 @@ from nodes.ports import Clock
 from sim.charger._measuring import MessageLog
 from sim.charger.station import Station
 from sim.engine.loop import VirtualLoop
+from sim.fleet._power_sites import PowerSite
 from sim.fleet.city import CityStation
 from sim.fleet.client import FleetClient
 from sim.history import Json
 from sim.scenario.schema import Scenario
 from sim.worlds._stations import StationAccount, StationFleet, account_of
+from sim.worlds.virtual._site_world import SiteWorld, sites_of_stations
 from sim.worlds.virtual._station_watch import StationWatch
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.host import Host
@@ -51,6 +53,7 @@ class VirtualStations(StationFleet):
         self._hosts = hosts
         self._start_ms = 0
         self._watches: dict[str, StationWatch] = {}
+        self._sites: list[SiteWorld] = []
         self.log: list[str] = []
         """What has happened at the stations, and all their messages."""
 
@@ -84,13 +87,30 @@ class VirtualStations(StationFleet):
 
     def start(self, client: FleetClient) -> None:
         """Switch on all stations, and let drivers come."""
-        self._start_ms = client.start_ms
+        self._start_ms, self._site_of = client.start_ms, client.city.power_site_of
         for number, account in enumerate(self._accounts):
             station, place = self._new_station(account), account.place
             self._switch_on(number, client)
             watch = self._watches[place.id] = StationWatch(station, place, self._hosts, self.connections)
             self._spawn(watch.run())
         self._start_storms()
+        for site in sites_of_stations(client.city):
+            self._start_site(site, client)
+
+    def _start_site(self, site: PowerSite, client: FleetClient) -> None:
+        connectors = {
+            point.id: (station, station.connectors[number])
+            for account, station in zip(self._accounts, self._stations, strict=True)
+            for number, point in enumerate(account.place.points, 1)
+            if point.id in site.points
+        }
+        world = SiteWorld(self._scenario, site, connectors, self._hosts, self.connections, client.power_log)
+        self._sites.append(world)
+        self._spawn(world.watch())
+        if self._scenario.virtual.meter_values_per_hour:
+            self._spawn(world.push_meter_values(self._randomness.stream("building_meter", site.name)))
+        if self._scenario.virtual.grid_limits_per_hour:
+            self._spawn(world.set_grid_limits(self._randomness.stream("grid_operator", site.name)))
 
     def _clock(self, rng: Random, skew_ms: float) -> Clock:
         return VirtualClock(self._loop, self._start_ms, rng, skew_ms=skew_ms)
@@ -124,10 +144,17 @@ class VirtualStations(StationFleet):
             async with asyncio.timeout(_DELIVERY_S):
                 for station in self._stations:
                     await _delivered(station)
+        self._close_meters()
+        for site in self._sites:
+            site.close()
         for station in self._stations:
             station.close()
         for task in self._tasks:
             task.cancel()
+
+    def figures(self) -> dict[str, int]:
+        """Return the energy that the stations of sites with a limit have delivered, if there are any."""
+        return {"shared_wh": sum(site.energy_wh for site in self._sites)} if self._sites else {}
 
     def _record_of(self, number: int) -> Json:
         found, station = super()._record_of(number), self._stations[number]

@@ -17,6 +17,7 @@ from sim.fleet.city import City
 from sim.scenario.faults import Fault, Move
 from sim.scenario.schema import Scenario
 from sim.worlds.virtual._received import ReceivedLog
+from sim.worlds.virtual._site_world import add_meters
 from sim.worlds.virtual.broker import VirtualBroker
 from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.convergence import NotReadyError
@@ -77,6 +78,7 @@ class VirtualWorld:
         self._commit_rng = randomness.stream("crash_at_commit")
         self._answer_rng = randomness.stream("crash_at_answer")
         self._crash_share = virtual.crash_at_commit_share
+        add_meters(city, scenario)
         self.machines = Machines(scenario, city, folder, self._shared, self._on_commit)
         self.hosts = self.machines.hosts
         self.target = VirtualTarget(
@@ -161,6 +163,7 @@ class VirtualWorld:
         disks: Counter[str] = sum((host.disk.counts for host in self.machines.all.values()), Counter())
         counted = self.counts + self.network.counts + disks + Counter(messages=self.network.messages)
         starts = sum(host.starts for host in self.machines.all.values())
+        counted.update(self.stations.figures())
         return {**dict(sorted(counted.items())), "starts": starts, "buggified": self.injected_faults.counts.total()}
 
     def _on_commit(self, host: Host, takes_s: float) -> None:

@@ -1,0 +1,199 @@
+"""P13: no circuit is overloaded.
+
+The truth is what the meters of stations and vehicles counted, and the site's definition. Nothing that a node believes is read.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from math import inf
+
+from sim.audit._sites import NOTICE_S, Draw, Fuse, Site
+from sim.audit.audit_input import AuditInput
+from sim.audit.verdicts import Findings
+from sim.audit.violation_story import civil
+
+_ROUNDING_W = 1.0
+"""Of each vehicle's power."""
+_ROUNDING_S = 0.005
+"""Stations count whole milliseconds, each by its own clock."""
+_WITHHELD_S = 900.0
+_MIN_CURRENT_A = 6
+_USING_ALL_POWER = ("fair", "first_come", "earliest_deadline", "least_laxity", "equal_share")
+_DRAWS_SHOWN = 12
+_CONDUCTS = {"obeys": "obeys", "disobeys": "disobeys its profiles", "unmanaged": "has no profile yet"}
+
+
+@dataclass(slots=True)
+class _Overload:
+    """A time in which a fuse carried too much, with the state at its beginning."""
+
+    fuse: int
+    from_s: float
+    until_s: float
+    limit_w: float
+    draws: Sequence[Draw]
+
+
+def check_power(audit_input: AuditInput, findings: Findings) -> None:
+    """Check promise P13."""
+    if not audit_input.sites:
+        findings.notes.append("no site has a limit")
+    for site in audit_input.sites:
+        check_site(site, findings)
+
+
+def check_site(site: Site, findings: Findings) -> None:
+    """Check one site."""
+    wrong_clocks_s = [each["from_s"] for each in site.of("wrong_clock") if site.depends_on_clocks]
+    end_s = min(wrong_clocks_s, default=inf)
+    if wrong_clocks_s:
+        findings.notes.append(f"{site.name} is checked until {end_s:.0f} s, when its node's clock went wrong")
+    found = _overloads(site, end_s, findings)
+    for overload in found["overload"]:
+        if overload.until_s - overload.from_s > _ROUNDING_S:
+            _report(site, "overload", overload, "", findings)
+    for overload in found["avoidable"]:
+        talking_s = (
+            min(until_s, overload.until_s) - max(from_s, overload.from_s) for from_s, until_s in site.reachable
+        )
+        if (longest_s := max(talking_s, default=0)) > NOTICE_S:
+            detail = (
+                f". For {longest_s:.0f} s of these the node could talk to all stations; {NOTICE_S:.0f} s are allowed"
+            )
+            _report(site, "overload-lasts", overload, detail, findings)
+    longest_s = max((each.until_s - each.from_s for each in found["any"]), default=0)
+    if longest_s >= 1 and not findings.violation_count:
+        findings.notes.append(
+            f"stations that didn't obey overloaded {site.name}, for at most {longest_s:.0f} s at a time"
+        )
+    _check_withheld(site, end_s, findings)
+
+
+def _moments(site: Site, end_s: float) -> Iterator[tuple[float, float, list[float], list[Draw]]]:
+    """Yield each time span in which power flows and can only fall, with the limits and the draws in it."""
+    waiting = sorted(site.draws, key=lambda draw: -draw.from_s)
+    edges = {edge for draw in waiting for edge in (draw.from_s, draw.until_s)}.union(site.limit_changes_s, [end_s])
+    draws: list[Draw] = []
+    limits_w: list[float] = []
+    changes_before = -1
+    for from_s, until_s in pairwise(sorted(edge for edge in edges if edge <= end_s)):
+        draws = [draw for draw in draws if draw.until_s > from_s]
+        while waiting and waiting[-1].from_s <= from_s:
+            draws.append(waiting.pop())
+        if not draws:
+            continue
+        if (changes := bisect_right(site.limit_changes_s, from_s)) != changes_before:
+            changes_before, limits_w = changes, site.limits_w((from_s + until_s) / 2)
+        yield from_s, until_s, limits_w, draws
+
+
+def _overloads(site: Site, end_s: float, findings: Findings) -> dict[str, list[_Overload]]:
+    """Return the overloads by kind.
+
+    ``any``: all. ``avoidable``: a vehicle that obeys had more than its reserved share meanwhile, so the node could have lowered
+    the load. ``overload``: an avoidable one that remains without the stations that disobey.
+    """
+    found: dict[str, list[_Overload]] = {"any": [], "avoidable": [], "overload": []}
+    last: dict[tuple[str, int], _Overload] = {}
+    for from_s, until_s, limits_w, draws in _moments(site, end_s):
+        findings.checked += len(limits_w)
+        loads_w = _loads_w(draws, from_s, len(limits_w))
+        for fuse in (number for number, limit_w in enumerate(limits_w) if loads_w[number] > limit_w):
+            through = [draw for draw in draws if fuse in draw.shares]
+            for kind in _kinds(through, fuse, limits_w[fuse], from_s, until_s):
+                if (before := last.get((kind, fuse))) is not None and before.until_s == from_s:
+                    before.until_s = until_s
+                else:
+                    last[kind, fuse] = _Overload(fuse, from_s, until_s, limits_w[fuse], through)
+                    found[kind].append(last[kind, fuse])
+    return found
+
+
+def _loads_w(draws: Sequence[Draw], at_s: float, fuses: int) -> list[float]:
+    loads_w = [0.0] * fuses
+    for draw in draws:
+        power_w = draw.power_w(at_s) - _ROUNDING_W
+        for fuse, share in draw.shares.items():
+            loads_w[fuse] += share * power_w
+    return loads_w
+
+
+def _kinds(draws: Sequence[Draw], fuse: int, limit_w: float, from_s: float, until_s: float) -> Iterator[str]:
+    """Yield the kinds of an overload that begins a time span. Those that are judged by their length have to outlast it."""
+
+    def is_over(counted: Sequence[Draw], at_s: float) -> bool:
+        return sum(draw.shares[fuse] * (draw.power_w(at_s) - _ROUNDING_W) for draw in counted) > limit_w
+
+    is_avoidable = any(
+        draw.conduct == "obeys" and draw.power_w(from_s) > draw.reserved_w + _ROUNDING_W for draw in draws
+    )
+    if is_avoidable and is_over([draw for draw in draws if draw.conduct != "disobeys"], from_s):
+        yield "overload"
+    if is_over(draws, until_s):
+        yield from ("any", "avoidable") if is_avoidable else ("any",)
+
+
+def _report(site: Site, check: str, overload: _Overload, detail: str, findings: Findings) -> None:
+    fuse, at_s = site.fuses[overload.fuse], overload.from_s
+    draws = sorted(overload.draws, key=lambda draw: -draw.from_s)
+    loads_w = [draw.shares[overload.fuse] * draw.power_w(at_s) for draw in draws]
+    where = "the grid connection" if fuse.circuit is None else f"circuit {fuse.circuit}"
+    message = (
+        f"{where if fuse.phase is None else f'{fuse.phase} of {where}'} of {site.name} carried "
+        f"{_amount(site, fuse, sum(loads_w))} at {_when(site, at_s)}, above its limit of {_amount(site, fuse, overload.limit_w)}, "
+        f"for {overload.until_s - at_s:.1f} s{detail}"
+    )
+    lines = [
+        f"meter of {draw.point}: {_amount(site, fuse, load_w)} since {draw.from_s:.3f} s; it {_CONDUCTS[draw.conduct]}"
+        for draw, load_w in zip(draws[:_DRAWS_SHOWN], loads_w, strict=False)
+    ]
+    if len(draws) > _DRAWS_SHOWN:
+        lines.append(f"and {len(draws) - _DRAWS_SHOWN} more points, whose power changed earlier")
+    if overload.limit_w != fuse.rated_w:
+        lines.append(
+            f"rated {_amount(site, fuse, fuse.rated_w)}; a schedule, the building or the grid operator set the limit"
+        )
+    findings.violated(check, draws[0].point, message, facts=lines)
+
+
+def _amount(site: Site, fuse: Fuse, power_w: float) -> str:
+    return f"{power_w:,.0f} W" if fuse.phase is None else f"{power_w / site.voltage_v:,.1f} A"
+
+
+def _when(site: Site, at_s: float) -> str:
+    return f"{at_s:.3f} s ({civil(round((site.start_s + at_s) * 1000))[:-4]} UTC)"
+
+
+def _check_withheld(site: Site, end_s: float, findings: Findings) -> None:
+    """Giving nobody power would overload nothing. So a vehicle must not wait at an idle site that has enough for it."""
+    if site.definition.get("scheduler", "fair") not in _USING_ALL_POWER:
+        return
+    for line in site.of("withheld"):
+        point, from_s, until_s = line["point"], line["from_s"], min(line["until_s"], end_s)
+        if until_s - from_s > _WITHHELD_S and _has_room(site, point, from_s, until_s):
+            message = (
+                f"{point} was offered nothing for {until_s - from_s:.0f} s from {_when(site, from_s)} on, although no vehicle "
+                f"of {site.name} was, its limits had room, and all stations were connected and obeyed"
+            )
+            findings.violated("power-withheld", point, message)
+
+
+def _has_room(site: Site, point: str, from_s: float, until_s: float) -> bool:
+    """Whether the point's minimum and all reserved shares always fitted. Limits that the node was told aren't judged."""
+    if site.of("grid_limit") or site.of("meter"):
+        return False
+    stated_w = (each.get("min_power_w") or 0 for each in (site.definition, *site.points.values()))
+    least_w = max(_MIN_CURRENT_A * site.voltage_v * len(site.phases_of(point)), *stated_w)
+    needed_w = dict.fromkeys(site.shares_of(point), 0.0)
+    for taker, power_w in (
+        (point, least_w),
+        *((name, each.get("reserved_w", 0)) for name, each in site.points.items()),
+    ):
+        for fuse, share in site.shares_of(taker).items():
+            if fuse in needed_w:
+                needed_w[fuse] += share * power_w
+    changes_s = site.limit_changes_s
+    times_s = from_s, *changes_s[bisect_left(changes_s, from_s) : bisect_left(changes_s, until_s + NOTICE_S)]
+    return all(limits_w[fuse] >= needed_w[fuse] for limits_w in map(site.limits_w, times_s) for fuse in needed_w)
