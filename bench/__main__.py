@@ -33,7 +33,7 @@ BENCHMARKS = {
     "gossip": "gossip traffic by size of the network and rate of requests (5 min)",
     "growth": "time and memory for ten times the vehicles, points, reservations and lines (10 min)",
     "scale": "CPU time and memory per vehicle, by number of vehicles (7 min)",
-    "simulators": "the same vehicles in Recarga, ELVIS, ACN-Sim and Ciw (10 min)",
+    "simulators": "the same vehicles in Recarga, ELVIS, ACN-Sim and Ciw, also under a limit (15 min)",
 }
 
 
@@ -106,13 +106,14 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
         "--patience", _from(int, 0), defaults.patience, "how often a turn is repeated that other processes disturbed"
     )
     option("--sizes", _numbers, defaults.sizes, "scale: numbers of vehicles")
-    parser.add_argument("--without-nodes", action="store_true", help="scale: leave out the runs with nodes")
+    parser.add_argument("--without-nodes", action="store_true", help="scale, simulators: leave out the runs with nodes")
     option("--nodes", _numbers, defaults.nodes, "gossip, network: nodes")
     parser.add_argument(
         "--cases",
         type=lambda text: tuple(text.split(",")),
         default=defaults.cases,
-        help="prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations (default: all)",
+        help="prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations; "
+        "growth: some of runs,site,trips,files,node,keys (default: all)",
     )
     parser.add_argument(
         "--install",

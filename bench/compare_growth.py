@@ -18,6 +18,7 @@ from bench.result import Options, Result, Row
 
 _VEHICLES, _POINTS_PER_NODE = 1_000, 10
 _TRIP_POINTS_PER_NODE = 100
+_SITE_CHARGERS = 40
 _FILE_POINTS = 2_000
 _DATABASE_POINTS = 1_000
 _KEYS = 50_000
@@ -43,8 +44,18 @@ class Cost:
 def run(options: Options) -> Result:
     """Measure each kind of work at two sizes, each time in a process of its own."""
     rounds = range(min(options.rounds, _ROUNDS_MAX))
+    parts = {
+        "runs": _runs(rounds),
+        "site": chain(_site(rounds), _replications(rounds)),
+        "trips": _trips(rounds),
+        "files": _points_files(rounds),
+        "node": _node(),
+        "keys": _keys(rounds),
+    }
+    if unknown := [name for name in options.cases if name not in parts]:
+        raise SystemExit(f"--cases: there is no {', '.join(unknown)}; there are {', '.join(parts)}")
     rows = []
-    for row in chain(_runs(rounds), _site(rounds), _trips(rounds), _points_files(rounds), _node(), _keys(rounds)):
+    for row in chain.from_iterable(parts[name] for name in options.cases or parts):
         print(json.dumps(row), file=sys.stderr, flush=True)
         rows.append(row)
     return Result("Ten times as much", rows, notes=_NOTES)
@@ -78,6 +89,17 @@ def _site(rounds: range) -> Iterator[Row]:
             yield _row(
                 f"one site without nodes: {what}", f"{_VEHICLES:,} vehicles, {chargers} chargers", _middle(once), cost
             )
+
+
+def _replications(rounds: range) -> Iterator[Row]:
+    """A sweep's replication at one site, also with a connection that grows with the chargers."""
+    for scheduler in ("", "fair", "least_laxity", "equal_share"):
+        small, large = (
+            _middle([_work("replicate_site", Path(), _SITE_CHARGERS * times, scheduler) for _ in rounds])
+            for times in (1, 10)
+        )
+        what = f"sweep over a site, {scheduler or 'no limit'}: vehicles and chargers"
+        yield _row(what, f"{small.amount:,.0f} vehicles, {_SITE_CHARGERS} chargers", small, large)
 
 
 def _trips(rounds: range) -> Iterator[Row]:

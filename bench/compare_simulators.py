@@ -16,7 +16,16 @@ from typing import Any
 from bench.interleave import interleave, ratio
 from bench.result import Options, Result, Row
 from bench.simulators.adapter import Task
-from bench.simulators.car_park import POINTS, STATIONS, VEHICLES, write_sessions
+from bench.simulators.car_park import (
+    GARAGE_DAYS,
+    GARAGE_LIMIT_KW,
+    GARAGE_POINTS,
+    POINTS,
+    STATIONS,
+    VEHICLES,
+    write_garage,
+    write_sessions,
+)
 
 ENVIRONMENTS = Path(__file__).parents[1] / "build" / "simulators"
 """Each simulator has a virtual environment of its own here."""
@@ -42,10 +51,18 @@ SIMULATORS = (
     Simulator("Ciw", "ciw", ("ciw==3.2.7", "numpy==2.4.6", "networkx==3.6.1"), "energy, prices, reservations"),
 )
 _DEMANDS = (
-    f"queue: drivers without a reservation take any of {POINTS} points, first come, first served",
+    f"queue: {VEHICLES:,} drivers without a reservation take any of {POINTS} points, first come, first served",
     f"recorded: the same sessions without waiting, each at its own of {STATIONS} points",
+    f"a scheduler and a step: {GARAGE_DAYS} days of a garage whose {GARAGE_POINTS} points share {GARAGE_LIMIT_KW} kW",
+    "Recarga's times are of a sweep's whole replication, with its figures; the others' are without evaluation",
 )
-_RECARGA = {"model": "Recarga without nodes", "full": "Recarga with nodes"}
+_RECARGA = {
+    "model": "Recarga without nodes",
+    "report": "Recarga without nodes, with a report",
+    "full": "Recarga with nodes",
+}
+_SCHEDULERS = {"ELVIS": ("", "earliest_deadline"), "Ciw": ("",), _RECARGA["full"]: ("",)}
+"""Of those that don't play all demands; the empty name stands for no limit."""
 
 Figures = dict[str, Any]
 
@@ -55,9 +72,11 @@ class NotInstalled(Exception):
 
 
 def run(options: Options) -> Result:
-    """Let every simulator play both demands, in turns, each in a process of its own."""
+    """Let every simulator play the demands that it can, in turns, each in a process of its own."""
     commands = {
-        name: ([sys.executable, "-m", "bench.simulators.play_recarga"], [world]) for world, name in _RECARGA.items()
+        name: ([sys.executable, "-m", "bench.simulators.play_recarga"], [world])
+        for world, name in _RECARGA.items()
+        if world != "full" or not options.without_nodes
     }
     notes = []
     for simulator in SIMULATORS:
@@ -69,21 +88,25 @@ def run(options: Options) -> Result:
         commands[simulator.name] = ([str(python), "-m", f"bench.simulators.play_{simulator.adapter}"], [])
         notes.append(f"{simulator.name} ({simulator.requirements[0]}) doesn't model {simulator.lacks}")
     with TemporaryDirectory(prefix="recarga-bench-") as folder:
-        tasks = write_sessions(Path(folder) / "sessions.csv")
-        measures: dict[str, Callable[[], Figures]] = {
-            f"{demand}/{name}": partial(_play, command, task, words)
+        tasks = write_sessions(Path(folder) / "sessions.csv") | write_garage(Path(folder) / "garage.csv")
+        pairs = [
+            (demand, name)
             for demand, task in tasks.items()
-            for name, (command, words) in commands.items()
+            for name in commands
+            if name not in _SCHEDULERS or task.scheduler in _SCHEDULERS[name]
+        ]
+        measures: dict[str, Callable[[], Figures]] = {
+            f"{demand}/{name}": partial(_play, commands[name][0], tasks[demand], commands[name][1])
+            for demand, name in pairs
         }
         turns = interleave(measures, options.rounds)
+        rows = [_row(demand, name, tasks[demand], turns[f"{demand}/{name}"]) for demand, name in pairs]
     ratios = [
         ratio(f"vehicles per CPU second, {demand}: {_RECARGA['model']} / {name}", *_cpu_s(turns, demand, name))
-        for demand in tasks
-        for name in commands
+        for demand, name in pairs
         if name != _RECARGA["model"]
     ]
-    rows = [_row(demand, name, turns[f"{demand}/{name}"]) for demand in tasks for name in commands]
-    return Result(f"{VEHICLES:,} vehicles in several simulators", rows, ratios, [*_DEMANDS, *notes])
+    return Result("The same vehicles in several simulators", rows, ratios, [*_DEMANDS, *notes])
 
 
 def environment(simulator: Simulator, *, install: bool) -> Path:
@@ -119,17 +142,17 @@ def _cpu_s(turns: dict[str, list[Figures]], demand: str, name: str) -> tuple[lis
     return theirs, ours
 
 
-def _row(demand: str, name: str, rounds: list[Figures]) -> Row:
-    first = rounds[0]
+def _row(demand: str, name: str, task: Task, rounds: list[Figures]) -> Row:
+    first, vehicles = rounds[0], len(task.read())
     energy_kwh = first.get("energy_kwh")
     return {
         "demand": demand,
         "simulator": name,
-        "vehicles / CPU s": round(median(VEHICLES / turn["cpu_s"] for turn in rounds)),
+        "vehicles / CPU s": round(median(vehicles / turn["cpu_s"] for turn in rounds)),
         "CPU s in all": round(median(turn["whole_cpu_s"] for turn in rounds), 2),
         "peak MB": round(max(turn["peak_mb"] for turn in rounds)),
         "served": round(first["served"]),
         "mean wait s": round(first["waited_s"], 1),
         "kWh": "" if energy_kwh is None else round(energy_kwh),
-        "in use %": round(100 * first["charging_share"], 2),
+        "in use %": round(100 * first["charging_share"], 2) if task.limit_kw is None else "",
     }

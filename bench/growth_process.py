@@ -27,6 +27,8 @@ from nodes.store.backup import back_up
 from nodes.store.export import ExportedTable, export_lines
 from nodes.util.infrequent_gc import infrequent_gc
 from sim.audit import audit
+from sim.experiments import worker
+from sim.experiments.replication import Task
 from sim.report.build import build_report
 from sim.report.files import write_report
 from sim.runs.model_run import ModelRun
@@ -62,6 +64,27 @@ def play_site(folder: Path, vehicles_per_day: str, chargers: str) -> int:
     run_folder = RunFolder(folder)
     ModelRun(scenario_from_data(data, "growth"), run_folder, "bench", lambda _: None).play()
     return _lines(run_folder.history)
+
+
+def replicate_site(folder: Path, chargers: str, scheduler: str) -> int:
+    """Play and measure a week of a site as a sweep does; with a scheduler under a limit. The work is the number of vehicles."""
+    del folder
+    count, hours = int(chargers), 7 * 24
+    site = {"name": "Site", "chargers": {"count": count, "max_power_w": 11_000}, "vehicles_per_h": count / 5}
+    power = {"power": {"limit_w": 3_000 * count, "scheduler": scheduler, "period_s": 300}} if scheduler else {}
+    kind = {
+        "stay_s": {"uniform": [7_200, 25_200]},
+        "wanted_wh": {"uniform": [5_000, 25_000]},
+        "leaves_when_full": False,
+    }
+    data = {
+        "name": "site",
+        "time": {"duration_s": hours * 3_600},
+        "network": {"sites": [site | power]},
+        "fleet": {"classes": [kind]},
+    }
+    result = worker.play(Task("growth", 0, 1, data, "none", "bench", has_nodes=False))
+    return round((result.figures["offered_per_h"] or 0) * hours)
 
 
 def play_trips(folder: Path, vehicles: str, points_per_node: str) -> int:
@@ -172,6 +195,7 @@ _WORK: dict[str, Callable[..., int]] = {
     for each in (
         play,
         play_site,
+        replicate_site,
         play_trips,
         check,
         report,

@@ -24,7 +24,7 @@ class Options:
     nodes: Sequence[int] = (3, 10, 25, 50)
     install: bool = False  # whether to install other simulators
     without_nodes: bool = False  # whether to leave out the runs with nodes
-    cases: Sequence[str] = ()  # of the prediction; none: all
+    cases: Sequence[str] = ()  # of prediction or growth; none: all
 
 
 @dataclass(frozen=True, slots=True)

@@ -45,7 +45,11 @@ class Task:
     """Whether vehicles take any free point, wait in one queue if there is none, and stay as long as recorded from then on.
     Otherwise each uses the recorded point at the recorded time."""
     step_min: int = 15
-    """Step of simulators whose time has steps."""
+    """Step of simulators whose time has steps; under a limit also the time between Recarga's decisions."""
+    limit_kw: float | None = None
+    """Of all points together. Vehicles then want the recorded energy, and take any rate."""
+    scheduler: str = ""
+    """Under a limit: Recarga's name for it. It knows departures and energies."""
 
     def read(self) -> list[Session]:
         """Return the sessions by arrival."""
@@ -62,13 +66,14 @@ class Task:
             ]
 
     def read_steps(self) -> list[tuple[int, int, float, str]]:
-        """Return arrival and departure rounded to whole steps, the energy for the time between them, and the station."""
+        """Return arrival and departure rounded to whole steps, the wanted energy, and the station."""
         step_s = self.step_min * 60
         found = []
         for session in self.read():
             arrival, departure = round(session.arrival_s / step_s), round(session.departure_s / step_s)
             departure = max(departure, arrival + 1)
-            found.append((arrival, departure, (departure - arrival) * self.step_kwh, session.station))
+            energy_kwh = (departure - arrival) * self.step_kwh if self.limit_kw is None else session.energy_kwh
+            found.append((arrival, departure, energy_kwh, session.station))
         return found
 
     @property

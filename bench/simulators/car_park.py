@@ -1,10 +1,12 @@
-"""The demand: a car park whose drivers come without a reservation, and the file of their sessions."""
+"""The demands and the files of their sessions: a car park with short stays, and a commuters' garage under a limit."""
 
 from __future__ import annotations
 
 import csv
+from dataclasses import replace
 from datetime import datetime, timedelta
 from pathlib import Path
+from random import Random
 from typing import Any
 
 from bench.simulators.adapter import Task
@@ -24,6 +26,15 @@ _STAY_S = (1_800.0, 9_000.0)
 _LOAD = 0.9
 """Mean share of the points that is in use."""
 DURATION_S = VEHICLES * sum(_STAY_S) / 2 / POINTS / _LOAD
+GARAGE_DAYS, GARAGE_POINTS, GARAGE_LIMIT_KW = 20, 30, 25
+_GARAGE_CASES = (
+    ("earliest_deadline", 5),
+    ("earliest_deadline", 15),
+    ("first_come", 15),
+    ("least_laxity", 15),
+    ("equal_share", 15),
+)
+"""Scheduler, and step in minutes."""
 
 
 def scenario(task: Task) -> dict[str, Any]:
@@ -38,6 +49,8 @@ def scenario(task: Task) -> dict[str, Any]:
         "battery": {"capacity_wh": 100_000, "soc_at_arrival": 0, "max_power_w": POWER_W},
     }
     replay = {"format": "acn", "path": task.sessions}
+    power = {"scheduler": task.scheduler, "period_s": task.step_min * 60, "min_power_w": 0, "knows_departures": True}
+    limit = {} if task.limit_kw is None else {"power": power | {"limit_w": round(task.limit_kw * 1_000)}}
     return {
         "name": "car_park",
         "time": {"start": task.start, "duration_s": task.duration_s, "drain_s": 86_400},
@@ -46,6 +59,7 @@ def scenario(task: Task) -> dict[str, Any]:
             "points_per_node": task.points,
             "kinds": [{"max_power_w": POWER_W}],
             "area": {"radius_m": 100},
+            **limit,
         },
         "fleet": {
             "meter_every_s": 900,
@@ -72,3 +86,23 @@ def write_sessions(path: Path) -> dict[str, Task]:
             times = [(start + timedelta(seconds=each)).isoformat() for each in (arrival_s, arrival_s + stay_s)]
             writer.writerow([*times, round(stay_s * POWER_W / 3_600_000, 3), station])
     return {"queue": queue, "recorded": Task(str(path), START, DURATION_S, STATIONS, POWER_W / 1_000, queues=False)}
+
+
+def write_garage(path: Path) -> dict[str, Task]:
+    """Write one session for each point and day, at whole quarters of an hour. Return the tasks by name."""
+    rng, start, quarter = Random(1), datetime.fromisoformat(START), timedelta(minutes=15)
+    rows = []
+    for day in range(GARAGE_DAYS):
+        for number in range(1, GARAGE_POINTS + 1):
+            arrival = start + timedelta(days=day) + quarter * round(rng.triangular(24, 56, 32))
+            departure = arrival + quarter * rng.randint(12, 38)
+            rows.append([arrival.isoformat(), departure.isoformat(), round(rng.uniform(3, 17), 3), f"P-{number:02}"])
+    with path.open("w", encoding="utf-8", newline="") as file:
+        csv.writer(file).writerows([["arrival", "departure", "delivered_energy", "station_id"], *sorted(rows)])
+    garage = Task(str(path), START, GARAGE_DAYS * 86_400, GARAGE_POINTS, POWER_W / 1_000, queues=False)
+    return {
+        f"{scheduler}, {step_min} min": replace(
+            garage, limit_kw=GARAGE_LIMIT_KW, scheduler=scheduler, step_min=step_min
+        )
+        for scheduler, step_min in _GARAGE_CASES
+    }

@@ -1,4 +1,4 @@
-"""The demand in ACN-Sim, with uncontrolled charging. The queue is its ``StochasticNetwork``."""
+"""The demand in ACN-Sim. The queue is its ``StochasticNetwork``."""
 
 from __future__ import annotations
 
@@ -6,14 +6,21 @@ from collections.abc import Callable
 from datetime import datetime
 from statistics import fmean
 
-from acnportal import acnsim
-from acnportal.algorithms import UncontrolledCharging
+from acnportal import acnsim, algorithms
 from acnportal.contrib.acnsim import StochasticNetwork
 
 from bench.simulators.adapter import Outcome, Task, run
 
 _VOLTAGE = 240
+_CHARGER_A = 32
 _PATIENCE_H = 24
+_SCHEDULERS = {
+    "": algorithms.UncontrolledCharging,
+    "first_come": lambda: algorithms.SortedSchedulingAlgo(algorithms.first_come_first_served),
+    "earliest_deadline": lambda: algorithms.SortedSchedulingAlgo(algorithms.earliest_deadline_first),
+    "least_laxity": lambda: algorithms.SortedSchedulingAlgo(algorithms.least_laxity_first),
+    "equal_share": lambda: algorithms.RoundRobin(algorithms.first_come_first_served),
+}
 
 
 class _Queue(StochasticNetwork):  # type: ignore[misc] # carries no types
@@ -33,10 +40,13 @@ class _Queue(StochasticNetwork):  # type: ignore[misc] # carries no types
 def play(task: Task) -> Callable[[], Outcome]:
     """Play the task."""
     sessions = task.read_steps()
+    voltage = (
+        _VOLTAGE if task.limit_kw is None else task.power_kw * 1_000 / _CHARGER_A
+    )  # or it would allot more than cars take
     network = acnsim.sites.simple_acn(
         [str(number) for number in range(task.points)] if task.queues else sorted({each[3] for each in sessions}),
-        voltage=_VOLTAGE,
-        aggregate_cap=task.points * task.power_kw * 2,
+        voltage=voltage,
+        aggregate_cap=task.limit_kw or task.points * task.power_kw * 2,
         network_type=_Queue if task.queues else acnsim.ChargingNetwork,
     )
     events = acnsim.EventQueue()
@@ -47,11 +57,13 @@ def play(task: Task) -> Callable[[], Outcome]:
         vehicle = acnsim.EV(arrival, leaves, energy_kwh, station, str(number), battery)
         events.add_event(acnsim.PluginEvent(arrival, vehicle))
     start = datetime.fromisoformat(task.start)
-    simulator = acnsim.Simulator(network, UncontrolledCharging(), events, start, period=task.step_min, verbose=False)
+    simulator = acnsim.Simulator(
+        network, _SCHEDULERS[task.scheduler](), events, start, period=task.step_min, verbose=False
+    )
     simulator.run()
 
     def evaluate() -> Outcome:
-        load_kw = acnsim.aggregate_current(simulator)[: task.steps] * _VOLTAGE / 1000
+        load_kw = acnsim.aggregate_current(simulator)[: task.steps] * voltage / 1000
         waited = network.steps_waited if task.queues else 0
         return {
             "served": sum(vehicle.energy_delivered > 0 for vehicle in simulator.ev_history.values()),

@@ -1,4 +1,7 @@
-"""The demand in ELVIS. In the queue vehicles leave when charged, otherwise at the recorded time."""
+"""The demand in ELVIS. In the queue vehicles leave when charged, otherwise at the recorded time.
+
+Its policy ``FCFS`` sorts vehicles by departure, so it is ``earliest_deadline``.
+"""
 
 from __future__ import annotations
 
@@ -29,9 +32,9 @@ def play(task: Task) -> Callable[[], Outcome]:
     ]
     config = (
         ScenarioConfig()
-        .with_infrastructure(num_cp=task.points, power_cp=task.power_kw)
+        .with_infrastructure(num_cp=task.points, power_cp=task.power_kw, power_transformer=task.limit_kw)
         .with_charging_events(events)
-        .with_scheduling_policy("UC")
+        .with_scheduling_policy("UC" if task.limit_kw is None else "FCFS")
         .with_queue_length(len(events) if task.queues else 0)
         .with_disconnect_by_time(not task.queues)
         .with_transformer_preload(0)

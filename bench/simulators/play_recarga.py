@@ -1,35 +1,27 @@
-"""The demand in Recarga, with nodes (``full``) or without (``model``), then audited and measured; no report is built."""
+"""The demand in Recarga, as one replication of a sweep: from the scenario's data to its figures and verdict.
+
+``model``: without nodes. ``report``: the same with history, audit and report, as the first of each setting. ``full``: with nodes.
+"""
 
 from __future__ import annotations
 
+import gc
 import sys
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
+import sim.runs.virtual_run  # noqa: F401 - a worker imports it once for all its replications
 from bench.simulators.adapter import Outcome, Task, run
 from bench.simulators.car_park import scenario
-from sim.audit import audit
-from sim.experiments.measuring import measure, records_of
-from sim.report.run_files import read_run_files
-from sim.runs.model_run import ModelRun
-from sim.runs.run_folder import RunFolder
-from sim.runs.virtual_run import VirtualRun
-from sim.scenario.load import scenario_from_data
+from sim.experiments import replication, worker
 
 
 def play(world: str, task: Task) -> Callable[[], Outcome]:
     """Play the task."""
-    folder = TemporaryDirectory(prefix="recarga-bench-")
-    path = Path(folder.name)
-    loaded = scenario_from_data(scenario(task), "car park")
-    (ModelRun if world == "model" else VirtualRun)(loaded, RunFolder(path), "bench", lambda _: None).play()
+    kind = {"has_nodes": world == "full", "with_report": world == "report"}
+    found = worker.play(replication.Task("bench", 0, 1, scenario(task), "none", "bench", **kind)).figures
 
     def evaluate() -> Outcome:
-        with folder:
-            audit(path)
-            found = measure(records_of(read_run_files(path))).figures
         hours = task.duration_s / 3_600
         return {
             "served": round((found["served_per_h"] or 0) * hours),
@@ -42,4 +34,5 @@ def play(world: str, task: Task) -> Callable[[], Outcome]:
 
 
 if __name__ == "__main__":
+    gc.freeze()  # as a sweep's worker does
     run(partial(play, sys.argv[2]))
