@@ -19,6 +19,8 @@ from sim.experiments.replication import Result, Task
 
 _TASKS_PER_WORKER = 100
 """After these a worker process is replaced, to free memory that a library leaks."""
+_WEIGHT_WITHOUT_NODES = 0.05
+"""What a task without nodes counts of those. A hundred of them may take less time than starting a process."""
 _PROGRAM = f"import sys; sys.path[:] = sys.argv[2:]; from {__name__} import _serve; _serve(int(sys.argv[1]))"
 """A worker finds modules where its parent does: a notebook may have extended ``sys.path``."""
 _BROKEN = "a worker process died, or the engine was closed"
@@ -32,7 +34,7 @@ class _Worker:
         with theirs:
             command = [sys.executable, "-P", "-c", _PROGRAM, str(theirs.fileno()), *map(str, sys.path)]
             self.process = subprocess.Popen(command, stdin=subprocess.PIPE, pass_fds=[theirs.fileno()])  # noqa: S603 - ours
-        self.played = 0
+        self.played = 0.0
 
     def end(self) -> None:
         """Kill the process and close its files."""
@@ -100,7 +102,7 @@ class _Pool:
             self.close()
             raise BrokenExecutor(_BROKEN) from None
         finally:
-            self._release(worker)
+            self._release(worker, task)
         if isinstance(answer, Exception):
             raise answer
         return answer
@@ -115,11 +117,11 @@ class _Pool:
             self._busy.add(worker)
             return worker
 
-    def _release(self, worker: _Worker) -> None:
+    def _release(self, worker: _Worker, task: Task) -> None:
         with self._lock:
             self._busy.remove(worker)
-            worker.played += 1
-            if self._is_closed or worker.played == _TASKS_PER_WORKER:
+            worker.played += 1 if task.has_nodes else _WEIGHT_WITHOUT_NODES
+            if self._is_closed or worker.played >= _TASKS_PER_WORKER:
                 worker.end()
             else:
                 self._idle.append(worker)
