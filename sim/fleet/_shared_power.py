@@ -25,7 +25,7 @@ _ROUNDING_S = 1e-6
 _PROBLEMS_MAX = 10
 """Different ones in the log."""
 _time_of = itemgetter(0)
-_order_of = attrgetter("arrival_s", "point_id")
+_order_of = attrgetter("arrival_s", "tie")
 
 
 class Plug:
@@ -33,7 +33,7 @@ class Plug:
 
     __slots__ = (
         "arrival_s", "departure_s", "full", "given_w", "intake", "loads", "min_w", "point_id", "priority", "since_s",
-        "watched_s",
+        "tie", "watched_s",
     )  # fmt: skip
 
     def __init__(
@@ -46,6 +46,8 @@ class Plug:
         self.priority = priority
         self.loads = site.loads[point_id]
         self.min_w = site.min_w[point_id]
+        self.tie = ""
+        """Orders those that came at the same time: a reserved point's id. Others keep the order in which they plugged in."""
         self.given_w = 0.0
         self.watched_s = inf
         """The ``full_s`` for which a timer is set."""
@@ -86,7 +88,13 @@ class SharedPower:
         self._left_w: list[float] = []
 
     def plug_in(
-        self, point_id: str, intake: Intake, departure_s: float, priority: int = 0, full: Event | None = None
+        self,
+        point_id: str,
+        intake: Intake,
+        departure_s: float,
+        priority: int = 0,
+        full: Event | None = None,
+        tie: str = "",
     ) -> Plug:
         """Let a vehicle take its share from now on. ``full`` is triggered when it has its energy."""
         now_s = self._environment.now
@@ -94,7 +102,7 @@ class SharedPower:
             self._release(self._plugs[point_id])
         known_s = self._start_s + departure_s if self._knows_needs else None
         plug = Plug(self._site, point_id, intake, self._start_s + now_s, known_s, priority)
-        plug.full = full
+        plug.full, plug.tie = full, tie
         if intake.full_s <= now_s:
             return plug
         if not self._plugs:

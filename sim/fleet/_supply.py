@@ -23,11 +23,9 @@ class Supply:
 
     def wait(self, duration_s: float) -> Generator[Event, Any, None]:
         """Wait, at most until the run closes or the vehicle becomes full."""
-        client = self._driver.client
         if self._full is None or self._full.triggered:
-            yield from self._driver.wait(duration_s)
-        else:
-            yield client.environment.any_of((client.environment.timeout(duration_s), self._full, client.closing))
+            return self._driver.wait(duration_s)
+        return self._driver.client.pause_until(self._full, duration_s)
 
     def unplug(self) -> None:
         """End the supply."""
@@ -47,7 +45,10 @@ class _ModelSupply(Supply):
     ) -> None:
         super().__init__(driver, full)
         self._shared = shared
-        self._plug = shared.plug_in(point_id, intake, departure_s, driver.plan.priority, full)
+        plan = driver.plan
+        self._plug = shared.plug_in(
+            point_id, intake, departure_s, plan.priority, full, "" if plan.walks_up else point_id
+        )
 
     def unplug(self) -> None:
         self._shared.unplug(self._plug)

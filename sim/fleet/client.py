@@ -193,6 +193,20 @@ class FleetClient:
         yield timeout
         self._pauses.pop(timeout, None)
 
+    def pause_until(self, event: Event, duration_s: float) -> Generator[Event, Any, None]:
+        """Wait for an event that has not been processed, at most that long or until the run closes."""
+        timeout, woken = Timeout(self.environment, duration_s), Event(self.environment)
+
+        def wake(_: Event) -> None:
+            if not woken.triggered:
+                woken.succeed()
+
+        timeout.callbacks.append(wake)
+        event.callbacks.append(wake)
+        self._pauses[timeout] = None
+        yield woken
+        self._pauses.pop(timeout, None)
+
     def _end_pauses(self, _: Event) -> None:
         """Wake everybody who waits in ``pause``: what a timeout would have called is called now."""
         for timeout in self._pauses:

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 from simpy import Environment
 from simpy.events import Event
 
+from sim._power_log import PowerLog
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet
 from sim.history import HistoryWriter, Json
@@ -61,8 +62,10 @@ def _may_be_quick(scenario: Scenario) -> bool:
 
 
 def _play(loaded: LoadedScenario, command: str) -> QuickRun:
-    scenario, environment, lines = loaded.scenario, Environment(), list[Json]()
-    fleet = Fleet(scenario)
+    scenario, environment = loaded.scenario, Environment()
+    lines: list[Json] = []
+    power: list[Json] = []
+    fleet = Fleet(scenario, loaded.problem)
     client = QuickClient(
         scenario=scenario,
         environment=environment,
@@ -76,6 +79,7 @@ def _play(loaded: LoadedScenario, command: str) -> QuickRun:
         scale=1.0,
         fleet_size=fleet.numbers,
         points=ModelPoints(fleet.city.files, int(scenario.time.start.timestamp() * 1000), lambda _: None),
+        power_log=PowerLog(power.append),
     )
     record = RunRecord(loaded, fleet, client)
     record.begin("model", command, 1.0)
@@ -94,4 +98,5 @@ def _play(loaded: LoadedScenario, command: str) -> QuickRun:
     recording.operations = client.operations
     for line in client.outcomes:
         recording.vehicle_outcomes.add(line["class"], line["value"], line["civil_ms"])
-    return QuickRun(RunFiles(RunFolder(Path(os.devnull)), scenario, "", recording, client.databases()), client.outcomes)
+    files = RunFiles(RunFolder(Path(os.devnull)), scenario, "", recording, client.databases(), power=power)
+    return QuickRun(files, client.outcomes)

@@ -4,15 +4,15 @@ It knows the plain course of a visit: a free point, a window that the terms allo
 ``NotQuick``, and the nodes' own rules (``ModelPoints``) play the run instead.
 """
 
-from collections.abc import Collection, Generator, Iterator, Sequence
+from collections.abc import Collection, Generator, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from simpy.events import Event, Timeout
+from simpy.events import Event
 
 from nodes.domain.commands import Meter, PlugIn, Reserve, StartReservation, Stop
 from nodes.domain.ids import owner_of
-from nodes.domain.point import Connector, Point, PointSpec
+from nodes.domain.point import Connector, Point
 from nodes.domain.reservation_rules import _against_terms
 from nodes.domain.tariff import cost_minor, plausible_energy_wh
 from nodes.requests.request import Request
@@ -110,7 +110,7 @@ class QuickClient(ModelClient):
                 raise NotQuick  # without these tolerances a millisecond decides
         for site, ids in self._car_parks():
             points = [self._by_id[each] for each in ids]
-            if len({_offer(point.state.spec) for point in points}) == 1:
+            if len({self._offer(point.state) for point in points}) == 1:
                 pool = self._pools[site] = _Pool(frozenset(ids), points[0].state.spec.connector, dict.fromkeys(ids))
                 for point in points:
                     point.pool = pool
@@ -131,6 +131,13 @@ class QuickClient(ModelClient):
             and len(city.points) <= _SEARCH_LIMIT
         ):
             yield None, list(city.by_id)
+
+    def _offer(self, point: Point) -> Hashable:
+        """Return all that matters of a point to a visit."""
+        spec, site = point.spec, self.city.power_site_of[point.id]
+        is_told_apart = site.power is not None and ":" in site.power.scheduler  # a user's scheduler may go by the id
+        power = site.name, site.loads.get(point.id), site.min_w.get(point.id), point.id if is_told_apart else None
+        return spec.max_power_w, spec.connector, spec.price_per_kwh_minor, spec.currency, spec.terms, power
 
     def pool_of(self, plan: Plan) -> _Pool | None:
         """Return the points that a driver can use, if they are interchangeable."""
@@ -195,20 +202,6 @@ class QuickClient(ModelClient):
             point.pool.free[identifier] = None
         return {"ended_ms": now_ms, "energy_wh": energy_wh, "cost_minor": cost}
 
-    def wait_for(self, turn: Event, duration_s: float) -> Generator[Event, Any, None]:
-        """Wait for an event, at most that long or until the run closes: ``any_of`` in a fifth of the time."""
-        timeout, woken = Timeout(self.environment, duration_s), Event(self.environment)
-
-        def wake(_: Event) -> None:
-            if not woken.triggered:
-                woken.succeed()
-
-        timeout.callbacks.append(wake)
-        turn.callbacks.append(wake)
-        self._pauses[timeout] = None
-        yield woken
-        self._pauses.pop(timeout, None)
-
     def record_vehicle_outcome(self, caller: Identity, outcome: str, **facts: Any) -> None:
         """See ``FleetClient.record_vehicle_outcome``."""
         facts["fate"] = outcome
@@ -225,10 +218,6 @@ class QuickClient(ModelClient):
             database.sessions.extend(point.ended)
             database.windows.extend([WindowRecord(identifier, each[1], each[2] or 0) for each in point.ended])
         return list(found.values())
-
-
-def _offer(spec: PointSpec) -> tuple[object, ...]:
-    return spec.max_power_w, spec.connector, spec.price_per_kwh_minor, spec.currency, spec.terms
 
 
 class _QuickWalkIn(WalkIn):
@@ -257,7 +246,7 @@ class _QuickWalkIn(WalkIn):
         return free if len(free) < 2 else super()._choose(free)
 
     def _next_point(self, position: QueuePosition, until_s: float) -> Generator[Event, Any, str | None]:
-        yield from self._client.wait_for(position.turn, max(0.0, until_s - self._driver.now_s))
+        yield from self._client.pause_until(position.turn, max(0.0, until_s - self._driver.now_s))
         return position.called_to
 
 

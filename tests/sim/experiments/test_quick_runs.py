@@ -25,6 +25,7 @@ LIMITS = [
     "gini <= 0.5",
     "p99(latency_ms) <= 100",
 ]
+SITE_LIMITS = ["site.a.peak_15min_w <= 20000", "site.a.satisfied_share >= 90 %", "longest_queue <= 3"]
 Data = dict[str, Any]
 
 
@@ -49,12 +50,20 @@ def random_class(rng: Random, name: str) -> Data:
     )
 
 
+def random_power(rng: Random) -> Data:
+    limit = rng.choice([{"limit_w": 12_000}, {"limit_w": 25_000, "schedule": {"17:00-20:00": 6_000}}, {"limit_a": 20}])
+    schedulers = ["first_come", "earliest_deadline", "least_laxity", "equal_share", "fair"]
+    power = limit | {"scheduler": rng.choice(schedulers), "period_s": rng.choice([300, 900])}
+    return power | some(rng, min_power_w=[0], knows_departures=[True], demand_charge_per_kw=[10])
+
+
 def random_site(rng: Random, name: str) -> Data:
     kinds = [{"count": rng.randint(1, 4), "max_power_w": 11_000}]
     kinds += rng.choice(
         [[], [], [{"count": 2, "max_power_w": 50_000, "connector": "CCS2"}], [{"price_per_kwh_minor": 5}]]
     )
-    return {"name": name, "chargers": kinds}
+    circuits = [[{"name": "row", "limit_w": 9_000, "chargers": [1]}]]
+    return {"name": name, "chargers": kinds} | some(rng, power=[random_power(rng) | some(rng, circuits=circuits)])
 
 
 def write_sessions(rng: Random, path: Path) -> None:
@@ -85,6 +94,7 @@ def random_scenario(rng: Random, folder: Path) -> Data:
     elif demand == "scattered":
         area = {"radius_m": rng.choice([100, 4_000])}
         network |= {"nodes": rng.randint(1, 2), "points_per_node": 3, "area": area} | some(rng, kinds=[[{}]])
+        network |= some(rng, power=[random_power(rng) | {"per_node": True}])
         fleet["vehicles"] = 50
     else:
         write_sessions(rng, folder / "sessions.csv")
@@ -93,9 +103,10 @@ def random_scenario(rng: Random, folder: Path) -> Data:
             network["sites"] = [random_site(rng, "A")]
             fleet["replay"] |= {"site": "A"} | some(rng, patience_s=[0, 900, 1_800], leaves_when_full=[True])
         else:
-            network["nodes"] = 1
+            network |= {"nodes": 1} | some(rng, power=[random_power(rng)])
     time = {"start": START, "duration_s": rng.choice([1, 2]) * 86_400} | some(rng, drain_s=[0, 3_600])
-    slo = [{"limit": limit, "strict": rng.random() < 0.7} for limit in rng.sample(LIMITS, 3)]
+    limits = LIMITS + (SITE_LIMITS if "sites" in network else [])
+    slo = [{"limit": limit, "strict": rng.random() < 0.7} for limit in rng.sample(limits, 3)]
     return {"name": "any", "seed": rng.randrange(1_000), "time": time, "network": network, "fleet": fleet, "slo": slo}
 
 
