@@ -80,7 +80,8 @@ class Site:
     def __post_init__(self) -> None:
         definition = self.definition
         self.fuses = [Fuse(None, None, self._rating_w(definition, None))]
-        for circuit in (definition | {"name": None}, *definition.get("circuits", ())):
+        circuits: list[Json] = [definition | {"name": None}, *definition.get("circuits", ())]
+        for circuit in circuits:
             if circuit["name"] is not None and circuit.get("limit_w") is not None:
                 self.fuses.append(Fuse(circuit["name"], None, float(circuit["limit_w"])))
             if circuit.get("limit_a") is not None:
