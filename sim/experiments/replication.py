@@ -81,6 +81,7 @@ def _file_hashes(scenario: Scenario) -> list[str]:
     files = [part for file in scenario.network.points_files.values() for part in files_of(file)]
     if scenario.fleet.replay is not None:
         files.append(scenario.fleet.replay.path)
+    files += (file for _, power in scenario.network.power_sections() for _, file in power.files())
     return [sha256(Path(file).read_bytes()).hexdigest() for file in files]
 
 

@@ -143,7 +143,9 @@ def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> I
         yield Note(key="fleet.replay", text=text, is_warning=False)
         return
     if scenario.fleet.replay is not None:
-        text = "Replayed vehicles are taken to charge at 1.25 times their mean power, 1 kW at least, and then to stand idle."
+        rate = "1.25 times their mean power, 1 kW at least"
+        rate = rate if scenario.network.power is None else "all the power that their charger and network.power allow"
+        text = f"Replayed vehicles are taken to charge at {rate}, and then to stand idle."
         yield Note(key="fleet.replay", text=text, is_warning=False)
         return
     for name, what in _DEFAULTS.items():

@@ -3,6 +3,7 @@
 from sim.report._default_notes import default_notes
 from sim.report._input_notes import input_notes
 from sim.report._mode_notes import mode_notes
+from sim.report._power_notes import power_notes
 from sim.report._price_notes import price_notes
 from sim.report._stations import station_notes
 from sim.report.model import Note
@@ -16,6 +17,13 @@ def notes_of(files: RunFiles) -> list[Note]:
     if mode == "ocpp" or (files.ocpp is not None and not files.recording.begin.vehicles):
         return [*of_stations, *mode_notes(files)]
     return sorted(
-        [*of_stations, *input_notes(files), *mode_notes(files), *default_notes(files), *price_notes(files)],
+        [
+            *of_stations,
+            *input_notes(files),
+            *mode_notes(files),
+            *default_notes(files),
+            *power_notes(files),
+            *price_notes(files),
+        ],
         key=lambda note: not note.is_warning,
     )

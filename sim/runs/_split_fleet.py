@@ -190,6 +190,8 @@ class SplitFleet(WholeFleet):
             line["worker"] = part.worker.number
             if "intended_ns" in line:
                 client.lateness.add(line["time_ns"] - line["intended_ns"])
+        for charge in update.charges:
+            client.power_log.write(charge)
         client.counts.update(update.counts)
         client.connection_waits += update.connection_waits
         self._fleet.departed += update.departed

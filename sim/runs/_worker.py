@@ -11,6 +11,7 @@ import pickle
 import socket
 import time
 from collections import Counter
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from io import BytesIO
@@ -23,6 +24,7 @@ from yarl import URL
 from nodes.util.infrequent_gc import GC_THRESHOLDS
 from nodes.util.process import allow_open_files
 from nodes.version import VERSION
+from sim._power_log import PowerLog
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.fleet._pooled_client import PooledClient
@@ -67,6 +69,8 @@ class Update:
     is_last: bool
     resources: Json | None
     """CPU time of the run and memory, in the last update."""
+    charges: Sequence[Json] = ()
+    """Records of its power log."""
 
 
 class _Run:
@@ -93,6 +97,8 @@ class _Run:
             fleet_size=self._fleet.numbers,
             driver_suffix=assignment.driver_suffix,
         )
+        self._charges: list[Json] = []
+        self._client.power_log = PowerLog(self._charges.append)  # the main process has logged the sites
         environment.timeout(self._fleet.end_s).callbacks.append(self._close)
         self._is_told_to_close = False
         self._playing = asyncio.ensure_future(self._pacer.run(self._fleet.start(self._client)))
@@ -119,7 +125,8 @@ class _Run:
                 resources = used | {"cpu_s": round(time.process_time() - self._cpu_before_s, 2)}
         client.history.flush()
         news = self._file.getvalue(), self._pacer.elapsed_ns(), client.counts, self._fleet.departed
-        update = Update(*news, client.connection_waits, is_last, resources)
+        update = Update(*news, client.connection_waits, is_last, resources, list(self._charges))
+        self._charges.clear()
         self._file.seek(0)
         self._file.truncate()
         client.counts, self._fleet.departed, client.connection_waits = Counter(), 0, 0

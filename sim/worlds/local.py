@@ -13,6 +13,7 @@ import aiohttp
 import orjson
 
 from nodes.util.clocks import ClockRate
+from sim.fleet._power_sites import own_schedulers
 from sim.fleet.city import City
 from sim.scenario.faults import Fault, OneWay, Partition
 from sim.worlds.namespaces import Namespaces
@@ -184,6 +185,8 @@ class LocalWorld:
         arguments = ["node", "--id", node_id, "--host", self._address(node_id), "--port", str(port)]
         arguments += ["--data", str(self._folder), "--broker", broker]
         arguments += ["--points", str(points), "--cluster", self._cluster, "--strategy", self._strategy]
+        for name, source in own_schedulers(self._city, node_id).items():
+            arguments += ["--scheduler", f"{name}={source}"]
         for peer_id, url in self.urls.items():
             if peer_id != node_id:
                 arguments += ["--peer", f"{peer_id}={url}"]

@@ -9,6 +9,7 @@ import orjson
 from nodes.config import NodeConfig, Strategy
 from nodes.documents import parse_document
 from nodes.points.points_file import points_file_of
+from sim.fleet._power_sites import own_schedulers
 from sim.fleet.city import City
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario
@@ -170,7 +171,8 @@ class Machines:
         )
         wanted = scenario.network.strategy
         strategy = Strategy.MAILBOX if wanted == "none" else Strategy(wanted)
-        config = NodeConfig(node_id, cluster=CLUSTER, limits=limits, strategy=strategy)
+        schedulers = own_schedulers(self._city, node_id)
+        config = NodeConfig(node_id, cluster=CLUSTER, limits=limits, strategy=strategy, schedulers=schedulers)
         document = parse_document(orjson.dumps(self._city.files[node_id]).decode(), f"{node_id}.points.json")
         file = points_file_of(document)
         entries = [(entry.slug, entry.spec) for entry in file.entries]
