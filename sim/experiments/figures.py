@@ -189,7 +189,7 @@ def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
     return figure_svg(PANEL, _HEIGHT, label, parts)
 
 
-_ROW_HEIGHT, _BAR_HEIGHT, _NAMES_WIDTH, _VALUES_WIDTH, _NAME_LETTERS_MAX = 24.0, 14.0, 124.0, 96.0, 18
+_ROW_HEIGHT, _BAR_HEIGHT, _NAMES_WIDTH, _VALUES_WIDTH, _NAME_LETTERS_MAX = 24.0, 14.0, 128.0, 96.0, 17
 
 
 def _rows_figure(measure: Measure, axis: str, series: Sequence[Series], label: str, highest: float) -> Markup:
@@ -206,8 +206,9 @@ def _rows_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
         )
         tooltip = element("title", f"{cell.label}: {format_interval(measure, each)}")
         place = {"x": x.at_low, "y": middle - _BAR_HEIGHT / 2, "width": end - x.at_low, "height": _BAR_HEIGHT}
+        if row == 0 or _key(rows[row - 1][1], axis) != _key(cell, axis):
+            parts.append(text(_key(cell, axis)[-_NAME_LETTERS_MAX:], x.at_low - 10, middle + 4, "tick", "end"))
         parts += [
-            text(_key(cell, axis)[-_NAME_LETTERS_MAX:], x.at_low - 6, middle + 4, "tick", "end"),
             element("rect", tooltip, **place, class_=f"row-bar series-{at}"),
             line(low, middle, high, middle, f"whisker series-{at}"),
             marker(at, end, middle),

@@ -1,7 +1,7 @@
 """Answers from which value of the setting on the scenario's limits hold, and which scheduler does best."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from sim._wording import flow_text, numeral, power, share
@@ -13,12 +13,15 @@ from sim.scenario.schema import Scenario
 
 _COUNTED = ("chargers", "nodes", "points", "vehicles")
 """First words of settings that are numbers of things: ``7 chargers``, but ``rate per h 7``."""
+_RANKINGS_MAX = 3
+"""Values of a second setting for each of which the schedulers are ranked."""
 _SHARE = re.compile(r"(\w+) *>= *([\d.]+) *%")
 _SHARE_WORDS = {
     "served_share": "of the drivers charge",
     "satisfied_share": "of the drivers leave with the energy they wanted",
     "energy_share": "of the wanted energy is delivered",
 }
+_SATISFIED = f" {_SHARE_WORDS['satisfied_share']} on average"
 
 
 def setting_name(path: str) -> str:
@@ -50,20 +53,23 @@ def _kind_of(path: str, scenario: Scenario) -> str:
 def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow], scenario: Scenario | None = None) -> str:
     """Return the answer in a few sentences; empty if there is none.
 
-    A sweep has one if one numeric setting varies and there are limits, if a connection and one other setting do, or if
-    only the scheduler does.
+    A sweep has one if one numeric setting varies and there are limits, or if a connection or the scheduler does,
+    with one other setting at most.
     """
     limits = list(dict.fromkeys(limit for cell in cells for limit in cell.margins))
     if any(not cell.runs for cell in cells):
         return ""
     if any(all(cell.margins.get(limit) is None for cell in cells) for limit in limits):
         return ""  # a limit without data has no answer
-    if len(axes) == 1 and is_scheduler(axes[0].path):
-        return _of_schedulers(axes[0].path, cells, limits)
     numeric = [axis for axis in axes if all(type(value) in (int, float) for value in axis.values)]
     connection = next((axis for axis in numeric if is_connection(axis.path)), None)
     if limits and connection is not None and len(axes) == 2:
         return _smallest_connections(connection, axes[axes[0] is connection], cells, limits, scenario)
+    scheduler = next((axis for axis in axes if is_scheduler(axis.path)), None)
+    if scheduler is not None and len(axes) == 1:
+        return _of_schedulers(scheduler.path, cells, limits)
+    if scheduler is not None and len(axes) == 2 and len((other := axes[axes[0] is scheduler]).values) <= _RANKINGS_MAX:
+        return " ".join(_rankings(scheduler.path, other, cells))
     return _of_values(axes[0], cells, limits, scenario) if limits and len(axes) == len(numeric) == 1 else ""
 
 
@@ -74,8 +80,8 @@ def _hold_all(cell: CellRow, limits: Sequence[str], *, is_whole: bool = False) -
     return all(end is not None and _holds(limit, end) for limit, end in ends)
 
 
-def _of_schedulers(path: str, cells: Sequence[CellRow], limits: Sequence[str]) -> str:
-    """Return the schedulers with which the most and the fewest drivers are satisfied, and those with which the limits hold."""
+def _ranking(path: str, cells: Sequence[CellRow], words: str) -> str:
+    """Return the schedulers with which the most and the fewest drivers are satisfied. ``words`` follow the first share."""
     by_share: dict[str, list[str]] = {}
     measured = [cell for cell in cells if "satisfied_share" in cell.estimates]
     for cell in sorted(measured, key=lambda cell: -cell.estimates["satisfied_share"].value):
@@ -83,9 +89,32 @@ def _of_schedulers(path: str, cells: Sequence[CellRow], limits: Sequence[str]) -
     if not by_share:
         return ""
     (most, best), *others = by_share.items()
-    first = f"With {listed(best) if others else 'each scheduler'}, {most} {_SHARE_WORDS['satisfied_share']} on average"
-    first += f"; with {listed(others[-1][1])}, {others[-1][0]}." if others else "."
-    if not limits:
+    which = f"{listed(best)}, down to {others[-1][0]} with {listed(others[-1][1])}" if others else "each scheduler"
+    # A scheduler may satisfy many by giving nothing to a few.
+    empty = {cell.settings[path]: cell.estimates.get("vehicles_without_energy") for cell in cells}
+    spare_all = [name for name, each in empty.items() if each is not None and each.value == 0]
+    nobody = f"; only with {listed(spare_all)} everybody gets some" if 0 < len(spare_all) < len(cells) else ""
+    return f"{most}{words} with {which}{nobody}."
+
+
+def _rankings(path: str, other: AxisRow, cells: Sequence[CellRow]) -> Iterator[str]:
+    """Yield the ranking of the schedulers for each value of another setting."""
+    for number, value in enumerate(other.values):
+        those = [cell for cell in cells if cell.settings[other.path] == value]
+        if ranking := _ranking(path, those, "" if number else _SATISFIED):
+            yield f"With {_setting(other, value)}: {ranking}"
+
+
+def _setting(axis: AxisRow, value: object) -> str:
+    if axis.path.endswith(".power.knows_departures"):
+        return "known departures" if value else "unknown departures"
+    return flow_text(value) if is_scheduler(axis.path) else _named(value_words(axis.path, value), axis.title)
+
+
+def _of_schedulers(path: str, cells: Sequence[CellRow], limits: Sequence[str]) -> str:
+    """Return the ranking of the schedulers, and those with which the limits hold."""
+    first = _ranking(path, cells, _SATISFIED)
+    if not first or not limits:
         return first
     enough = [cell.settings[path] for cell in cells if _hold_all(cell, limits)]
     which = "each of them" if len(enough) == len(cells) else listed(enough) or "none of them"
@@ -101,8 +130,7 @@ def _smallest_connections(
         enough = [
             cell.settings[path] for cell in cells if cell.settings[other.path] == value and _hold_all(cell, limits)
         ]
-        setting = flow_text(value) if is_scheduler(other.path) else _named(value_words(other.path, value), other.title)
-        parts.append(f"{value_words(path, min(enough), scenario) if enough else 'none'} with {setting}")
+        parts.append(f"{value_words(path, min(enough), scenario) if enough else 'none'} with {_setting(other, value)}")
     return f"The smallest tested {connection.title} with which {_what(limits)} on average: {listed(parts)}."
 
 

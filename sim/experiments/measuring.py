@@ -125,7 +125,7 @@ _ALL = (
     ),
     # Of sites. More power and higher costs come with more energy, so they have no better side.
     Measure("peak_w", "peak", _WATTS, 0, "Highest power of a site's chargers together; of several sites, the highest."),
-    Measure("peak_15min_w", "peak of 15 minutes", _WATTS, 0, "The same of the mean over a quarter of an hour."),
+    Measure("peak_15min_w", "peak of 15 minutes", _WATTS, 0, "A site's highest mean power in a quarter of an hour."),
     Measure("simultaneity", "simultaneity factor", _NUMBER, 0, "The peak, divided by the installed power."),
     Measure("longest_queue", "longest queue", _NUMBER, 0, "Most vehicles that waited at once for a site's chargers."),
     Measure("vehicles_without_energy", "without energy", _NUMBER, -1, "Vehicles of a run that came and got nothing."),

@@ -17,9 +17,8 @@ from sim.scenario.vehicle_class import is_satisfied
 
 QUARTER_S = 900
 _DAY_S = 86_400
-_STEPS_S = (10, 60, 300, QUARTER_S, 1_800, 3_600, 10_800, 21_600, _DAY_S, 7 * _DAY_S, 28 * _DAY_S)
-_STEPS_MAX = 450
-"""Of a chart: a night has steps of 5 minutes, two weeks of an hour, a year of a day."""
+_STEPS_MAX = {10: 450, 60: 450, 300: 450, QUARTER_S: 450, 3_600: 450, 10_800: 260, _DAY_S: 130, 7 * _DAY_S: inf}
+"""Steps of a chart, and their highest number. With more, the rhythm of days or weeks would be mere stripes."""
 _PROFILES_MAX = 6
 """Sites with a chart."""
 _QUEUED_MIN_S = 60
@@ -154,11 +153,12 @@ class SiteLog:
 
     def profile(self, from_s: float, until_s: float, step_s: int | None = None) -> LoadProfile:
         """Return the load over time; without ``step_s``, in steps that suit a chart."""
-        step_s = step_s or next((each for each in _STEPS_S if until_s - from_s <= each * _STEPS_MAX), _STEPS_S[-1])
+        step_s = step_s or next(each for each, most in _STEPS_MAX.items() if until_s - from_s <= each * most)
         edges = self.edges(from_s, until_s, step_s)
         peaks = [round(peak_w) for peak_w, _ in peaks_w(self.segments, edges)]
         means = (round(each * 3600 / step_s) for each in energies_wh(self.segments, edges))
-        limits = levels(self.limits, edges) if self.limits else []
+        played = [from_s, *edges[1:]]  # limits and prices aren't known before the run
+        limits = levels(self.limits, played) if self.limits else []
         return LoadProfile(
             start_ms=self.civil_ms(edges[0]),
             step_s=step_s,
@@ -166,7 +166,7 @@ class SiteLog:
             peak_w=peaks,
             limit_w=[round(highest) for _, _, highest in limits],
             lowest_limit_w=[round(lowest) for lowest, _, _ in limits],
-            price=[round(mean, 6) for _, mean, _ in levels(self.prices, edges)] if self.prices else [],
+            price=[round(mean, 6) for _, mean, _ in levels(self.prices, played)] if self.prices else [],
         )
 
 

@@ -115,7 +115,8 @@ class Measured:
 
     def _distribution(self, figure: Figure) -> Sequence[float]:
         if figure.name == "waited_s":
-            by_group = self.recording.vehicle_outcomes.waited_by_group()
+            groups = self.recording.vehicle_outcomes.waited_by_group().items()
+            by_group = {(site or "network", name): waits for (site, name), waits in groups}
             sites, classes = [site for site, _ in by_group], [name for _, name in by_group]
             return sorted(
                 waited_s

@@ -10,6 +10,7 @@ _BESIDE_POWER = 2
 _SITES_MAX = 12
 """Rows up to which the bars by site are no taller than a chart."""
 _OF_DRIVERS = ("vehicles", "waiting", "sites", "hours", "demand", "heatmap")
+_OF_SITES = ("connections", "vehicles", "waiting", "sites")
 _OF_SERVERS = ("demand", "heatmap", "ways")
 _OF_BOTH = ("vehicles", "demand", "heatmap")
 
@@ -31,8 +32,9 @@ def first_charts(report: Report) -> list[str]:
     first = ["connections"] if are_stations_load else []
     first = [*first, *(name for name in _by_interest(report) if has_data[name])][:_CHARTS_MAX]
     others = [name for name in _OF_DRIVERS if has_data[name] and name not in first]
-    first = [*first, *others][: max(len(first), _CHARTS_MIN)]
-    return first[:_BESIDE_POWER] if report.power else first
+    if report.power:
+        return [name for name in first if _by_interest(report) != _OF_DRIVERS or name in _OF_SITES][:_BESIDE_POWER]
+    return [*first, *others][: max(len(first), _CHARTS_MIN)]
 
 
 def _by_interest(report: Report) -> tuple[str, ...]:

@@ -11,32 +11,61 @@ from sim.report.answers import Figure
 from sim.report.figures._power import power_figure
 from sim.report.figures.canvas import NARROW, WIDE, joined
 from sim.report.model import Report
+from sim.report.verdict import energy_words
 from sim.report.wording import NOTHING, count, duration, energy, listed, money, power, share, whole
 
 SITES_MAX = 30
 """Sites in a table; ``report.json`` has all."""
-_CLASSES_NAMED = 4
+_GROUPS_NAMED = 4
 
 
 def satisfied_sentences(sites: Sequence[SitePower]) -> list[str]:
     """Return how many vehicles left with the energy that they wanted: all, and those of each class."""
     vehicles, satisfied = sum(each.vehicles for each in sites), sum(each.satisfied for each in sites)
-    where = sites[0].site if len(sites) == 1 else f"the {len(sites):,} sites"
+    where = _name(sites[0]) if len(sites) == 1 else f"the {len(sites):,} sites"
     if not vehicles:
         return [f"No vehicle came to {where}."]
     energy_wh, wanted_wh = sum(each.energy_wh for each in sites), sum(each.wanted_wh for each in sites)
     empty = sum(each.vehicles_without_energy for each in sites)
-    how_many = f"{satisfied:,} of {count(vehicles, 'vehicle')} at {where}"
+    how_many = f"{satisfied:,} of {count(vehicles, 'vehicle')} at {where}".removesuffix(" at the network")
     found = [f"{how_many} left with the energy they wanted ({share(satisfied, vehicles)})."]
     if satisfied < vehicles:
         nothing = f"; {count(empty, 'vehicle')} got none" if empty else ""
         found.append(
             f"They got {share(energy_wh, wanted_wh)} of the wanted energy, {energy(energy_wh)} of {energy(wanted_wh)}{nothing}."
         )
-        if len(sites) == 1 and 1 < len(sites[0].classes) <= _CLASSES_NAMED:
-            parts = (f"{each.name} {each.satisfied:,} of {each.vehicles:,}" for each in sites[0].classes)
-            found.append(f"Satisfied by class: {listed(parts)}.")
+        groups: list[tuple[str, int, int]] = [(each.site, each.satisfied, each.vehicles) for each in by_interest(sites)]
+        if len(sites) == 1:
+            groups = [(each.name, each.satisfied, each.vehicles) for each in sites[0].classes]
+        if 1 < len(groups) <= _GROUPS_NAMED:
+            parts = (f"{name} {part:,} of {all_of:,}" for name, part, all_of in groups)
+            found.append(f"Satisfied by {'class' if len(sites) == 1 else 'site'}: {listed(parts)}.")
     return found
+
+
+def _name(site: SitePower) -> str:
+    return "the network" if site.site == "network" else site.site
+
+
+def covers_the_fleet(report: Report) -> bool:
+    """Whether the vehicles at the sites are those of the whole run, so that their figures needn't be given twice."""
+    service, sites = report.service, report.power
+    counts = sum(each.vehicles for each in sites), sum(each.satisfied for each in sites)
+    return bool(sites) and service is not None and counts == (service.vehicles, service.satisfied)
+
+
+def explanation(report: Report) -> str:
+    """Return the explanation of the verdict; with sites, after how many vehicles left with their energy."""
+    if not report.power:
+        return report.explanation
+    return " ".join([*satisfied_sentences(report.power), without_repetition(report, report.explanation)])
+
+
+def without_repetition(report: Report, text: str) -> str:
+    """Return the text without the fleet's sentence on energy, if that of the sites says the same."""
+    if report.service is None or not covers_the_fleet(report):
+        return text
+    return text.replace(f" {energy_words(report.service)}.", "")
 
 
 def limit_words(site: SitePower) -> str:
@@ -48,7 +77,7 @@ def limit_words(site: SitePower) -> str:
 
 def peak_words(site: SitePower) -> str:
     """Return the peak against the limit."""
-    peak = f"{site.site} drew up to {power(site.peak_w)}"
+    peak = f"{'The network' if site.site == 'network' else site.site} drew up to {power(site.peak_w)}"
     if site.limit_w is None:
         return f"{peak}, without a limit"
     if site.excess_w:
@@ -91,13 +120,11 @@ def optimum_words(site: SitePower) -> str:
         return ""
     if best.energy_wh is None:
         return f"The optimum was not computed: {best.note.removesuffix('.')}."
-    words = (
-        f"The scheduler {site.scheduler} delivered {share(site.optimum_share or 0, 1)} of the {energy(best.energy_wh)}"
-        " that an optimal schedule would, which knows every stay in advance and has no minimum power or taper."
+    price = "" if best.cost_minor is None else f" for {cost(site, best.cost_minor)}"
+    return (
+        f"The scheduler {site.scheduler} delivered {share(site.optimum_share or 0, 1)} of the optimum, which is "
+        f"{energy(best.energy_wh)}{price}. The optimum knows every stay in advance, and has no minimum power or taper."
     )
-    if best.cost_minor is None:
-        return words
-    return f"{words} That schedule would cost {cost(site, best.cost_minor)}."
 
 
 def table(sites: Sequence[SitePower]) -> tuple[list[str], list[list[str]]]:
@@ -121,18 +148,15 @@ def table(sites: Sequence[SitePower]) -> tuple[list[str], list[list[str]]]:
 
 
 def lines(report: Report) -> list[str]:
-    """Return the answer for the terminal. Of several sites, a table has the figures."""
+    """Return the figures for the terminal. Of several sites, a table has the figures."""
     if not report.power:
         return []
     first = by_interest(report.power)[0]
-    found = [" ".join(satisfied_sentences(report.power)), f"{peak_words(first)}."]
+    found = [f"{peak_words(first)}."]
     if len(report.power) == 1 and first.vehicles:
         parts = (f"{each.words} {each.value} ({each.more})".removesuffix(" ()") for each in figures(report, first))
         found += [f"  {part}" for part in parts]
-        found += filter(None, [optimum_words(first)])
-    elif first.optimum is not None and first.optimum.energy_wh is None:
-        found.append(optimum_words(first))
-    return found
+    return [*found, *filter(None, [optimum_words(first)])]
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,22 +181,24 @@ def page_parts(report: Report) -> Mapping[str, object]:
         if site.profile is not None
     ]
     days = [] if first.peak_day is None else [first.peak_day]
+    day_title = f"The 24 hours around the peak of {report.run.clock(first.peak_at_ms or 0)}"
     return {
         "power_sites": sites,
+        "power_covers_the_fleet": covers_the_fleet(report),
         "power_sentences": satisfied_sentences(sites),
         "power_figures": figures(report, first),
         "power_optimum": optimum_words(first),
         "power_table": table(sites),
         "power_charts": [
             *charts[:1],
-            *(_chart(report, first, day, f"{first.site}: 24 hours around the peak", has_tips=True) for day in days),
+            *(_chart(report, first, day, day_title, has_tips=True) for day in days),
         ],
         "more_power_charts": charts[1:],
     }
 
 
 def _chart(report: Report, site: SitePower, profile: LoadProfile, title: str, *, has_tips: bool) -> Chart:
-    step = "day" if profile.step_s == 86_400 else duration(profile.step_s)
+    step = {3_600: "hour", 86_400: "day", 604_800: "week"}.get(profile.step_s) or duration(profile.step_s)
     legend = [("fill-charging", "mean"), ("fill-reserved", "peak")]
     if profile.limit_w:
         varies = profile.lowest_limit_w != profile.limit_w

@@ -42,6 +42,9 @@ def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording:
     node_ids = () if begin.mode == OCPP else scenario.network.node_ids
     databases = read_databases(folder.nodes, node_ids, begin.driver_suffix, begin.unused_points)
     text = folder.scenario.read_text(encoding="utf-8")
+    has_log = begin.mode not in (OCPP, "remote") and any(scenario.network.power_sections())
+    if has_log and not folder.power.exists():
+        raise MeasureError(f"{folder.power}: there is no such file")
     try:
         power = read_power_log(folder.power) if has_sites(scenario) else []
     except LaboratoryError as error:

@@ -67,7 +67,7 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None) 
             console.print(Text(visible(warning), style="bold yellow"))
         console.print(Text(visible("\n".join(answers))))
     else:
-        _plain(console, f"{report.verdict}: {report.run.name}: {report.explanation}", *warnings, *answers, "")
+        _plain(console, f"{report.verdict}: {report.run.name}: {_power.explanation(report)}", *warnings, *answers, "")
     _print(console, sections, report.promises)
     for name, text in _last_lines(report, run_dir):
         if console.is_terminal:
@@ -106,7 +106,7 @@ def _banner(report: Report) -> Panel:
     run = report.run
     of_time = "of virtual time" if run.is_virtual else f"({run.mode})"
     return Panel(
-        Text(report.explanation),
+        Text(visible(_power.explanation(report))),
         title=Text(f" {report.verdict} ", style=f"bold reverse {style}"),
         title_align="left",
         subtitle=Text(f"{run.name}, seed {run.seed}, {duration(run.duration_s)} {of_time}"),
@@ -133,7 +133,7 @@ def _answers(report: Report) -> list[str]:
     vehicles = " ".join(served_sentences(report.service))
     chance = random_day(report.run)
     return [
-        *([] if vehicles in report.explanation else [vehicles]),
+        *([] if vehicles in report.explanation else [_power.without_repetition(report, vehicles)]),
         *([] if chance is None else [" ".join(chance)]),
         *shortage(report),
         *outages,

@@ -98,11 +98,11 @@ def test_a_warm_up_is_left_out() -> None:
     assert (found.peak_w, found.peak_15min_w, found.vehicles, found.satisfied) == (4_000, 4_000, 1, 1)
 
 
-def test_a_year_has_a_chart_by_day_and_one_of_the_day_of_its_peak() -> None:
+def test_a_year_has_a_chart_by_week_and_one_of_the_day_of_its_peak() -> None:
     nights = [visit(day * 24 * HOUR, (day * 24 + 3) * HOUR, 11_000 if day == 200 else 8_000, 0) for day in range(365)]
     found = measured(*nights, options={"charts": True})
     assert found.profile and found.peak_day
-    assert (found.profile.step_s, found.profile.mean_w[0], found.profile.peak_w[200]) == (86_400, 1_000, 11_000)
+    assert (found.profile.step_s, found.profile.mean_w[1], max(found.profile.peak_w)) == (604_800, 1_000, 11_000)
     assert (found.peak_day.step_s, max(found.peak_day.mean_w)) == (300, 11_000)
 
 
