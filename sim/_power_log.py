@@ -10,7 +10,7 @@ Times are seconds since the scenario's start. Every line has ``type`` and ``site
 ``charge``   one visit: ``point`` (null: it found no charger); ``vehicle``; ``class``; ``arrival_s``, when it came;
              ``plugged_s`` (null: never); ``departure_s``, as planned; ``unplugged_s``, or when it gave up; ``wanted_wh``;
              ``max_w``; ``phases`` (null: all of its charger); ``obeys``; ``segments``
-``problem``  ``at_s``; ``text``, why a scheduler's result was not used
+``problem``  ``at_s`` (null: unknown); ``text``, why a scheduler's result was not used
 
 A segment is ``[from_s, until_s, first_w, last_w, energy_wh]``: the power is constant, or falls exponentially.
 """
@@ -78,7 +78,7 @@ class PowerLog:
             }
         )
 
-    def problem(self, site: str, at_s: float, text: str) -> None:
+    def problem(self, site: str, at_s: float | None, text: str) -> None:
         """Record why a scheduler's result was not used."""
         self.write({"type": "problem", "site": site, "at_s": at_s, "text": text})
 

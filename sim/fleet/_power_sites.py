@@ -1,6 +1,6 @@
 """The sites of a run as far as power goes: one definition for the nodes' points files, the model and the log."""
 
-import zlib
+import re
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -85,6 +85,7 @@ def add_power_sites(city: "City", scenario: Scenario, end_s: float, locate: Loca
     ``end_s``: when the run ends at the latest. Raises ``DocumentError``.
     """
     locate = locate or (lambda path, message: Problem(scenario.name, 1, 1, dotted(path), message))
+    names: dict[str, str] = {}
     for path, site in _sites_of(city, scenario, locate):
         city.power_sites.append(site)
         city.power_site_of |= dict.fromkeys(site.points, site)
@@ -94,9 +95,18 @@ def add_power_sites(city: "City", scenario: Scenario, end_s: float, locate: Loca
             city.warnings += _read_prices(site, site.power.prices, scenario, end_s)
         if site.power.has_limit:
             assert site.node_id is not None
-            _define(site, scenario.time, end_s, partial(_within, locate, path))
+            _define(site, _name_of(site.power.scheduler, names), scenario.time, end_s, partial(_within, locate, path))
             file = city.files[site.node_id]
             file["sites"] = [*file.get("sites", ()), site.definition]
+
+
+def _name_of(scheduler: str, names: dict[str, str]) -> str:
+    """Return the name that nodes know a scheduler by: ``mine-plan`` for ``mine.py:plan``. ``names``: those given so far."""
+    if ":" in scheduler and scheduler not in names:
+        words = re.findall(r"[a-z][a-z0-9_]*", re.split(r"[/\\]", scheduler)[-1].replace(".py:", ":").lower())
+        name = "-".join(words if len(words) > 1 else ["own", *words])[:56]
+        names[scheduler] = f"{name}-{len(names) + 1}" if name in names.values() else name
+    return names.get(scheduler, scheduler)
 
 
 def _within(locate: Locate, section: Path, keys: Path, message: str) -> Problem:
@@ -162,8 +172,8 @@ def _read_prices(site: PowerSite, path: str, scenario: Scenario, end_s: float) -
     return [*prices.notes, f"{path}: its prices are in {prices.currency}, but network.currency is {currency}"]
 
 
-def _define(site: PowerSite, time: Time, end_s: float, locate: Locate) -> None:
-    """Give a site its definition, as the nodes check it, and its limits over the run."""
+def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: Locate) -> None:
+    """Give a site its definition, as the nodes check it, and its limits over the run. ``scheduler``: its name there."""
     from nodes.power._definition import site_from  # runs without a limit don't wait for these
     from nodes.power._loading import SchedulerError, load_scheduler
     from sim.fleet._power_curves import read_curve, weekly_curve, weekly_limits, zone_for_nodes
@@ -175,12 +185,11 @@ def _define(site: PowerSite, time: Time, end_s: float, locate: Locate) -> None:
         load_scheduler(power.scheduler)
     except SchedulerError as error:
         raise DocumentError([locate(("scheduler",), str(error))]) from error
-    name = f"own-{zlib.crc32(site.name.encode()):08x}" if ":" in power.scheduler else power.scheduler
     definition: Json = {
         "id": site.slug,
         "name": "".join(char if char.isprintable() else " " for char in site.name),
         "time_zone": zone_for_nodes(time),
-        "scheduler": name,
+        "scheduler": scheduler,
         **power.model_dump(include={"limit_w", "limit_a", "voltage_v", "period_s", "min_power_w"}, exclude_none=True),
         "circuits": [circuit.model_dump(exclude={"chargers"}, exclude_none=True) for circuit in power.circuits],
         "points": list(_wiring(site, power, locate)),

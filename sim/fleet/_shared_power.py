@@ -32,18 +32,17 @@ class Plug:
     """A vehicle at a point of the site."""
 
     __slots__ = (
-        "arrival_s", "departure_s", "full", "given_w", "intake", "loads", "min_w", "point_id", "priority", "since_s",
+        "arrival_s", "departure_s", "full", "given_w", "intake", "loads", "min_w", "point_id", "since_s",
         "tie", "watched_s",
     )  # fmt: skip
 
     def __init__(
-        self, site: PowerSite, point_id: str, intake: Intake, arrival_s: float, departure_s: float | None, priority: int
+        self, site: PowerSite, point_id: str, intake: Intake, arrival_s: float, departure_s: float | None
     ) -> None:
         self.point_id = point_id
         self.intake = intake
         self.arrival_s = self.since_s = arrival_s
         self.departure_s = departure_s
-        self.priority = priority
         self.loads = site.loads[point_id]
         self.min_w = site.min_w[point_id]
         self.tie = ""
@@ -92,7 +91,6 @@ class SharedPower:
         point_id: str,
         intake: Intake,
         departure_s: float,
-        priority: int = 0,
         full: Event | None = None,
         tie: str = "",
     ) -> Plug:
@@ -101,7 +99,7 @@ class SharedPower:
         if point_id in self._plugs:  # its session was ended, which it hasn't noticed yet
             self._release(self._plugs[point_id])
         known_s = self._start_s + departure_s if self._knows_needs else None
-        plug = Plug(self._site, point_id, intake, self._start_s + now_s, known_s, priority)
+        plug = Plug(self._site, point_id, intake, self._start_s + now_s, known_s)
         plug.full, plug.tie = full, tie
         if intake.full_s <= now_s:
             return plug
@@ -177,7 +175,7 @@ class SharedPower:
             cars.append(
                 Car(
                     plug.point_id, plug.arrival_s, plug.min_w, max(plug.min_w, max_w), plug.loads,
-                    plug.departure_s, needed_wh, charged_wh, plug.given_w, plug.since_s, plug.priority,
+                    plug.departure_s, needed_wh, charged_wh, plug.given_w, plug.since_s,
                 )
             )  # fmt: skip
         epoch_s = self._start_s + now_s

@@ -45,10 +45,7 @@ class _ModelSupply(Supply):
     ) -> None:
         super().__init__(driver, full)
         self._shared = shared
-        plan = driver.plan
-        self._plug = shared.plug_in(
-            point_id, intake, departure_s, plan.priority, full, "" if plan.walks_up else point_id
-        )
+        self._plug = shared.plug_in(point_id, intake, departure_s, full, "" if driver.plan.walks_up else point_id)
 
     def unplug(self) -> None:
         self._shared.unplug(self._plug)

@@ -24,6 +24,7 @@ from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
 from sim.runs._event_loop import uninterrupted
 from sim.runs._recent_requests import RecentRequests
+from sim.runs._scheduler_problems import log_scheduler_problems
 from sim.runs._split_fleet import SplitFleet, WholeFleet
 from sim.runs._stations import GuestStations, keep_time, own_stations, with_lateness_of
 from sim.runs._worker import Assignment
@@ -160,6 +161,7 @@ class LocalRun:
             )
             with self._folder.history.open("wb") as file, PowerLog.open(self._folder.power) as power_log:
                 await self._run_vehicles(target, file, power_log, start_ms)
+                log_scheduler_problems(self._folder.nodes, self._fleet.city, power_log)
         finally:
             await target.close()
             self._on_progress(Progress("stopping the network", departed=self._fleet.departed, vehicles=vehicles))

@@ -29,6 +29,7 @@ from sim.fleet.fleet import Fleet
 from sim.fleet.misbehaving_client import MisbehavingClient
 from sim.fleet.operator import Operator, Watcher
 from sim.history import BufferedHistoryWriter, HistoryWriter
+from sim.runs._scheduler_problems import log_scheduler_problems
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.liveness_phase import LivenessPhase
 from sim.runs.progress import OnProgress, Progress
@@ -153,6 +154,7 @@ class VirtualRun:
             finally:
                 playing.close()  # an error of the loop does not reach the coroutine: closing it runs its cleanup
                 history.flush()
+                log_scheduler_problems(self._folder.nodes, self._fleet.city, power_log)
 
     async def _play(self, history: BufferedHistoryWriter, power_log: PowerLog, planted: str | None) -> VirtualResult:
         record: RunRecord | None = None
