@@ -28,6 +28,7 @@ BENCHMARKS = {
     "network": "capacity of 3, 10 and 50 nodes in virtual time (10 min)",
     "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",
+    "profiles": "energy and charging profiles of a site through OCPP, compared with the optimum (5 min)",
     "trip": "a trip of three stops on three nodes, compared with a single reservation (2 min)",
     "rough": "bookings while the broker, nodes and links of a real network fail (3 min)",
     "gossip": "gossip traffic by size of the network and rate of requests (5 min)",
@@ -53,6 +54,8 @@ def main(argv: Sequence[str] | None = None) -> None:
         install=arguments.install,
         without_nodes=arguments.without_nodes,
         cases=arguments.cases,
+        sessions=arguments.sessions,
+        limits_kw=arguments.limits,
     )
     console = Console(stderr=arguments.json, width=None if sys.stdout.isatty() else 140)
     machine = facts()
@@ -108,12 +111,14 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
     option("--sizes", _numbers, defaults.sizes, "scale: numbers of vehicles")
     parser.add_argument("--without-nodes", action="store_true", help="scale, simulators: leave out the runs with nodes")
     option("--nodes", _numbers, defaults.nodes, "gossip, network: nodes")
+    option("--limits", _numbers, defaults.limits_kw, "profiles: the site's limits, in kW")
+    parser.add_argument("--sessions", help="profiles: a file of recorded sessions (default: the scenario schedulers)")
     parser.add_argument(
         "--cases",
         type=lambda text: tuple(text.split(",")),
         default=defaults.cases,
         help="prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations; "
-        "growth: some of runs,site,trips,files,node,keys (default: all)",
+        "growth: some of runs,site,trips,files,node,keys; profiles: some of none,1.6,2.0.1 (default: all)",
     )
     parser.add_argument(
         "--install",

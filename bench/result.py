@@ -25,6 +25,8 @@ class Options:
     install: bool = False  # whether to install other simulators
     without_nodes: bool = False  # whether to leave out the runs with nodes
     cases: Sequence[str] = ()  # of prediction or growth; none: all
+    sessions: str | None = None  # a file of recorded sessions
+    limits_kw: Sequence[int] = (20, 30)
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,11 +7,13 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.domain.commands import Meter, StartReservation, Stop
-from nodes.domain.frozen import statically_frozen
+from nodes.domain.frozen import replaced, statically_frozen
 from nodes.requests.request import Request
 from sim._power_log import Segment
 from sim.battery import AC_CONNECTORS, Battery, Curve, linear_taper, typical_curve
+from sim.charger.energy import Visit
 from sim.fleet._intake import Intake, ended_at
+from sim.fleet._station_stay import StationStay
 from sim.fleet._supply import Supply, connect
 from sim.fleet.driver import Driver
 from sim.fleet.request_outcome import RequestOutcome
@@ -138,30 +140,18 @@ class Stay:
         window_end_s = end_civil_s - driver.civil_ms(0) / _MS
         leaves_s = max(plugged_s, window_end_s + overstay_s)
         leaves_when_full = plan.leaves_when_full and not overstay_s
+        if point_id in client.stations:
+            return (yield from self._charge_at_station(session, window_end_s, leaves_s, leaves_when_full))
         intake = charge.intake(plugged_s)
         supply = connect(driver, session, intake, window_end_s, tells_when_full=leaves_when_full)
         yield from self._stay_plugged(session, intake, supply, window_end_s, leaves_s, leaves_when_full)
         unplugged_s, energy_wh = driver.now_s, _whole_wh(intake, driver.now_s)
-        done_s = min(leaves_s, intake.full_s) if leaves_when_full else leaves_s
         if supply is not None:
             supply.unplug()
         intake.offer(unplugged_s, 0.0)
-        if client.closing.triggered and unplugged_s < done_s:
-            driver.limited_by.add("drain_s")
-        elif unplugged_s >= leaves_s and not is_satisfied(energy_wh, charge.target_wh):
-            unlimited_wh = energy_wh if supply is None else charge.energy_wh(unplugged_s - plugged_s)
-            if unlimited_wh > energy_wh + 1:
-                driver.limited_by.add("power")
-            if not is_satisfied(unlimited_wh, charge.target_wh):
-                driver.limited_by.add("stay_s" if plan.leaves_s is None else "ready_by")
-        elif done_s < leaves_s and unplugged_s >= done_s:
-            driver.limited_by.add("leaves_when_full")
-        if overstay_s and unplugged_s > window_end_s:
-            driver.limited_by.add("overstay_share")
-        if (idle_s := unplugged_s - intake.full_s) > _IDLE_MIN_S:
-            driver.idle_s += idle_s
-            started_ms = session["started_ms"]
-            driver.full.append((point_id, started_ms, started_ms + round((intake.full_s - plugged_s) * _MS)))
+        self._note_stay(
+            session, (plugged_s, window_end_s, leaves_s), energy_wh, intake.full_s, is_shared=supply is not None
+        )
         request = Request(point_id, Stop(session["id"], energy_wh, driver.id), driver.new_key())
         outcome = yield from driver.request("stop", request, {"id": session["id"], "energy_wh": energy_wh})
         client.queue.freed(point_id)
@@ -173,6 +163,57 @@ class Stay:
                 segments = ended_at(segments, ended_s)  # the point had ended the session, and with it the power
         self._log(point_id, charge, plugged_s, window_end_s, unplugged_s, segments)
         return outcome
+
+    def _charge_at_station(
+        self, session: Json, window_end_s: float, leaves_s: float, when_full: bool
+    ) -> Generator[Event, Any, RequestOutcome]:
+        """Charge at a simulated station, which reports the energy and logs the visit. The outcome has the energy that the
+        vehicle really got, also if the bill isn't complete yet.
+        """
+        driver, plan, point_id = self.driver, self.driver.plan, session["point_id"]
+        charge, plugged_s = self.charge_of(point_id), driver.now_s
+        came_s = min(plugged_s, plan.wished_s if self._came_s is None else self._came_s)
+        visit = Visit(plan.vehicle, plan.class_name, charge.target_wh, came_s, window_end_s)
+        stay = StationStay(driver, point_id, charge._battery, visit)  # noqa: SLF001 - of the same module
+        yield from stay.run(leaves_s, when_full=when_full)
+        is_shared = driver.client.city.power_site_of[point_id].definition is not None
+        self._note_stay(session, (plugged_s, window_end_s, leaves_s), stay.energy_wh, stay.full_s, is_shared=is_shared)
+        yield from stay.wait_for_bill()
+        request = Request(point_id, Stop(session["id"], None, driver.id), driver.new_key())
+        outcome = yield from driver.request("stop", request, {"id": session["id"]})
+        driver.client.queue.freed(point_id)
+        if outcome.kind != "ok":
+            return outcome
+        driver.limited_by.update(self._limits_of(session, outcome.body, driver.civil_ms(window_end_s)))
+        return replaced(outcome, body=outcome.body | {"energy_wh": stay.energy_wh})
+
+    def _note_stay(
+        self, session: Json, times_s: tuple[float, float, float], energy_wh: int, full_s: float, *, is_shared: bool
+    ) -> None:
+        """Record what limited a stay that ends now, and how long the vehicle stood idle.
+
+        ``times_s``: when it was plugged in, when its window ends, and when the driver leaves at the latest.
+        """
+        driver, client, plan, point_id = self.driver, self.driver.client, self.driver.plan, session["point_id"]
+        plugged_s, window_end_s, leaves_s = times_s
+        charge, unplugged_s, overstay_s = self.charge_of(point_id), driver.now_s, plan.overstay_s
+        done_s = min(leaves_s, full_s) if plan.leaves_when_full and not overstay_s else leaves_s
+        if client.closing.triggered and unplugged_s < done_s:
+            driver.limited_by.add("drain_s")
+        elif unplugged_s >= leaves_s and not is_satisfied(energy_wh, charge.target_wh):
+            unlimited_wh = charge.energy_wh(unplugged_s - plugged_s) if is_shared else energy_wh
+            if unlimited_wh > energy_wh + 1:
+                driver.limited_by.add("power")
+            if not is_satisfied(unlimited_wh, charge.target_wh):
+                driver.limited_by.add("stay_s" if plan.leaves_s is None else "ready_by")
+        elif done_s < leaves_s and unplugged_s >= done_s:
+            driver.limited_by.add("leaves_when_full")
+        if overstay_s and unplugged_s > window_end_s:
+            driver.limited_by.add("overstay_share")
+        if (idle_s := unplugged_s - full_s) > _IDLE_MIN_S:
+            driver.idle_s += idle_s
+            started_ms = session["started_ms"]
+            driver.full.append((point_id, started_ms, started_ms + round((full_s - plugged_s) * _MS)))
 
     def _stay_plugged(
         self,

@@ -1,6 +1,6 @@
 """The city: locations, owners and popularity of all charging points."""
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from itertools import accumulate
@@ -12,10 +12,11 @@ from nodes.domain.ids import owner_of, point_id, slug_from
 from nodes.domain.point import Terms
 from sim.engine.randomness import Randomness
 from sim.fleet._power_sites import PowerSite
-from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_points
+from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_kind, scattered_points
 from sim.fleet.popularity import PointGroup, choose
 from sim.history import Json
 from sim.scenario.schema import Area, Network
+from sim.scenario.sites import ChargerKind
 
 _USUAL_TERMS = Terms()
 
@@ -43,6 +44,8 @@ class CityStation:
     id: str
     node_id: str
     points: tuple[CityPoint, ...]
+    ocpp: str | None = None
+    """The version of a charger that the fleet's vehicles use. None: a station of ``network.stations``."""
 
 
 @dataclass(slots=True)
@@ -57,7 +60,7 @@ class City:
     warnings: list[str] = field(default_factory=list)
     """What is probably a mistake in the points files."""
     stations: list[CityStation] = field(default_factory=list)
-    """Stations that speak OCPP. Their points aren't in ``points``: only drivers of stations use them."""
+    """Stations that speak OCPP. Points of ``network.stations`` aren't in ``points``: only their own drivers use them."""
     sites: list[CitySite] = field(default_factory=list)
     """The sites of the scenario, in its order. Their points are in ``points``, too."""
     power_sites: list[PowerSite] = field(default_factory=list)
@@ -87,8 +90,8 @@ class City:
 
     @property
     def station_points(self) -> list[CityPoint]:
-        """The points of all stations."""
-        return [point for station in self.stations for point in station.points]
+        """The points of the stations that have drivers of their own."""
+        return [point for station in self.stations if station.ocpp is None for point in station.points]
 
     @property
     def owners(self) -> list[str]:
@@ -157,7 +160,29 @@ def build_city(
         raise DocumentError.of(file, 1, 1, ("points",), "expected a point on one of the nodes at least")
     randomness.stream("popularity").shuffle(points)
     speaking_ocpp = _add_stations(network, randomness, files)
-    return City(network.node_ids, network.area, points, files, zipf_s, warnings, speaking_ocpp, sites)
+    city = City(network.node_ids, network.area, points, files, zipf_s, warnings, speaking_ocpp, sites)
+    if any(kind.ocpp is not None for _, kind in network.charger_kinds()):
+        chargers = [(city.by_id[each], kind.ocpp) for each, kind in kinds_of(network, city, randomness) if kind.ocpp]
+        city.stations += (
+            CityStation(f"{owner_of(point.id)}-charger{number}", owner_of(point.id), (point,), ocpp)
+            for number, (point, ocpp) in enumerate(chargers, 1)
+        )
+    return city
+
+
+def kinds_of(network: Network, city: City, randomness: Randomness) -> Iterator[tuple[str, ChargerKind]]:
+    """Yield the chargers that the scenario describes itself, with their kind."""
+    at_sites = set[str]()
+    for spec, site in zip(network.sites, city.sites, strict=True):
+        kinds = [kind for kind in spec.charger_kinds for _ in range(kind.count)]
+        yield from zip(site.points, kinds, strict=False)  # a site of points from a file has no kinds
+        at_sites.update(site.points)
+    for node_id, file in city.files.items():
+        if node_id not in network.points_files:
+            for entry in file["points"]:
+                identifier = point_id(node_id, entry["id"])
+                if identifier in city.by_id and identifier not in at_sites:
+                    yield identifier, scattered_kind(network, randomness.stream("point", identifier))
 
 
 def _add_stations(network: Network, randomness: Randomness, files: dict[str, Json]) -> list[CityStation]:

@@ -22,6 +22,7 @@ from sim.history import HistoryWriter, Json
 from sim.scenario.schema import Scenario
 
 if TYPE_CHECKING:
+    from sim.charger.station import Station
     from sim.fleet._power_sites import PowerSite
     from sim.fleet._shared_power import SharedPower
 
@@ -161,6 +162,8 @@ class FleetClient:
     driver_suffix: str = field(default="", kw_only=True)
     """Ends the id of every driver, on nodes that have other clients and earlier runs. Empty: the nodes are the run's own."""
     power_log: PowerLog = field(default_factory=PowerLog, kw_only=True)
+    stations: "dict[str, tuple[Station, dict[str, str]]]" = field(default_factory=dict, kw_only=True)
+    """By point, the simulated station at which vehicles plug in, and the driver of each of its transactions."""
 
     start_ms: int = field(init=False)
     """Civil time at the scenario's start."""

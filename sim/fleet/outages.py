@@ -3,12 +3,9 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from nodes.domain.ids import point_id
 from sim.engine.randomness import Randomness
-from sim.fleet.city import City
-from sim.fleet.generated_points import scattered_kind
+from sim.fleet.city import City, kinds_of
 from sim.scenario.schema import Scenario
-from sim.scenario.sites import ChargerKind
 from sim.scenario.week import Step, steps_by_time
 
 
@@ -58,7 +55,7 @@ def _times_above(steps: list[Step], threshold: float, end_s: float) -> Iterator[
 
 def _failures(scenario: Scenario, city: City, randomness: Randomness, end_s: float) -> Iterator[Outage]:
     """Draw the failures of each charger from its own stream: a Poisson process, which pauses during repairs."""
-    for identifier, kind in _kinds(scenario, city, randomness):
+    for identifier, kind in kinds_of(scenario.network, city, randomness):
         if kind.mtbf_h is None:
             continue
         rng, now_s = randomness.stream("failures", identifier), 0.0
@@ -69,18 +66,3 @@ def _failures(scenario: Scenario, city: City, randomness: Randomness, end_s: flo
             repaired_s = now_s + max(0.0, kind.repair_h.draw(rng)) * 3_600
             yield Outage(identifier, now_s, repaired_s, is_failure=True)
             now_s = repaired_s
-
-
-def _kinds(scenario: Scenario, city: City, randomness: Randomness) -> Iterator[tuple[str, ChargerKind]]:
-    """Yield the chargers that the scenario describes itself, with their kind."""
-    network, at_sites = scenario.network, set[str]()
-    for spec, site in zip(network.sites, city.sites, strict=True):
-        kinds = [kind for kind in spec.charger_kinds for _ in range(kind.count)]
-        yield from zip(site.points, kinds, strict=False)  # a site of points from a file has no kinds
-        at_sites.update(site.points)
-    for node_id, file in city.files.items():
-        if node_id not in network.points_files:
-            for entry in file["points"]:
-                identifier = point_id(node_id, entry["id"])
-                if identifier in city.by_id and identifier not in at_sites:
-                    yield identifier, scattered_kind(network, randomness.stream("point", identifier))

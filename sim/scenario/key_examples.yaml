@@ -121,7 +121,7 @@
       - {name: customer, elsewhere_share: 0.3, wanted_wh: 20000}
       - {name: van, connectors: [CCS2, Type 2], ready_by: 06:00}
       - {name: taxi, wanted_soc: 0.8}
-- network: {sites: [{name: Garage, chargers: 20}]}
+- network: {sites: [{name: Garage, chargers: {count: 20, ocpp: 2.0.1}}], kinds: [{ocpp: 2.0.1}]}
   fleet: {replay: {path: sessions.csv, site: Garage, patience_s: 1800, leaves_when_full: true}}
 - time: {duration_s: 86400}
   network: {sites: [{name: Depot, chargers: 25, own_vehicles: {count: 25, returns: Mo-Fr 16:00-19:00, classes: [van]}}]}

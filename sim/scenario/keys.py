@@ -162,7 +162,7 @@ class _Reference:
             texts = [self._value(each) for each in (*schema.get("anyOf", ()), *schema.get("oneOf", ()))]
             return ", or ".join(dict.fromkeys(filter(None, texts)))
         if "enum" in schema:
-            return f"one of {', '.join(map(str, schema['enum']))}"
+            return f"one of {', '.join(dict.fromkeys(map(str, schema['enum'])))}"
         kind = schema.get("type")
         if kind == "array":
             if "prefixItems" in schema:

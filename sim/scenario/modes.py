@@ -61,6 +61,8 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network.sites[]", "own_vehicles", _ALL),
     **_each("network.sites[].chargers", "max_power_w connector price_per_kwh_minor count", _OWN_POINTS),
     **_each("network.sites[].chargers", "mtbf_h repair_h out_of_service", _SIMULATED),
+    **_each("network.kinds[]", "ocpp", _VIRTUAL),
+    **_each("network.sites[].chargers", "ocpp", _VIRTUAL),
     **_each("fleet", "vehicles rate_per_h arrivals popularity_zipf_s candidates look_radius_m meter_every_s", _ALL),
     **_each("fleet", "ramp classes replay only", _ALL),
     **_each("", "faults", _WITH_NODES - {"remote"}),
@@ -160,6 +162,7 @@ def ignored_without_nodes(scenario: Scenario) -> list[str]:
         "client": scenario.client != Client(),
         "network.strategy": scenario.network.strategy != "mailbox",
         "network.stations": scenario.network.stations.per_node > 0,
+        "ocpp of chargers": any(kind.ocpp is not None for _, kind in scenario.network.charger_kinds()),
         "power.reserved_w": any(power.reserved_w for _, power in scenario.network.power_sections()),
     }
     return [path for path, is_given in given.items() if is_given]
@@ -192,6 +195,7 @@ def check_local(loaded: LoadedScenario) -> None:
         problems.append(loaded.problem(("network", "strategy"), f"none {_ONLY_VIRTUAL}"))
     problems += _stations_problems(loaded)
     problems += _outage_problems(loaded)
+    problems += _ocpp_problems(loaded)
     if problems:
         raise DocumentError(problems)
 
@@ -220,8 +224,19 @@ def check_remote(loaded: LoadedScenario) -> None:
     ]
     problems += _stations_problems(loaded)
     problems += _outage_problems(loaded)
+    problems += _ocpp_problems(loaded)
     if problems:
         raise DocumentError(problems)
+
+
+def _ocpp_problems(loaded: LoadedScenario) -> list[Problem]:
+    """Return the problems of chargers that are simulated stations."""
+    message = "works in virtual runs only; for stations in real time, use network.stations"
+    return [
+        loaded.problem(("network", *path, "ocpp"), message, on_key=True)
+        for path, kind in loaded.scenario.network.charger_kinds()
+        if kind.ocpp is not None
+    ]
 
 
 def _stations_problems(loaded: LoadedScenario) -> list[Problem]:

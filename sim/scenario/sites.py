@@ -5,7 +5,7 @@ from datetime import datetime, tzinfo
 from math import ceil
 from typing import Annotated, Literal
 
-from pydantic import AfterValidator, BeforeValidator, Field, model_validator
+from pydantic import AfterValidator, BeforeValidator, Field, WithJsonSchema, model_validator
 
 from nodes.documents.problems import quoted
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_POWER_W, MAX_PRICE_MINOR
@@ -60,6 +60,16 @@ ConnectorName = Annotated[
 """A connector standard, by its usual name or that of OCPI."""
 
 
+def _as_version(value: object) -> object:
+    """Return 1.6, which YAML reads as a number, as text."""
+    return str(value) if isinstance(value, float) else value
+
+
+_Version = Annotated[
+    Literal["1.6", "2.0.1"], BeforeValidator(_as_version), WithJsonSchema({"enum": [1.6, "1.6", "2.0.1"]})
+]
+
+
 class ChargerKind(ScenarioModel):
     """Power, connector and price of equal chargers."""
 
@@ -73,6 +83,9 @@ class ChargerKind(ScenarioModel):
     """Mean time between failures of one charger, in hours. A failure ends its session. Default: none fails."""
     repair_h: Hours = Distribution(exponential=24)
     """Time until a charger that failed works again, in hours."""
+    ocpp: _Version | None = None
+    """In a virtual run each charger is a simulated station of this OCPP version, which gets its share of ``power`` by
+    charging profiles. Default: vehicles report to the node themselves, over HTTP."""
 
 
 class SiteChargers(ChargerKind):

@@ -48,7 +48,7 @@ def account_of(place: CityStation, settings: Stations) -> StationAccount:
     """Return the account of a station on nodes that are the run's own."""
     drivers = [
         StationDriver(f"{place.id}-driver{number}", _card(place.id, number) if has_card(settings, number) else None)
-        for number in driver_numbers(settings)
+        for number in (driver_numbers(settings) if place.ocpp is None else ())
     ]
     return StationAccount(place, drivers, place.id)
 
@@ -113,7 +113,7 @@ class StationFleet(ABC):
 
     def _new_station(self, account: StationAccount, kind: type[Station] = Station) -> Station:
         place, rng = account.place, self._randomness.stream("station", account.name)
-        is_201 = rng.random() < self._settings.ocpp201_share
+        is_201 = rng.random() < self._settings.ocpp201_share if place.ocpp is None else place.ocpp == "2.0.1"
         register_wh = rng.choice((0, rng.randint(1, 50_000_000)))
         quirks = self._draw_quirks(account, is_201=is_201)
         if any(each.counts_from_zero for each in quirks):
@@ -159,6 +159,8 @@ class StationFleet(ABC):
         rng = self._randomness.stream("station_drivers", account.name)
         visits = StationDrivers(client, station, account.place, account.drivers, self._settings, self._identities, rng)
         self._visits.append(visits)
+        if client is not None and account.place.ocpp is not None:
+            client.stations[account.place.points[0].id] = station, visits.visitors
         if client is not None and account.place.points[0].id in self._site_of:
             self._meters.append(StationMeters(station, account.place, client, self._skews_ms[number]))
         delay_s = self._place_in_ramp(number) * self._settings.ramp_s
@@ -178,7 +180,9 @@ class StationFleet(ABC):
     def _place_in_ramp(self, number: int) -> float:
         """Return a share from 0 to 1. The stations of all nodes connect side by side."""
         per_node, nodes = self._settings.per_node, len(self._scenario.network.node_ids)
-        return (number % per_node * nodes + number // per_node) / len(self._accounts)
+        if self._accounts[number].place.ocpp is not None:  # the fleet's chargers are there from the start
+            return 0.0
+        return (number % per_node * nodes + number // per_node) / min(len(self._accounts), per_node * nodes)
 
     def _spawn(self, coroutine: Coroutine[Any, Any, None]) -> None:
         self._tasks.append(asyncio.create_task(coroutine))

@@ -1,0 +1,83 @@
+"""A vehicle of the fleet at a simulated OCPP station: the station gives the power, and reports it to the node."""
+
+from collections.abc import Generator
+from math import ceil, inf
+from typing import Any
+
+from simpy.events import Event
+
+from sim.battery import Battery, Curve, linear_taper
+from sim.charger.energy import MJ_PER_WH, Vehicle, Visit
+from sim.fleet.driver import Driver
+
+_CONNECTOR = 1
+_LOOK_S = 10.0
+"""How often a driver looks at a vehicle that may be full, or at a connector that is taken."""
+_DELIVERY_S = (1.0, 2.0, 4.0, 8.0)
+"""Pauses of a driver who has unplugged, until the station has reported that."""
+
+
+class StationStay:
+    """One stay, after the driver has started by app."""
+
+    def __init__(self, driver: Driver, point_id: str, battery: Battery, visit: Visit) -> None:
+        self._station, self._visitors = driver.client.stations[point_id]
+        self._connector = self._station.connectors[_CONNECTOR]
+        self._driver = driver
+        self._wanted_wh = int(visit.wanted_wh)
+        wanted_wh = max(1, self._wanted_wh)
+        self._curve = _cut(battery, wanted_wh)
+        self._vehicle = Vehicle(wanted_wh, 0, ceil(battery.max_power_w), flows=[], visit=visit)
+        """Its battery is only the part that the driver wants filled, so it stops by itself."""
+        self.full_s = inf
+        """When it had the energy."""
+
+    @property
+    def energy_wh(self) -> int:
+        """What the vehicle has taken."""
+        return min(self._vehicle.charged_mj // MJ_PER_WH, self._wanted_wh)
+
+    def run(self, leaves_s: float, *, when_full: bool) -> Generator[Event, Any, None]:
+        """Plug in, and stay until that time, until the vehicle is full if ``when_full``, or until the run closes. Unplug."""
+        driver, station, vehicle = self._driver, self._station, self._vehicle
+
+        def stays() -> bool:
+            return driver.now_s < leaves_s and not driver.client.closing.triggered
+
+        while self._connector.vehicle is not None:  # its session has ended, and its driver isn't back yet
+            if not stays():
+                return
+            yield from driver.wait(min(_LOOK_S, leaves_s - driver.now_s))
+        before = len(station.charges)
+        driver.has_charged = True
+        station.plug_in(_CONNECTOR, vehicle)
+        vehicle.curve = self._curve
+        station.charging.refresh()
+        while stays() and not (when_full and self._missing_wh() <= 0):
+            soonest_s = self._missing_wh() / min(vehicle.power_w, self._connector.power_w) * 3_600
+            yield from driver.wait(min(max(_LOOK_S, soonest_s) if when_full else inf, leaves_s - driver.now_s))
+        if self._missing_wh() <= 0 and vehicle.flows:
+            self.full_s = driver.now_s - (station.clock.now_ms() - vehicle.flows[-1].until_ms) / 1_000
+        station.unplug(_CONNECTOR)
+        self._visitors.update((charge.transaction, driver.id) for charge in station.charges[before:])
+
+    def wait_for_bill(self) -> Generator[Event, Any, None]:
+        """Give the station some seconds to report the end."""
+        for pause_s in _DELIVERY_S:
+            if self._station.memory.messages:
+                yield self._driver.client.environment.timeout(pause_s)
+
+    def _missing_wh(self) -> float:
+        self._connector.measure(self._station.clock.now_ms())
+        return self._vehicle.capacity_wh - self._vehicle.charged_mj / MJ_PER_WH
+
+
+def _cut(battery: Battery, wanted_wh: int) -> Curve:
+    """Return the curve of a battery from its present state, as 0, to that with the wanted energy, as 1."""
+    span = wanted_wh / battery.capacity_wh
+    before = [(at, share) for soc, share in battery.curve if (at := (soc - battery.soc) / span) < 1 - 1e-9]
+    if len(before) in (0, len(battery.curve)):
+        return linear_taper(1)
+    at, share = before[-1]
+    next_soc, next_share = battery.curve[len(before)]
+    return (*before, (1.0, share + (next_share - share) * (1 - at) / ((next_soc - battery.soc) / span - at)))
