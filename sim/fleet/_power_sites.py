@@ -131,14 +131,11 @@ def _sites_of(city: "City", scenario: Scenario, locate: Locate) -> Iterator[tupl
     }
     for number, (site, described) in enumerate(zip(city.sites, network.sites, strict=True)):
         points = {each: left[site.node_id].pop(each) for each in site.points if each in left[site.node_id]}
-        path = ("network", "sites", number, "power")
+        path: Path = ("network", "sites", number, "power")
         yield path, PowerSite(site.name, site.slug, site.node_id, points, described.power, start_s)
     left = {node_id: points for node_id, points in left.items() if points}
-    path, power, taken = (
-        ("network", "power"),
-        network.power,
-        {each for site in city.sites for each in (site.slug, site.name)},
-    )
+    path, power = ("network", "power"), network.power
+    taken = {each for site in city.sites for each in (site.slug, site.name)}
     slug = next(each for each in (_NETWORK + "-other" * n for n in range(len(taken) + 1)) if each not in taken)
     if power is not None and not left:
         raise DocumentError([locate(path, "all points are in sites; move this section into a site")])

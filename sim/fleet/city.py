@@ -141,6 +141,8 @@ def build_city(
 
             read = read_points_file(Path(file), at=at, assumes=True)
             warnings += (f"{file}: {warning}" for warning in read.warnings)
+            if read.sites:
+                warnings.append(f"{file}: its sites and their limits are not played; set power in the scenario instead")
             files[node_id] = {
                 "points": [{"id": entry.slug, **_without_none(spec_json(entry.spec))} for entry in read.entries]
             }
