@@ -76,7 +76,7 @@ def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow], scenario: S
 def _hold_all(cell: CellRow, limits: Sequence[str], *, is_whole: bool = False) -> bool:
     """Whether all limits hold in a cell on average, or in the whole interval."""
     margins = [(limit, cell.margins.get(limit)) for limit in limits]
-    ends = [(limit, each and (each.low if is_whole else each.value)) for limit, each in margins]
+    ends = [(limit, None if each is None else each.low if is_whole else each.value) for limit, each in margins]
     return all(end is not None and _holds(limit, end) for limit, end in ends)
 
 

@@ -22,8 +22,8 @@ def check_figure(figure: Figure, network: Network, fleet: Fleet, duration_s: flo
     sections: dict[str, Power | None] = {site.name: site.power for site in network.sites}
     if network.power is not None:
         is_split = network.power.per_node and len(network.node_ids) > 1
-        for name in [f"network {node}" for node in network.node_ids] if is_split else ["network"]:
-            sections.setdefault(name, network.power)
+        for each in [f"network {node}" for node in network.node_ids] if is_split else ["network"]:
+            sections.setdefault(each, network.power)
     if figure.name in OF_POWER and not sections:
         raise ValueError(f"{figure.name} is a figure of sites; expected network.sites or network.power")
     name = None if figure.site is None else name_among(figure.site, list(sections), "site")
