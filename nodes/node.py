@@ -217,7 +217,7 @@ class Node:
     async def import_sites(self, entries: Sequence[SiteEntry]) -> None:
         """Create and replace sites as a points file says. Raises ``DocumentError``. Does nothing when the node is forked."""
         if entries and self.forked is None:
-            import_sites(entries, self.sites, self.id, ())
+            import_sites(entries, self.sites, self.id, self.config.schedulers)
             await self.actor.flushed()
 
     async def start(self) -> None:

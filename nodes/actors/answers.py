@@ -18,6 +18,7 @@ from nodes.domain.commands import (
     Reserve,
     ReserveNow,
     StartReservation,
+    StateNeeds,
     Stop,
 )
 from nodes.domain.point import Point
@@ -45,7 +46,7 @@ def subject_id(action: Action) -> str | None:
         return None
     if isinstance(action, (Cancel, CommitStop, StartReservation, ReadReservation)):
         return action.reservation_id
-    if isinstance(action, (Meter, Stop, ReadSession)):
+    if isinstance(action, (Meter, Stop, StateNeeds, ReadSession)):
         return action.session_id
     return None
 
@@ -94,7 +95,7 @@ def _may_touch(command: Command, ended: Reservation | Session) -> bool:
     """Whether the command's driver may read the subject."""
     if isinstance(command, Cancel):
         return isinstance(ended, Reservation) and may_cancel(command, ended)
-    driver_id = command.driver_id if isinstance(command, (StartReservation, Meter, Stop)) else None
+    driver_id = command.driver_id if isinstance(command, (StartReservation, Meter, Stop, StateNeeds)) else None
     return driver_id in (None, ended.driver_id)
 
 

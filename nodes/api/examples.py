@@ -41,6 +41,8 @@ BODIES: dict[str, dict[str, Any]] = {
     "putStation": {"registration": "ACCEPTED", "connectors": {"1": _POINT}},
     "commandStation": {"action": "Reset", "payload": {"type": "Soft"}},
     "putCard": _DRIVER,
+    "putSite": {"limit_a": 63, "points": [_POINT], "meter": {"firm_limit_a": 16}},
+    "pushSiteMeter": {"currents_a": [21.5, 18.0, 24.2]},
     "criarPonto": {
         "nome": "Boa Vista",
         "localizacao": "Rua da Aurora 10, Recife",
@@ -85,6 +87,10 @@ def _body(operation: str, now_ms: int) -> dict[str, Any]:
     if operation == "prepareStop":
         window = {"start_ms": start_ms + 6 * _HOUR_MS, "end_ms": start_ms + 7 * _HOUR_MS}
         return {"point_id": _POINT, "trip_id": _TRIP, "stop": 0, **_DRIVER, **window}
+    if operation == "putGridLimit":
+        return {"limit_w": 20_000, "start": _iso(start_ms), "end": _iso(start_ms + 2 * _HOUR_MS)}
+    if operation == "stateNeeds":
+        return {**_DRIVER, "departure": _iso(start_ms), "wanted_wh": 30_000}
     return BODIES[operation]
 
 

@@ -1,6 +1,6 @@
 """The members of events that the event stream shows. Whatever isn't listed here stays in the journal.
 
-No list has a driver's name, a card, or anything that links the stops of a trip.
+No list has a driver's name or needs, a card, or anything that links the stops of a trip.
 """
 
 from nodes.domain.events import (
@@ -13,6 +13,7 @@ from nodes.domain.events import (
     ReservationReserved,
     SessionAttached,
     SessionMetered,
+    SessionNeedsStated,
     SessionRecorded,
     SessionSettled,
     SessionStarted,
@@ -36,6 +37,7 @@ PUBLIC: dict[type, tuple[str, ...]] = {
     ReservationReleased: ("reservation_id", "status", "released_ms", "reason"),
     ReservationExtended: ("reservation_id", "end_ms"),
     SessionStarted: _START,
+    SessionNeedsStated: ("session_id",),
     SessionAttached: ("session_id", "started_ms", "meter_start_wh"),
     SessionRecorded: (*_START, "reason"),
     SessionMetered: _READING,

@@ -13,6 +13,7 @@ from nodes.domain.events import (
     ReservationReserved,
     SessionAttached,
     SessionMetered,
+    SessionNeedsStated,
     SessionRecorded,
     SessionSettled,
     SessionStarted,
@@ -54,6 +55,8 @@ def apply_event(point: Point, event: Event, at_ms: int, key: str | None = None) 
             return (_settled(point, event),)
         case SessionAttached():
             return (_attached(point, event),)
+        case SessionNeedsStated():
+            return (_needs_stated(point, event),)
         case SessionRecorded():
             return _recorded(point, event), _empty_reservation(point, event, key)
         case ReservationReleased():
@@ -91,6 +94,7 @@ def _changed(point: Point, event: PointChanged, at_ms: int) -> Point:
 def _reserved(point: Point, event: ReservationReserved, key: str | None) -> Reservation:
     reservation = _hold(point, event, ReservationStatus.RESERVED, key)
     reservation.open_ended = event.open_ended
+    reservation.departure_ms, reservation.wanted_wh = event.departure_ms, event.wanted_wh
     return reservation
 
 
@@ -179,8 +183,24 @@ def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]
         meter_start_wh=event.meter_start_wh,
         meter_stop_wh=event.meter_start_wh,
         start_key=event.start_key,
+        departure_ms=event.departure_ms,
+        wanted_wh=event.wanted_wh,
     )
+    if (
+        reservation.driver_id == event.driver_id
+    ):  # else a card of the same group uses it, whose driver may not read them
+        if event.departure_ms is None:
+            point.session.departure_ms = reservation.departure_ms
+        if event.wanted_wh is None:
+            point.session.wanted_wh = reservation.wanted_wh
     return point.session, reservation
+
+
+def _needs_stated(point: Point, event: SessionNeedsStated) -> Session:
+    session = _session(point, event.session_id)
+    session.departure_ms, session.wanted_wh = event.departure_ms, event.wanted_wh
+    session.epoch, session.seq = point.epoch, point.seq
+    return session
 
 
 def _attached(point: Point, event: SessionAttached) -> Session:
@@ -189,6 +209,8 @@ def _attached(point: Point, event: SessionAttached) -> Session:
         session.meter_stop_wh = event.meter_start_wh
     session.station_id, session.transaction_id = event.station_id, event.transaction_id
     session.id_tag, session.meter_start_wh, session.started_ms = event.id_tag, event.meter_start_wh, event.started_ms
+    if session.driver_id != event.driver_id:
+        session.departure_ms = session.wanted_wh = None
     session.driver_id, session.start_key = event.driver_id, event.start_key
     session.epoch, session.seq = point.epoch, point.seq
     return session

@@ -4,11 +4,12 @@ from collections.abc import Sequence
 
 from nodes.domain import ids
 from nodes.domain.calendar import Entry
-from nodes.domain.commands import Meter, PlugIn, Reserve, ReserveNow, StartReservation, Stop
+from nodes.domain.commands import Meter, PlugIn, Reserve, ReserveNow, StartReservation, StateNeeds, Stop
 from nodes.domain.events import (
     Event,
     ReservationReserved,
     SessionMetered,
+    SessionNeedsStated,
     SessionSettled,
     SessionStarted,
     SessionStopped,
@@ -27,6 +28,7 @@ from nodes.domain.refusals import (
 )
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.reservation_rules import (
+    departure_too_early,
     out_of_service,
     point_occupied,
     reservation_of,
@@ -50,7 +52,7 @@ def start_reservation(point: Point, command: StartReservation, now_ms: int) -> S
         return UnknownReservation(command.reservation_id)
     if reservation.status is ReservationStatus.ACTIVE:
         return _started_already(point, reservation, command.driver_id)
-    return _start(point, reservation, command.max_energy_wh, now_ms)
+    return _start(point, reservation, command, now_ms)
 
 
 def plug_in(point: Point, command: PlugIn, now_ms: int) -> Sequence[Event] | Refusal:
@@ -60,8 +62,21 @@ def plug_in(point: Point, command: PlugIn, now_ms: int) -> Sequence[Event] | Ref
         if first.status is ReservationStatus.ACTIVE:
             return _started_already(point, first, command.driver_id)
         if now_ms >= _start_from_ms(point, first) and _blocking_entry(point, first, now_ms) is None:
-            return _start(point, first, command.max_energy_wh, now_ms)
+            return _start(point, first, command, now_ms)
     return _walk_in(point, command, now_ms)
+
+
+def state_needs(point: Point, command: StateNeeds, now_ms: int) -> Sequence[Event] | Refusal:
+    """Replace the stated departure and energy of the active session. A departure that has passed may stay."""
+    session = point.session
+    if session is None or not _is_about(command, session):
+        return UnknownSession(command.session_id)
+    if command.departure_ms != session.departure_ms:
+        if (too_early := departure_too_early(command.departure_ms, now_ms)) is not None:
+            return too_early
+    elif command.wanted_wh == session.wanted_wh:
+        return []
+    return [SessionNeedsStated(session.id, command.departure_ms, command.wanted_wh)]
 
 
 def meter(point: Point, command: Meter, now_ms: int) -> Sequence[Event] | Refusal:
@@ -146,7 +161,9 @@ def stopped(session: Session, energy_wh: int, end_ms: int, reason: str) -> Sessi
     )
 
 
-def _start(point: Point, reservation: Reservation, max_energy_wh: int | None, now_ms: int) -> Sequence[Event] | Refusal:
+def _start(
+    point: Point, reservation: Reservation, command: StartReservation | PlugIn, now_ms: int
+) -> Sequence[Event] | Refusal:
     if (refusal := out_of_service(point)) is not None:
         return refusal
     if reservation.status is ReservationStatus.PENDING:
@@ -157,6 +174,8 @@ def _start(point: Point, reservation: Reservation, max_energy_wh: int | None, no
         return TooEarlyToStart(_start_from_ms(point, reservation))
     if (holder := _blocking_entry(point, reservation, now_ms)) is not None:
         return point_occupied(point, holder)
+    if (too_early := departure_too_early(command.departure_ms, now_ms)) is not None:
+        return too_early
     price, currency = reservation.price_per_kwh_minor, reservation.currency
     return [
         SessionStarted(
@@ -165,9 +184,11 @@ def _start(point: Point, reservation: Reservation, max_energy_wh: int | None, no
             driver_id=reservation.driver_id,
             start_ms=now_ms,
             max_power_w=point.spec.max_power_w,
-            max_energy_wh=max_energy_wh,
+            max_energy_wh=command.max_energy_wh,
             price_per_kwh_minor=price,
             currency=currency,
+            departure_ms=command.departure_ms,
+            wanted_wh=command.wanted_wh,
         )
     ]
 
@@ -185,6 +206,8 @@ def _walk_in(point: Point, command: PlugIn, now_ms: int) -> Sequence[Event] | Re
     """Reserve from now on and start at once."""
     if (holder := point.calendar.conflict(now_ms, now_ms + 1)) is not None:
         return out_of_service(point) or point_occupied(point, holder)
+    if (too_early := departure_too_early(command.departure_ms, now_ms)) is not None:
+        return too_early
     if command.end_ms is not None:
         reserved = reserve(point, Reserve(command.driver_id, now_ms, command.end_ms), now_ms)
     elif command.duration_s is not None:
@@ -193,19 +216,21 @@ def _walk_in(point: Point, command: PlugIn, now_ms: int) -> Sequence[Event] | Re
         reserved = reserve_open_ended(point, command.driver_id, now_ms)
     if isinstance(reserved, Refusal):
         return reserved
-    return [reserved, _walk_in_started(point, reserved, command.max_energy_wh)]
+    return [reserved, _walk_in_started(point, reserved, command)]
 
 
-def _walk_in_started(point: Point, reserved: ReservationReserved, max_energy_wh: int | None) -> SessionStarted:
+def _walk_in_started(point: Point, reserved: ReservationReserved, command: PlugIn) -> SessionStarted:
     return SessionStarted(
         session_id=ids.session_id(point.id, point.epoch, point.seq + 2),
         reservation_id=reserved.reservation_id,
         driver_id=reserved.driver_id,
         start_ms=reserved.start_ms,
         max_power_w=point.spec.max_power_w,
-        max_energy_wh=max_energy_wh,
+        max_energy_wh=command.max_energy_wh,
         price_per_kwh_minor=reserved.price_per_kwh_minor,
         currency=reserved.currency,
+        departure_ms=command.departure_ms,
+        wanted_wh=command.wanted_wh,
     )
 
 
@@ -219,5 +244,5 @@ def _start_from_ms(point: Point, reservation: Reservation) -> int:
     return reservation.start_ms - point.spec.terms.early_start_s * 1000
 
 
-def _is_about(command: Meter | Stop, session: Session) -> bool:
+def _is_about(command: Meter | Stop | StateNeeds, session: Session) -> bool:
     return command.session_id == session.id and command.driver_id in (None, session.driver_id)

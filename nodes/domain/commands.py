@@ -10,6 +10,8 @@ LATER = Layout(since=3)
 """Marks a field that was added later. While it is None, the fingerprint of a request is without it, because stored
 responses have the fingerprints of older versions.
 """
+_NEED = Layout(since=8)
+"""The same for what a driver may state: when they leave, and the energy that they want of the whole session."""
 
 
 @statically_frozen
@@ -56,6 +58,8 @@ class Reserve:
     driver_id: str
     start_ms: int
     end_ms: int
+    departure_ms: Annotated[int | None, _NEED] = None
+    wanted_wh: Annotated[int | None, _NEED] = None
 
 
 @statically_frozen
@@ -64,6 +68,8 @@ class ReserveNow:
 
     driver_id: str
     duration_s: int
+    departure_ms: Annotated[int | None, _NEED] = None
+    wanted_wh: Annotated[int | None, _NEED] = None
 
 
 @statically_frozen
@@ -117,6 +123,8 @@ class StartReservation:
     driver_id: str | None = None
     max_energy_wh: int | None = None
     """Free capacity of the battery in Wh; energy beyond it and the charging losses is implausible."""
+    departure_ms: Annotated[int | None, _NEED] = None
+    wanted_wh: Annotated[int | None, _NEED] = None
 
 
 @statically_frozen
@@ -130,6 +138,18 @@ class PlugIn:
     max_energy_wh: int | None = None
     duration_s: Annotated[int | None, LATER] = None
     """Instead of ``end_ms``: length of a walk-in's window, or less, as in ``ReserveNow``."""
+    departure_ms: Annotated[int | None, _NEED] = None
+    wanted_wh: Annotated[int | None, _NEED] = None
+
+
+@statically_frozen
+class StateNeeds:
+    """Replace what the driver of an active session has stated. None: not stated."""
+
+    session_id: str
+    departure_ms: int | None = None
+    wanted_wh: int | None = None
+    driver_id: str | None = None
 
 
 @statically_frozen
@@ -226,6 +246,7 @@ Command = (
     | AbortStop
     | StartReservation
     | PlugIn
+    | StateNeeds
     | Meter
     | Stop
     | BeginTransaction

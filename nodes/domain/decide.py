@@ -27,6 +27,7 @@ from nodes.domain.commands import (
     Reserve,
     ReserveNow,
     StartReservation,
+    StateNeeds,
     Stop,
     Tick,
 )
@@ -71,16 +72,16 @@ def decide(point: Point, command: Command, now_ms: int) -> Decision:
             return charging_rules.plug_in(point, command, now_ms)
         case Stop():
             return charging_rules.stop(point, command, now_ms)
+        case StateNeeds():
+            return charging_rules.state_needs(point, command, now_ms)
         case Cancel():
             return reservation_rules.cancel(point, command, now_ms)
         case BeginTransaction() | ReportTransaction() | DropSession():
             return transaction_rules.decide_transaction(point, command, now_ms)
         case PrepareStop() | CommitStop() | AbortStop():
             return trip_stop_rules.decide_stop(point, command, now_ms)
-        case CreatePoint() | ChangePoint() | ReportFault() | ClearFault():
-            return _by_operator(point, command, now_ms)
-        case ReportStationState():
-            return [] if command.station_state is point.station_state else [StationStateChanged(command.station_state)]
+        case CreatePoint() | ChangePoint() | ReportFault() | ClearFault() | ReportStationState():
+            return _of_point(point, command, now_ms)
 
 
 def point_time_ms(point: Point, clock_ms: int) -> int:
@@ -95,7 +96,9 @@ def _one(outcome: Event | Refusal) -> Decision:
     return outcome if isinstance(outcome, Refusal) else [outcome]
 
 
-def _by_operator(point: Point, command: CreatePoint | ChangePoint | ReportFault | ClearFault, now_ms: int) -> Decision:
+def _of_point(
+    point: Point, command: CreatePoint | ChangePoint | ReportFault | ClearFault | ReportStationState, now_ms: int
+) -> Decision:
     match command:
         case CreatePoint():
             return PointExists(point.id) if point.seq else [PointCreated(command.spec)]
@@ -105,6 +108,8 @@ def _by_operator(point: Point, command: CreatePoint | ChangePoint | ReportFault 
             return _report_fault(point, command, now_ms)
         case ClearFault():
             return [] if point.fault is None else [PointChanged(point.spec, point.maintenance, None)]
+        case ReportStationState():
+            return [] if command.station_state is point.station_state else [StationStateChanged(command.station_state)]
 
 
 def _change(point: Point, command: ChangePoint) -> Decision:

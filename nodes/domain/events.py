@@ -50,6 +50,8 @@ class ReservationReserved:
     created_ms: int
     open_ended: bool = False
     """Whether the window is extended as long as the car charges."""
+    departure_ms: int | None = None
+    wanted_wh: int | None = None
 
 
 @statically_frozen
@@ -121,6 +123,19 @@ class SessionStarted:
     began_ms: int | None = None
     """When the session began, if that was before ``start_ms``: the station was offline."""
     start_key: str | None = None
+    departure_ms: int | None = None
+    wanted_wh: int | None = None
+    """This and the departure: as stated with the start. None: as its driver stated with the reservation."""
+
+
+@statically_frozen
+class SessionNeedsStated:
+    """The driver changed when they mean to leave, or the energy that they want."""
+
+    type: ClassVar[str] = "session.needs_stated"
+    session_id: str
+    departure_ms: int | None
+    wanted_wh: int | None
 
 
 @statically_frozen
@@ -233,6 +248,7 @@ Event = (
     | ReservationReleased
     | ReservationExtended
     | SessionStarted
+    | SessionNeedsStated
     | SessionAttached
     | SessionRecorded
     | SessionMetered

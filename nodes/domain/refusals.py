@@ -4,7 +4,7 @@
 of a point       UnknownPoint, PointExists, PointInvalid, PointUnavailable, PointOccupied
 of a window      WindowInvalid, WindowInPast, WindowTooShort, WindowTooLong, WindowBeyondHorizon, WindowTaken
 of a reservation UnknownReservation, ReservationPending, ReservationOver, TooLateToCancel, TooEarlyToStart
-of a session     UnknownSession, SessionOver, MeterWentBack, EnergyImplausible
+of a session     UnknownSession, SessionOver, MeterWentBack, EnergyImplausible, DepartureTooEarly
 ================ =======================================================================================
 
 A refusal is a value, returned and not raised: being refused is an ordinary outcome. Its fields are for programs; its
@@ -284,3 +284,14 @@ class EnergyImplausible(Refusal):
 
     def __str__(self) -> str:
         return f"{self.energy_wh} Wh is more than this session can have taken, {self.max_energy_wh} Wh"
+
+
+@statically_frozen
+class DepartureTooEarly(Refusal):
+    """The stated departure is in the past, or before the window starts."""
+
+    departure_ms: int
+    start_ms: int
+
+    def __str__(self) -> str:
+        return f"the departure, {_utc(self.departure_ms)}, is before {_utc(self.start_ms)}; state a later one, or none"

@@ -9,6 +9,7 @@ from nodes.domain.commands import Cancel, Reserve, ReserveNow
 from nodes.domain.events import Event, ReservationReleased, ReservationReserved
 from nodes.domain.point import Point
 from nodes.domain.refusals import (
+    DepartureTooEarly,
     PointOccupied,
     PointUnavailable,
     Refusal,
@@ -45,6 +46,8 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
     if (unlawful := _against_terms(point, command.start_ms, command.end_ms, now_ms)) is not None:
         return unlawful
     start_ms, end_ms = max(command.start_ms, now_ms), command.end_ms
+    if (too_early := departure_too_early(command.departure_ms, start_ms)) is not None:
+        return too_early
     if point.calendar.conflict(start_ms, end_ms) is not None:
         return window_taken(point, start_ms, end_ms, now_ms)
     return ReservationReserved(
@@ -55,7 +58,16 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
         price_per_kwh_minor=point.spec.price_per_kwh_minor,
         currency=point.spec.currency,
         created_ms=now_ms,
+        departure_ms=command.departure_ms,
+        wanted_wh=command.wanted_wh,
     )
+
+
+def departure_too_early(departure_ms: int | None, start_ms: int) -> DepartureTooEarly | None:
+    """Return the refusal of a departure that is stated for a charge from ``start_ms`` on, if it is before that."""
+    if departure_ms is not None and departure_ms < start_ms - START_TOLERANCE_MS:
+        return DepartureTooEarly(departure_ms, start_ms)
+    return None
 
 
 def reserve_now(point: Point, command: ReserveNow, now_ms: int) -> ReservationReserved | Refusal:
@@ -65,7 +77,7 @@ def reserve_now(point: Point, command: ReserveNow, now_ms: int) -> ReservationRe
     taken = point.calendar.conflict(now_ms, end_ms)
     if taken is not None and taken.start_ms >= now_ms + terms.min_window_s * 1000:
         end_ms = taken.start_ms
-    return reserve(point, Reserve(command.driver_id, now_ms, end_ms), now_ms)
+    return reserve(point, Reserve(command.driver_id, now_ms, end_ms, command.departure_ms, command.wanted_wh), now_ms)
 
 
 def reserve_open_ended(point: Point, driver_id: str, now_ms: int) -> ReservationReserved | Refusal:

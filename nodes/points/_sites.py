@@ -3,6 +3,7 @@
 import hashlib
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
+from pathlib import Path as FilePath
 
 import orjson
 
@@ -12,6 +13,8 @@ from nodes.domain.ids import is_slug, point_id
 from nodes.domain.site import Site
 from nodes.power._definition import scheduler_findings, site_from
 from nodes.power._registry import MAX_SITES, SiteRegistry
+from nodes.power.prices import read_prices
+from nodes.util.time_zones import is_time_zone
 
 _ANY_NODE = "node"
 """A file doesn't name its node."""
@@ -33,7 +36,7 @@ class SiteEntry:
         return replace(self.site, id=point_id(node_id, self.slug), points=tuple(points))
 
 
-def read_sites(document: Document, given: Plain, slugs: Collection[str]) -> list[SiteEntry]:
+def read_sites(document: Document, given: Plain, slugs: Collection[str], warnings: list[str]) -> list[SiteEntry]:
     """Return the sites in the value of ``sites``. ``slugs`` are the file's points. Raises ``DocumentError``."""
     if not isinstance(given, list) or len(given) > MAX_SITES:
         raise document.error(("sites",), f"expected a list of at most {MAX_SITES:,} sites, found {found(given)}")
@@ -48,7 +51,7 @@ def read_sites(document: Document, given: Plain, slugs: Collection[str]) -> list
             problems.append(document.problem((*at, "id"), message))
             continue
         findings = list(_point_findings(data.get("points"), slug, slugs, site_of))
-        site = findings or site_from(data, point_id(_ANY_NODE, slug))
+        site = findings or site_from(_with_prices(document, at, data, warnings), point_id(_ANY_NODE, slug))
         if isinstance(site, list):
             problems += _problems(document, at, site)
         else:
@@ -106,6 +109,18 @@ def _point_findings(points: Plain, site: str, slugs: Collection[str], site_of: d
             yield Finding(("points", index), f"this file has no point {found(name)}{near}")
         elif (other := site_of.setdefault(name, site)) != site:
             yield Finding(("points", index), f"{name!r} is in the site {other!r} already; a point is in one site only")
+
+
+def _with_prices(document: Document, at: Path, data: dict[str, Plain], warnings: list[str]) -> Plain:
+    """Return a site's entry with the prices of the file that it names, if it does."""
+    name, zone = data.get("prices"), data.get("time_zone")
+    if not isinstance(name, str):
+        return data
+    if not isinstance(zone, str) or not is_time_zone(zone):
+        raise document.error((*at, "time_zone"), "a price file needs the site's time zone, such as America/Recife")
+    prices = read_prices(FilePath(document.path).parent / name, zone)
+    warnings += prices.notes
+    return data | {"prices": [{"start_ms": round(from_s * 1000), "price": price} for from_s, price in prices.steps]}
 
 
 def _problems(document: Document, at: Path, findings: list[Finding]) -> list[Problem]:

@@ -125,16 +125,16 @@ def _read(source: Source, context: Context) -> PointsFile:
     )
     of_table = document.table.warnings if isinstance(document, TableDocument) else ()
     warnings = [*of_table, *context.notes.texts(), *(warning for warning in unusual if warning)]
-    sites = _sites(source, entries)
+    sites = _sites(source, entries, warnings)
     return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns(), sites)
 
 
-def _sites(source: Source, entries: list[PointEntry]) -> list[SiteEntry]:
+def _sites(source: Source, entries: list[PointEntry], warnings: list[str]) -> list[SiteEntry]:
     """Return the sites of the file that names another, or else of a file in Recarga's own format."""
     for document, key in ((source.adds, FILE_KEY), (source.document, POINTS_KEY)):
         root = None if document is None or isinstance(document, TableDocument) else document.data
         if document is not None and isinstance(root, dict) and key in root and SITES_KEY in root:
-            return read_sites(document, root[SITES_KEY], {entry.slug for entry in entries})
+            return read_sites(document, root[SITES_KEY], {entry.slug for entry in entries}, warnings)
     return []
 
 

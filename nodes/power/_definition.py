@@ -14,7 +14,7 @@ from nodes.domain.fields import MS_MAX, Member
 from nodes.domain.ids import is_point_id, is_slug, owner_of
 from nodes.domain.site import Circuit, CurveStep, Meter, Price, ScheduledLimit, Site, SitePoint
 from nodes.power._limits import Row, SiteLimits, week_seconds
-from nodes.power.schedulers import SCHEDULERS
+from nodes.power._loading import SchedulerError, check_name
 from nodes.responses.record_models import ModelOf, field, or_none
 from nodes.store.codec import decoder
 from nodes.util.time_zones import checked_time_zone
@@ -72,9 +72,10 @@ def _distinct(items: list[str]) -> list[str]:
     return items
 
 
+IN_WATTS = _in_watts(_LEAST_LIMIT_W)
 _CHECKS = {
-    "limit_w": _in_watts(_LEAST_LIMIT_W),
-    "firm_limit_w": _in_watts(_LEAST_LIMIT_W),
+    "limit_w": IN_WATTS,
+    "firm_limit_w": IN_WATTS,
     "reserved_w": _in_watts(_LEAST_SHARE_W),
     "min_power_w": _in_watts(_LEAST_SHARE_W),
     "start": AfterValidator(_time_of_day),
@@ -221,8 +222,10 @@ def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = No
 
 def scheduler_findings(site: Site, own: Collection[str]) -> list[Finding]:
     """Return why a node with these schedulers of its own can't run the site's, if so."""
-    if site.scheduler not in (known := [*SCHEDULERS, *own]):
-        return [Finding(("scheduler",), f"expected one of {', '.join(known)}, found {found(site.scheduler)}")]
+    try:
+        check_name(site.scheduler, own)
+    except SchedulerError as error:
+        return [Finding(("scheduler",), str(error))]
     return []
 
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from nodes.documents import Finding
 from nodes.documents.problems import suggestion
+from nodes.domain.fields import MS_MAX
 from nodes.domain.site import MeterValue, Site
 from nodes.power._limits import SiteLimits
 
@@ -84,12 +85,17 @@ class SiteRegistry:
         """Replace a site by one with the same definition and other grid limits."""
         self._save({site.id: site})
 
-    def push(self, site_id: str, value: MeterValue) -> None:
-        """Take a value of a site's meter, unless a later one is known."""
+    def push(self, site_id: str, value: MeterValue, now_ms: int = MS_MAX) -> MeterValue:
+        """Take a value of a site's meter, unless a later one is known. Returns the one that counts.
+
+        A known one from after ``now_ms`` isn't later: the node's clock was set back.
+        """
         known = self._meters.get(site_id)
-        if known is None or known.at_ms <= value.at_ms:
-            self._meters[site_id] = value
-            self._notify(site_id)
+        if known is not None and value.at_ms < known.at_ms <= now_ms:
+            return known
+        self._meters[site_id] = value
+        self._notify(site_id)
+        return value
 
     def _save(self, changes: Mapping[str, Site]) -> None:
         for site_id in changes.keys() & self._limits.keys():

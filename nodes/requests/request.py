@@ -355,12 +355,18 @@ class Request:
 
 
 _EXTENDED = (Cancel, CreatePoint, ChangePoint, PlugIn)
-"""Commands that later versions have added fields to."""
+"""Commands that later versions have added fields to, other than a driver's needs."""
 
 
 def _as_dict(action: Any) -> dict[str, Any]:
-    """Return the fields of an action. orjson writes the same of a dataclass with slots, but takes twice as long."""
-    return {name: getattr(action, name) for name in _field_names(action.__class__)}
+    """Return the fields of an action. orjson writes the same of a dataclass with slots, but takes twice as long.
+
+    Needs that aren't stated are left out, as in the fingerprints that older versions stored.
+    """
+    values = {name: getattr(action, name) for name in _field_names(action.__class__)}
+    if "departure_ms" in values and values["departure_ms"] is None and values["wanted_wh"] is None:
+        del values["departure_ms"], values["wanted_wh"]
+    return values
 
 
 @cache

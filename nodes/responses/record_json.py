@@ -55,9 +55,18 @@ spec_json: Callable[[PointSpec], Json] = record_json
 terms_json: Callable[[Terms], dict[str, int]] = record_json
 
 
+def needs_json(stated: Any) -> Json:
+    """Return those of ``departure_ms`` and ``wanted_wh`` that a record or command has a value for."""
+    needs: Json = {} if stated.departure_ms is None else {"departure_ms": stated.departure_ms}
+    if stated.wanted_wh is not None:
+        needs["wanted_wh"] = stated.wanted_wh
+    return needs
+
+
 def session_json(session: Session) -> Json:
     """Return a charging session as JSON data."""
     json = record_json(session)
+    json |= needs_json(session)
     json["stop_pending"] = session.stop_pending
     json["witness"] = (session.epoch, session.seq)
     return json
@@ -66,6 +75,7 @@ def session_json(session: Session) -> Json:
 def reservation_json(reservation: Reservation, point: Point | None = None) -> Json:
     """Return a reservation as JSON data. What it says about the time until the car is plugged in depends on the point."""
     json = record_json(reservation)
+    json |= needs_json(reservation)
     json["witness"] = (reservation.epoch, reservation.seq)
     if point is None or reservation.status is not ReservationStatus.RESERVED:
         return json | _NOTHING_AHEAD

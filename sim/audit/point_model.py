@@ -354,6 +354,14 @@ def _recorded(state: PointState, event: Event) -> list[Anomaly]:
     return found
 
 
+def _needs_stated(state: PointState, event: Event) -> list[Anomaly]:
+    name = event.data["session_id"]
+    if name not in state.running:
+        return _anomaly(event, "over", f"needs are stated for session {name}, which isn't active", name)
+    state.sessions[name] = state.sessions[name]._replace(epoch=event.epoch, seq=event.seq)
+    return []
+
+
 def _metered(state: PointState, event: Event) -> list[Anomaly]:
     name, energy_wh, metered_ms = event.data["session_id"], event.data["energy_wh"], event.data["metered_ms"]
     session = state.sessions.get(name)
@@ -459,6 +467,7 @@ _APPLY: dict[str, Callable[[PointState, Event], list[Anomaly]]] = {
     "session.started": _started,
     "session.attached": _attached,
     "session.recorded": _recorded,
+    "session.needs_stated": _needs_stated,
     "session.metered": _metered,
     "session.stopped": _stopped,
     "session.settled": _settled,

@@ -171,6 +171,7 @@ def points_router(handler: RequestHandler) -> APIRouter:
             "unknown-point",
             "point-unavailable",
             "point-occupied",
+            "departure-too-early",
             "station-offline",
             "station-not-ready",
             "window-taken",

@@ -28,7 +28,14 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         summary="Reserve a point",
         openapi_extra=command_docs(needs_key=True),
         responses=success(ReservationAnswer, 201, "Reserved")
-        | problems("unknown-point", "point-unavailable", *WINDOW_PROBLEMS, "idempotency-key-missing", command=True),
+        | problems(
+            "unknown-point",
+            "point-unavailable",
+            *WINDOW_PROBLEMS,
+            "departure-too-early",
+            "idempotency-key-missing",
+            command=True,
+        ),
     )
     async def reserve(body: ReservationBody, http: HttpRequest) -> Response:
         """A start up to a minute in the past counts as now. If the window is taken, the problem names the next free one."""
@@ -99,6 +106,7 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
             "unknown-reservation",
             "reservation-over",
             "too-early-to-start",
+            "departure-too-early",
             "point-unavailable",
             "point-occupied",
             "station-offline",
@@ -111,7 +119,7 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
     ) -> Response:
         """Possible from `early_start_s` before the window, if the point is free until then, to `no_show_s` after its start."""
         wish = body or StartBody()
-        action = StartReservation(reservation_id, driver_of(http, wish.driver_id), wish.max_energy_wh)
+        action = StartReservation(reservation_id, driver_of(http, wish.driver_id), wish.max_energy_wh, *wish.needs())
         return await handler.ask(http, "startReservation", point_of(reservation_id), action)
 
     return router

@@ -11,9 +11,9 @@ from nodes.api.middleware.caller import driver_of, identity_of
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes.driver_bookings import RequestedPage, list_bookings, page_of_driver_or_point
 from nodes.api.schemas.fields import SessionPath, WhoseQuery
-from nodes.api.schemas.requests import MeterBody, StopBody
+from nodes.api.schemas.requests import MeterBody, NeedsBody, StopBody
 from nodes.api.schemas.responses import SessionAnswer, SessionPage
-from nodes.domain.commands import Meter, Stop
+from nodes.domain.commands import Meter, StateNeeds, Stop
 from nodes.domain.ids import SESSION_ID_PATTERN, point_of
 from nodes.requests.principal import Role
 from nodes.requests.request import BookingKind, ReadSession
@@ -31,7 +31,7 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
     router = APIRouter(prefix="/v1/sessions", tags=["sessions"])
     limits = handler.node.config.limits
 
-    async def ask(http: HttpRequest, operation: str, action: ReadSession | Meter | Stop) -> Response:
+    async def ask(http: HttpRequest, operation: str, action: ReadSession | Meter | StateNeeds | Stop) -> Response:
         response = await handler.ask(http, operation, point_of(action.session_id), action)
         identity = identity_of(http)
         is_charger = identity is not None and identity.principal.role is Role.CHARGER
@@ -66,6 +66,20 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
     ) -> Response:
         """Also after it has ended. Drivers can only get their own; others are not found. Chargers get no driver and no card."""
         return await ask(http, "getSession", ReadSession(session_id, driver_of(http, driver_id)))
+
+    @router.put(
+        "/{id}/needs",
+        operation_id="stateNeeds",
+        summary="State departure and energy",
+        openapi_extra=command_docs(),
+        responses=success(SessionAnswer)
+        | problems("unknown-point", "unknown-session", "session-over", "departure-too-early", command=True),
+    )
+    async def state_needs(session_id: SessionPath, body: NeedsBody, http: HttpRequest) -> Response:
+        """Of an active session, also one that a card began. In a site, the scheduler plans with them; they promise nothing,
+        and don't end the session. Only the driver and operators can read them.
+        """
+        return await ask(http, "stateNeeds", StateNeeds(session_id, *body.needs(), driver_of(http, body.driver_id)))
 
     @router.post(
         "/{id}/meter",

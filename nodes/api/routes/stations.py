@@ -1,8 +1,8 @@
 """``/v1/stations`` and ``/v1/cards``: the OCPP stations of this node, and the cards with which drivers charge."""
 
 from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import Annotated
-from urllib.parse import urlencode
 
 import orjson
 from fastapi import APIRouter, Path, Query, Response
@@ -10,9 +10,8 @@ from fastapi import Request as HttpRequest
 from starlette.convertors import PathConvertor, register_url_convertor
 
 from nodes.api.documentation import problems, success
-from nodes.api.middleware.caller import caller_of, check_token_for
 from nodes.api.request_handler import RequestHandler
-from nodes.api.schemas.fields import NodeId
+from nodes.api.routes._at_node import AskedNode, run_at
 from nodes.api.schemas.stations import (
     CardAnswer,
     CardBody,
@@ -25,19 +24,12 @@ from nodes.api.schemas.stations import (
 )
 from nodes.domain.station import ID_TAG_PATTERN, STATION_ID_PATTERN, Card, canonical_tag
 from nodes.node import Node
-from nodes.ocpp.gateway import CALL_TIMEOUT_S
 from nodes.ocpp.operator import StationOperator
-from nodes.requests.request import CallApi, Request
 from nodes.responses.answer import Answer
 
 _StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
 _CardPath = Annotated[str, Path(alias="id", pattern=ID_TAG_PATTERN, examples=["04A1B2C3"])]
-_Asked = Annotated[
-    NodeId | None, Query(alias="node", description="the node to ask; default: the one that receives the request")
-]
 _Run = Callable[[HttpRequest, str, str | None, Callable[[], Awaitable[Answer]]], Awaitable[Response]]
-_FORWARDED_MS = int(2_000 * CALL_TIMEOUT_S)
-"""How long another node may take: it may wait for its station's response to an earlier call, and then to this one."""
 
 
 class _CardConvertor(PathConvertor):
@@ -54,21 +46,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
     router = APIRouter(prefix="/v1", tags=["stations"])
     node = handler.node
     operator = StationOperator(node.stations, node.actor, node.clock)
-
-    async def run(
-        http: HttpRequest, operation: str, asked: str | None, answer: Callable[[], Awaitable[Answer]]
-    ) -> Response:
-        """Answer here, or have the node answer that is asked for."""
-        if asked is None or asked == node.id:
-            check_token_for(http, node.id)
-            node.check_history()
-            return await handler.run(operation, answer)
-        path = "/v1/" + http.scope["raw_path"].decode("ascii").partition("/v1/")[2]
-        query = urlencode([each for each in http.query_params.multi_items() if each[0] != "node"])
-        body = orjson.loads(await http.body()) if http.method in ("PUT", "POST") else None
-        call = CallApi(http.method, f"{path}?{query}" if query else path, body)
-        request = Request(asked, call, timeout_ms=_FORWARDED_MS, caller=caller_of(http))
-        return await handler.run(operation, lambda: node.handle(request))
+    run = partial(run_at, handler)
 
     @router.get(
         "/stations",
@@ -76,7 +54,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
         summary="List the stations of this node",
         responses=success(StationList, point=False) | problems(),
     )
-    async def list_stations(http: HttpRequest, asked: _Asked = None) -> Response:
+    async def list_stations(http: HttpRequest, asked: AskedNode = None) -> Response:
         """Also those that have connected and wait to be accepted (`PENDING`)."""
 
         async def answer() -> Answer:
@@ -90,7 +68,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
         summary="Get a station",
         responses=success(StationAnswer, point=False) | problems("unknown-station"),
     )
-    async def get_station(http: HttpRequest, station_id: _StationPath, asked: _Asked = None) -> Response:
+    async def get_station(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
         """Its connectors have the state that it reported last."""
 
         async def answer() -> Answer:
@@ -105,7 +83,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
         responses=success(StationAnswer, point=False) | problems("station-refused"),
     )
     async def put_station(
-        http: HttpRequest, station_id: _StationPath, body: StationBody, asked: _Asked = None
+        http: HttpRequest, station_id: _StationPath, body: StationBody, asked: AskedNode = None
     ) -> Response:
         """Members that are left out stay as they are; a new station is accepted. A connected station gets a new password by
         OCPP, and learns that it is accepted when it asks again, after ten seconds at most.
@@ -132,7 +110,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
         force: Annotated[
             bool, Query(description="also if it may have unreported energy, which is then not billed")
         ] = False,
-        asked: _Asked = None,
+        asked: AskedNode = None,
     ) -> Response:
         """Returns it as it was. Its sessions stay, and its points are free for another station. A connected station has 30 s to
         show that it responds. If it connects again, it is a new station (`PENDING`).
@@ -149,7 +127,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         station_id: _StationPath,
         number: Annotated[int, Path(ge=1, examples=[1])],
-        asked: _Asked = None,
+        asked: AskedNode = None,
     ) -> Response:
         """Removes the entry of `unassigned` with that number, if it is still there. Its energy stays unbilled."""
         return await run(http, "dismissUnassigned", asked, lambda: operator.dismiss(station_id, number))
@@ -161,7 +139,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
         responses=success(CommandAnswer, point=False) | problems("unknown-station", "station-offline"),
     )
     async def command_station(
-        http: HttpRequest, station_id: _StationPath, body: CommandBody, asked: _Asked = None
+        http: HttpRequest, station_id: _StationPath, body: CommandBody, asked: AskedNode = None
     ) -> Response:
         """Any call of a central system, such as `Reset`, `UnlockConnector` or `GetConfiguration`, with its payload as the
         station's OCPP version writes it. Responds when the station has, within 30 s of the sending. Before, the command
@@ -186,7 +164,7 @@ def _add_card_routes(router: APIRouter, node: Node, operator: StationOperator, r
             str | None, Query(pattern=ID_TAG_PATTERN, description="`next_cursor` of the page before")
         ] = None,
         limit: Annotated[int, Query(ge=1, le=node.config.limits.page_size_max)] = node.config.limits.page_size_max,
-        asked: _Asked = None,
+        asked: AskedNode = None,
     ) -> Response:
         """Sorted by identifier."""
 
@@ -201,7 +179,7 @@ def _add_card_routes(router: APIRouter, node: Node, operator: StationOperator, r
         summary="Add or change a card",
         responses=success(CardAnswer, point=False) | problems(),
     )
-    async def put_card(http: HttpRequest, id_tag: _CardPath, body: CardBody, asked: _Asked = None) -> Response:
+    async def put_card(http: HttpRequest, id_tag: _CardPath, body: CardBody, asked: AskedNode = None) -> Response:
         """Upper and lower case are the same. Takes effect at once, also for stations that ask."""
         card = Card(
             id_tag=canonical_tag(id_tag),
@@ -220,6 +198,6 @@ def _add_card_routes(router: APIRouter, node: Node, operator: StationOperator, r
         summary="Delete a card",
         responses=success(CardAnswer, point=False) | problems("unknown-card", "card-in-use"),
     )
-    async def delete_card(http: HttpRequest, id_tag: _CardPath, asked: _Asked = None) -> Response:
+    async def delete_card(http: HttpRequest, id_tag: _CardPath, asked: AskedNode = None) -> Response:
         """Returns it as it was. Its sessions stay. A charge that began before and is reported later is billed to its driver."""
         return await run(http, "deleteCard", asked, lambda: operator.delete_card(id_tag))

@@ -3,7 +3,7 @@
 from datetime import datetime
 from typing import Annotated, Any
 
-from pydantic import ConfigDict, Field, StrictBool, model_validator
+from pydantic import ConfigDict, Field, StrictBool, ValidationInfo, field_validator, model_validator
 
 from nodes.api.schemas.fields import (
     WHO_DRIVES,
@@ -132,7 +132,32 @@ class PointPatchBody(Body):
         return self
 
 
-class ReservationBody(Body):
+class _WithNeeds(Body):
+    """What a driver may state, so that a site shares its power better."""
+
+    departure_ms: Millis | None = Field(default=None, description="when the driver means to leave")
+    departure: DateTime | None = Field(default=None, description="the same in RFC 3339")
+    wanted_wh: EnergyWh | None = Field(default=None, description="the energy that the driver wants in all, in Wh")
+
+    @field_validator("departure")
+    @classmethod
+    def _has_one_departure(cls, departure: datetime | None, info: ValidationInfo) -> datetime | None:
+        if departure is not None and info.data.get("departure_ms") is not None:
+            raise ValueError("expected only one of departure_ms and departure")
+        return departure
+
+    def needs(self) -> tuple[int | None, int | None]:
+        """Return the departure in milliseconds, and the energy."""
+        return self.departure_ms if self.departure is None else to_ms(self.departure), self.wanted_wh
+
+
+class NeedsBody(_WithNeeds):
+    """The driver's departure and energy. What is left out is no longer stated."""
+
+    driver_id: DriverId | None = None
+
+
+class ReservationBody(_WithNeeds):
     """A window on a point: `start_ms` (or `start`) and `end_ms` (or `end`); or `duration_s` from now on."""
 
     point_id: PointId
@@ -154,18 +179,18 @@ class ReservationBody(Body):
     def action(self, driver_id: str) -> Reserve | ReserveNow:
         """Return the command for that driver. Raises ``ValueError``, which validation rules out."""
         if self.duration_s is not None:
-            return ReserveNow(driver_id, self.duration_s)
-        return Reserve(driver_id, _ms(self.start_ms, self.start), _ms(self.end_ms, self.end))
+            return ReserveNow(driver_id, self.duration_s, *self.needs())
+        return Reserve(driver_id, _ms(self.start_ms, self.start), _ms(self.end_ms, self.end), *self.needs())
 
 
-class StartBody(Body):
+class StartBody(_WithNeeds):
     """Start of a session under a reservation."""
 
     driver_id: DriverId | None = Field(default=None, description="if given, only this driver's reservation is started")
     max_energy_wh: EnergyWh | None = Field(default=None, description="the most energy that the battery can take, in Wh")
 
 
-class PlugInBody(Body):
+class PlugInBody(_WithNeeds):
     """Start of a session, with or without a reservation."""
 
     driver_id: DriverId | None = Field(default=None, description=WHO_DRIVES)
@@ -183,7 +208,7 @@ class PlugInBody(Body):
 
     def action(self, driver_id: str) -> PlugIn:
         """Return the command for that driver."""
-        return PlugIn(driver_id, self.end_ms, self.max_energy_wh, self.duration_s)
+        return PlugIn(driver_id, self.end_ms, self.max_energy_wh, self.duration_s, *self.needs())
 
 
 class MeterBody(Body):

@@ -116,6 +116,8 @@ class ReservationAnswer(ModelOf[AnswerModel, Reservation, response_field]):
     point_status: PointStatus | None = Field(
         default=None, description="`OUTOFORDER` or `INOPERATIVE` while the point is out of service; else null"
     )
+    departure_ms: Millis | None = Field(default=None, description="when the driver means to leave; only if stated")
+    wanted_wh: int | None = Field(default=None, description="the energy that the driver wants in all; only if stated")
     witness: Witness
 
 
@@ -158,6 +160,8 @@ class SessionAnswer(ModelOf[AnswerModel, Session, response_field]):
         default=False,
         description="it has ended, but its station hasn't confirmed the stop: energy may still flow, and is billed",
     )
+    departure_ms: Millis | None = Field(default=None, description="when the driver means to leave; only if stated")
+    wanted_wh: int | None = Field(default=None, description="the energy that the driver wants in all; only if stated")
     witness: Witness
 
 

@@ -21,6 +21,7 @@ from nodes.domain.commands import (
     Reserve,
     ReserveNow,
     StartReservation,
+    StateNeeds,
     Stop,
 )
 from nodes.requests.request import (
@@ -47,7 +48,7 @@ from nodes.requests.request import (
     TripAction,
 )
 from nodes.responses.answer import Answer, Timing, Witness
-from nodes.responses.record_json import spec_json
+from nodes.responses.record_json import needs_json, spec_json
 
 KEY_HEADER = "Idempotency-Key"
 TIMEOUT_HEADER = "Recarga-Timeout-Ms"
@@ -174,10 +175,10 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
         return _of_trip(request.point_id, action)
     match action:
         case Reserve():
-            window = {"start_ms": action.start_ms, "end_ms": action.end_ms}
+            window = {"start_ms": action.start_ms, "end_ms": action.end_ms, **needs_json(action)}
             return "POST", "/v1/reservations", {"point_id": request.point_id, "driver_id": action.driver_id, **window}
         case ReserveNow():
-            wish = {"driver_id": action.driver_id, "duration_s": action.duration_s}
+            wish = {"driver_id": action.driver_id, "duration_s": action.duration_s, **needs_json(action)}
             return "POST", "/v1/reservations", {"point_id": request.point_id, **wish}
         case Cancel():
             return "DELETE", f"/v1/reservations/{action.reservation_id}{_whose(action.driver_id)}", None
@@ -191,16 +192,19 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
             return "POST", "/v1/stops/abort", {"point_id": request.point_id, **body}
         case StartReservation():
             body = {"driver_id": action.driver_id, "max_energy_wh": action.max_energy_wh}
-            return "POST", f"/v1/reservations/{action.reservation_id}/start", body
+            return "POST", f"/v1/reservations/{action.reservation_id}/start", body | needs_json(action)
         case PlugIn():
             body = {name: getattr(action, name) for name in ("driver_id", "end_ms", "duration_s", "max_energy_wh")}
-            return "POST", f"/v1/points/{request.point_id}/start", body
-        case Meter():
+            return "POST", f"/v1/points/{request.point_id}/start", body | needs_json(action)
+        case StateNeeds():
+            return (
+                "PUT",
+                f"/v1/sessions/{action.session_id}/needs",
+                {"driver_id": action.driver_id} | needs_json(action),
+            )
+        case Meter() | Stop():
             body = {"energy_wh": action.energy_wh, "driver_id": action.driver_id}
-            return "POST", f"/v1/sessions/{action.session_id}/meter", body
-        case Stop():
-            body = {"energy_wh": action.energy_wh, "driver_id": action.driver_id}
-            return "POST", f"/v1/sessions/{action.session_id}/stop", body
+            return "POST", f"/v1/sessions/{action.session_id}/{'stop' if isinstance(action, Stop) else 'meter'}", body
         case _:
             raise AssertionError(f"{type(action).__name__} is never sent to another node")
 

@@ -26,6 +26,8 @@ HIDDEN = {
     "stops",
     "fingerprint",
     "start_key",
+    "departure_ms",
+    "wanted_wh",
 }
 """Fields that no reader gets."""
 HIDDEN_TYPES: set[str] = set()
