@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterator, Mapping
 from concurrent.futures import Future
 from contextlib import contextmanager
+from decimal import Decimal
 from math import inf, isfinite
 from numbers import Real
 from typing import NamedTuple
@@ -130,8 +131,8 @@ def _fall_back(situation: Situation, reason: str) -> Decision:
 def _copy(situation: Situation) -> Situation:
     """Return the situation with lists of its own, so that a scheduler can't change what it is checked against."""
     ahead = [(from_s, tuple(limits_w)) for from_s, limits_w in situation.limits_ahead]
-    now_s, period_s, cars, limits_w, _, prices, past = situation
-    return Situation(now_s, period_s, list(cars), list(limits_w), ahead, list(prices), list(past))
+    now_s, period_s, cars, limits_w, _, prices, past, free_points = situation
+    return Situation(now_s, period_s, list(cars), list(limits_w), ahead, list(prices), list(past), free_points)
 
 
 def _checked(result: object, situation: Situation) -> dict[str, float]:
@@ -167,7 +168,7 @@ def _checked(result: object, situation: Situation) -> dict[str, float]:
 
 
 def _checked_watts(car: Car, value: object) -> float:
-    if not isinstance(value, Real) or isinstance(value, bool) or not isfinite(value):
+    if not isinstance(value, (Real, Decimal)) or isinstance(value, bool) or not isfinite(value):
         raise _Invalid(f"gave {car.id} {value!r:.60}, which is not a number of watts")
     watts = float(value)
     least_w = min(car.min_w, car.max_w)

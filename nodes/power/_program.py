@@ -51,12 +51,12 @@ def solve(
     limits_w: Sequence[Sequence[float]],
     costs: Sequence[float],
     time_limit_s: float,
-    paying: int | None = None,
+    certainties: Sequence[float] = (),
 ) -> list[list[float]]:
     """Return the watt-hours of each stay in each interval, from that of its arrival. Raises ``NoOptimum``.
 
     ``times_s`` bound the intervals, and include all arrivals and departures. Each interval has limits and a cost.
-    Only the first ``paying`` stays mind the cost; the others just need room.
+    ``certainties`` says for each stay how much its savings count, from 0 (it only needs room) to 1, the default.
     """
     try:
         import highspy
@@ -67,7 +67,7 @@ def solve(
     hours = [(times_s[slot + 1] - times_s[slot]) / 3600 for slot in range(len(costs))]
     least = min(costs)
     spread = max(costs) - least or 1.0
-    weights = [(cost - least) / spread - _ENERGY_WEIGHT for cost in costs]
+    savings = [1 - (cost - least) / spread for cost in costs]
     width = len(limits_w[0])
     row_upper = [stay.wanted_wh / 1000 for stay in stays]
     for length, limits in zip(hours, limits_w, strict=True):
@@ -77,7 +77,8 @@ def solve(
     starts, rows, values, bounds = [0], [], [], [0]
     for number, stay in enumerate(stays):
         first, end = bisect_left(times_s, stay.arrival_s), bisect_left(times_s, stay.departure_s)
-        objective += weights[first:end] if paying is None or number < paying else [1 - _ENERGY_WEIGHT] * (end - first)
+        certainty = certainties[number] if certainties else 1.0
+        objective += [-_ENERGY_WEIGHT - certainty * saving for saving in savings[first:end]]
         upper += [stay.max_w * length / 1000 for length in hours[first:end]]
         values += [1.0, *(share for _, share in stay.loads)] * (end - first)
         for base in range(len(stays) + first * width, len(stays) + end * width, width):

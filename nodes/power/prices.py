@@ -145,7 +145,7 @@ def _unit(table: Table, price: int) -> str:
 
 def _entries(table: Table, columns: _Columns, zone: tzinfo, notes: list[str]) -> list[_Entry]:
     """Return the rows by time, without repetitions."""
-    rows = [row for row in table.rows() if not is_total(row.cells[0])]
+    rows = [row for row in table.rows() if not any(map(is_total, row.cells[:2]))]
     if not rows:
         raise table.error(table.header_line, None, "the file has no prices")
     order = date_order(row.cells[columns.start[0]] for row in rows)
@@ -179,6 +179,9 @@ def _entries(table: Table, columns: _Columns, zone: tzinfo, notes: list[str]) ->
         local[time] += 1
         return late_s if local[time] > 1 else early_s  # when summer time ends, an hour occurs twice
 
+    if time_s(rows[0], columns.start) > time_s(rows[-1], columns.start):  # the newest first
+        rows.reverse()
+    local.clear()
     by_time: dict[float, _Entry] = {}
     for row in rows:
         from_s = time_s(row, columns.start)
@@ -214,7 +217,7 @@ def _check_gaps(table: Table, columns: _Columns, entries: list[_Entry], zone: tz
     """
     steps = [after.from_s - before.from_s for before, after in pairwise(entries)]
     repeated = sum(step == following <= 3600 for step, following in pairwise(steps))
-    is_series = bool(steps) and (3 * repeated >= len(steps) or max(steps) <= 3600 or 2 * steps.count(3600) > len(steps))
+    is_series = bool(steps) and (3 * repeated >= len(steps) or 2 * sum(step <= 3600 for step in steps) >= len(steps))
     for at, (before, after) in enumerate(pairwise(entries)):
         until_s = after.from_s if before.until_s is None else before.until_s
         if before.until_s is None and is_series:  # a market may change from hours to quarters within the file

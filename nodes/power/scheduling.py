@@ -54,6 +54,8 @@ class Situation(NamedTuple):
     """Pairs of a time and the price per kWh from then on; by time. They may begin in the past."""
     past: Sequence[Visit] = ()
     """The visits of the last eight days, by departure."""
+    free_points: int | None = None
+    """How many of the site's points have no vehicle; ``None`` if that is not known."""
 
 
 Scheduler = Callable[[Situation], Mapping[str, float]]
