@@ -179,7 +179,10 @@ class SharedPower:
                 )
             )  # fmt: skip
         epoch_s = self._start_s + now_s
-        situation = Situation(epoch_s, self._period_s, cars, self._limits_w, self._ahead, self._site.prices, self._past)
+        free = len(self._site.points) - len(self._plugs)
+        situation = Situation(
+            epoch_s, self._period_s, cars, self._limits_w, self._ahead, self._site.prices, self._past, free
+        )
         power_w, problem = self._decider.decide_now(situation)
         if problem is not None and problem not in self._problems and len(self._problems) < _PROBLEMS_MAX:
             self._problems.add(problem)
