@@ -1,6 +1,6 @@
 """Where each request goes: to a point's actor, to a component of this node, or to the node that owns the point."""
 
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.replication import ReplicationEndpoint
@@ -21,11 +21,13 @@ from nodes.requests.principal import Principal, Role
 from nodes.requests.request import (
     Action,
     FindPoints,
+    FollowPower,
     Ping,
     PublicQuery,
     ReadBookings,
     ReadConfirmedPosition,
     ReadJournal,
+    ReadSession,
     ReadSnapshot,
     Request,
     is_trip_action,
@@ -34,6 +36,8 @@ from nodes.requests.request import (
 from nodes.responses.answer import Answer
 from nodes.responses.problems import FORKED, MISDIRECTED, UNKNOWN_NODE, error_answer, is_problem, problem
 from nodes.trips.trips import Trips
+
+_WITH_POWER = frozenset((ReadSession, FollowPower))
 
 
 class Dispatcher:
@@ -63,6 +67,8 @@ class Dispatcher:
         # Trips and lists are created here because they also send requests, which go the same way as a client's.
         self.trips = Trips(node_actor, store, clock, point_index, self.ask)
         self.driver_bookings = DriverBookings(node_actor, store, view, clock, config.limits, self.ask)
+        self.answer_with_power: Callable[[Request], Awaitable[Answer]] = node_actor.handle
+        """Answers about a session with its share of a site's power. The node sets it."""
         self._node_id = config.node_id
         self._limits = config.limits
         self._metering = config.metering
@@ -109,7 +115,10 @@ class Dispatcher:
                 f"{node_id} cannot prepare a stop for {asker}, because it could not ask it for the decision",
                 node=asker,
             )
-        done = await (self.trips.handle(request) if is_trip_action(action) else self._node_actor.handle(request))
+        if type(action) in _WITH_POWER:
+            done = await self.answer_with_power(request)
+        else:
+            done = await (self.trips.handle(request) if is_trip_action(action) else self._node_actor.handle(request))
         if self._fencing.refusal is not None or self._rollback_detector.forked is not None:
             # Fenced or forked while the request was in flight: the current database may lack its effect.
             raise PeerTimeout(node_id, "this process was replaced, or its data is outdated; retry with the same key")

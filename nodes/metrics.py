@@ -21,6 +21,8 @@ from nodes.domain.point import PointStatus
 from nodes.ocpp.gateway import StationGateway
 from nodes.points.index import PointIndex
 from nodes.ports import Clock, Refused
+from nodes.power._control import PowerControl
+from nodes.power._state import PointState
 from nodes.trips.trips import Trips
 from nodes.util.process import cpu_times
 
@@ -42,6 +44,7 @@ class _Components(Protocol):
     event_stream: EventStream
     peers: CircuitBreakerPeers
     point_index: PointIndex
+    power: PowerControl
     publisher: GossipPublisher | None
     rollback_detector: RollbackDetector
     stations: StationGateway
@@ -160,6 +163,7 @@ class _State(Collector):
             "Readings and stops of charging stations that fit no charge, and that no operator has dismissed",
             sum(len(station.unassigned) for station in node.stations.registry.stations.values()),
         )
+        yield from self._sites()
         gossip = CounterMetricFamily("recarga_gossip_heard", "Gossip messages received", labels=["outcome"])
         for outcome, count in sorted(node.view.counts.items()):
             gossip.add_metric([outcome], count)
@@ -186,6 +190,22 @@ class _State(Collector):
                 "recarga_gossip_published", "Gossip messages acknowledged by the broker", node.publisher.published
             )
             yield _counter("recarga_gossip_failed", "Failed attempts to publish gossip", node.publisher.failed)
+
+    def _sites(self) -> Iterable[Metric]:
+        power = GaugeMetricFamily(
+            "recarga_site_watts", "A site's limit, and the power that is counted and measured", labels=["site", "what"]
+        )
+        points = GaugeMetricFamily("recarga_site_points", "Points of a site", labels=["site", "state"])
+        problems = GaugeMetricFamily("recarga_site_problems", "Problems that a site's state lists", labels=["site"])
+        for site_id in sorted(self._node.power.controllers):
+            state = self._node.power.state(site_id)
+            for what in ("limit", "counted", "measured"):
+                power.add_metric([site_id, what], state[f"{what}_w"])
+            counts = Counter(point["state"] for point in state["points"])
+            for each in PointState:
+                points.add_metric([site_id, each], counts[each])
+            problems.add_metric([site_id], len(state["problems"]))
+        return power, points, problems
 
     def _broker_refusals(self) -> Metric:
         family = GaugeMetricFamily(

@@ -33,6 +33,7 @@ from nodes.points._sites import SiteEntry, import_sites
 from nodes.points.importer import PointsImporter
 from nodes.points.index import Filters, PointIndex, PointSearch
 from nodes.ports import Buggify, Bus, Clock, Peers, Store, never
+from nodes.power._control import PowerControl
 from nodes.power._registry import SiteRegistry
 from nodes.requests.request import Claim, NodeState, Request
 from nodes.responses.answer import Answer
@@ -89,13 +90,14 @@ class Node:
         buggify: Buggify = never,
         transactions: MakeTransactions | None = None,
         random_bytes: Callable[[int], bytes] = secrets.token_bytes,
+        has_threads: bool = False,
     ) -> None:
         """Open the store and recover. Raises ``StoreError``; then nothing is left open.
 
         ``bus`` connects to the broker; None: there is none, and nodes learn of each other by probes alone. ``peers`` send
         requests to other nodes; they reach this one at ``url``. ``buggify`` injects faults, in simulations only.
         ``transactions`` carry out reservations instead of those of the configured strategy. ``random_bytes`` is the source of
-        secrets; only simulations replace it.
+        secrets; only simulations replace it. ``has_threads``: whether a site's scheduler may run in a thread.
         """
         node_id, limits = config.node_id, config.limits
         faults = None if buggify is never else buggify  # a live node does not even call it
@@ -177,6 +179,9 @@ class Node:
             self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes
         )
         self.actor.is_offline = self.stations.is_offline
+        self.power = PowerControl(self.sites, self.actor, clock, self.stations.profiles, has_threads=has_threads)
+        self.stations.share_power(self.power)
+        self.dispatcher.answer_with_power = self.power.answer
         self.driver_bookings = self.dispatcher.driver_bookings
 
         # Observation
@@ -226,6 +231,7 @@ class Node:
             return
         self.trips.start()
         self.stations.start()
+        self.power.start()
         if self.publisher is not None and self.bus is not None:
             self.publisher.start()
             self.anti_entropy.start()
@@ -237,6 +243,7 @@ class Node:
 
     async def stop(self) -> None:
         """Stop in order: stations, requests, the journal, event streams, probes, the broker, connections, the store."""
+        self.power.stop()
         self.stations.close()
         await self.trips.stop()
         if self._stopping_trips is not None:
@@ -290,6 +297,7 @@ class Node:
         events.durable.add(points_summary.on_durable)
         events.durable.add(self.event_stream.on_durable)
         events.durable.add(self.stations.on_durable)
+        events.durable.add(self.power.on_durable)
         events.view_outdated.add(self.anti_entropy.sign)
         events.history_doubted.add(self.rollback_detector.suspect)
         events.member_changed.add(self.event_stream.on_member_changed)
@@ -325,7 +333,8 @@ class Node:
             self.publisher.stop_sending()
 
     def _stop_changes(self) -> None:
-        """Let neither timers nor trips change anything from now on."""
+        """Let neither timers, trips nor sites change anything from now on."""
+        self.power.stop()
         self.actor.timers.stop()
         if self._stopping_trips is None:
             self._stopping_trips = asyncio.get_running_loop().create_task(self.trips.stop())

@@ -41,6 +41,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "putStation": {"registration": "ACCEPTED", "connectors": {"1": _POINT}},
     "commandStation": {"action": "Reset", "payload": {"type": "Soft"}},
     "putCard": _DRIVER,
+    "followPower": {"applied": 1, **_DRIVER},
     "putSite": {"limit_a": 63, "points": [_POINT], "meter": {"firm_limit_a": 16}},
     "pushSiteMeter": {"currents_a": [21.5, 18.0, 24.2]},
     "criarPonto": {

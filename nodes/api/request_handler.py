@@ -195,7 +195,7 @@ def _has_not_changed_by_time(body: bytes) -> bool:
     """
     data = orjson.loads(body)
     if "next_free" not in data:
-        return True
+        return "power" not in data  # a session's limit changes without a new version
     return bool(data["status"] == PointStatus.AVAILABLE and data["next_free"]["start_ms"] <= data["as_of_ms"])
 
 

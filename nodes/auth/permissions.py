@@ -45,6 +45,7 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "getSession":        (_D,     _O,                     _C,),
     "meter":             (_D,     _O,                     _C,),
     "stop":              (_D,     _O,                     _C,),
+    "followPower":       (_D,     _O,                     _C,),
     "stateNeeds":        (_D,     _O,                        ),
     "planTrip":          (_D,     _O,                        ),
     "listTrips":         (_D,     _O,                        ),
@@ -71,6 +72,7 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "deleteCard":        (        _O,                        ),
     "listSites":         (        _O,                        ),
     "getSite":           (        _O,                        ),
+    "getSitePower":      (        _O,                        ),
     "putSite":           (        _O,                        ),
     "deleteSite":        (        _O,                        ),
     "pushSiteMeter":     (        _O,                        ),  # no charger: a false value overloads the connection

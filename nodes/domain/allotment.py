@@ -34,5 +34,7 @@ class Allotment:
     """That of the last grant."""
     grants: tuple[Grant, ...] = ()
     """Oldest first."""
+    wiring: str | None = None
+    """Station, connector, phases and voltage, on which the meaning of the limits depends. None: it has left its site."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""

@@ -21,15 +21,17 @@ from nodes.ocpp._app_tags import AppTags
 from nodes.ocpp._calls import CALL_TIMEOUT_S, StationCalls
 from nodes.ocpp._forgotten_charges import ForgottenCharges
 from nodes.ocpp._instructions import PLUG_IN_S, RESERVE_AHEAD_MS, Instructions
+from nodes.ocpp._profiles import Profiles
 from nodes.ocpp._station_states import StationStates
 from nodes.ocpp.connection import Connection, Link, TryLater
-from nodes.ocpp.messages import Dialect
+from nodes.ocpp.messages import Dialect, Phase, TransactionReport
 from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.station import StationActor
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
 from nodes.ports import Clock, JournalEvent, Store
+from nodes.power._control import PowerControl
 from nodes.requests.request import Ask
 
 __all__ = ["CALL_TIMEOUT_S", "PLUG_IN_S", "QUIET_MS", "RESERVE_AHEAD_MS", "StationGateway"]
@@ -71,11 +73,49 @@ class StationGateway(StationCalls):
         self.instructions = Instructions(self, self.registry, self.actor, node_actor, clock, ask, self._app_tags)
         self._forgotten = ForgottenCharges(self, clock)
         self._states = StationStates(self, self.registry, node_actor, clock, ask)
-        self.registry.on_point = self._states.update
+        self.profiles = Profiles(self.registry, self.actors, clock)
+        self._power: PowerControl | None = None
+        self.registry.on_point = self._on_wired
         self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
         """Stations that have reported the states of their connectors to an earlier process of this node."""
         node_actor.why_not_ready = self._why_not_ready
         node_actor.on_start_repeated = self.instructions.on_start_repeated
+
+    def share_power(self, power: PowerControl) -> None:
+        """Report to the node's sites what happens to their stations."""
+        self._power, self.profiles.slot_of = power, power.slot
+
+    def _on_wired(self, point_id: str) -> None:
+        self._states.update(point_id)
+        if self._power is not None:
+            self._power.on_wired(point_id)
+
+    def _on_link(self, station: Station) -> None:
+        if self._power is not None:
+            for each in station.connectors:
+                self._power.on_link(each.point_id)
+
+    def limit_w(self, point_id: str) -> int | None:
+        """See ``StationHost.limit_w``."""
+        slot = self.profiles.slot_of(point_id)
+        return None if slot is None else slot.share(self._clock.now_ms()).power_w
+
+    def on_report(self, actor: StationActor, report: TransactionReport) -> None:
+        """See ``StationHost.on_report``."""
+        if self._power is None or not self._power.by_point or report.phase is not Phase.UPDATED or not report.readings:
+            return
+        for each in actor.record.connectors:
+            slot = self._power.slot(each.point_id)
+            if slot is None or report.connector not in (None, each.connector):
+                continue
+            sessions = filter(None, (slot.point.session, *slot.point.open_sessions.values()))
+            if report.connector is not None or any(one.transaction_id == report.transaction_id for one in sessions):
+                self._power.on_reading(each.point_id, *report.readings[-1])
+
+    def repeat_limit(self, point_id: str) -> None:
+        """See ``StationHost.repeat_limit``."""
+        if self._power is not None:
+            self._power.repeat(point_id)
 
     def start(self) -> None:
         """Give stations the time to connect, and drivers who had started by app the time to plug in."""
@@ -102,6 +142,7 @@ class StationGateway(StationCalls):
         connection = actor.connect(dialect, link, self.new_id)
         now_ms = actor.cards.connected_ms = self._clock.now_ms()
         self.registry.note(replace(station, protocol=version.value, last_seen_ms=now_ms))
+        self._on_link(station)
         if station.registration is Registration.ACCEPTED:
             self._states.update_station(station_id)
             self._clock.call_at_ms(now_ms + QUIET_MS, lambda: self._after_quiet(actor, connection))
@@ -144,6 +185,7 @@ class StationGateway(StationCalls):
             return
         if actor.connection is connection:
             actor.connection = None
+            self._on_link(actor.record)
             if actor.record.registration is Registration.ACCEPTED:
                 self._states.on_disconnected(station_id)
         if not self._is_closed and actor.connection is None:  # afterwards nothing is written
@@ -207,11 +249,13 @@ class StationGateway(StationCalls):
         """A station has connected and been accepted, or its operator has changed it: tell it what it has to know."""
         for each in station.connectors:
             self.instructions.on_ready(each.point_id, may_be_inoperative=each.connector in station.inoperative)
+        self._on_link(station)
 
     def on_boot(self, station: Station) -> None:
         """See ``StationHost.on_boot``."""
         self.actor(station.id).connectors.on_boot()
         self._states.on_reported(station.id)
+        self._on_link(station)
         for each in station.connectors:
             if (place := self._connector_of(each.point_id)) is not None and place[0].id == station.id:
                 self._forgotten.on_boot(*place)

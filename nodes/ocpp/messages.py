@@ -107,6 +107,9 @@ class ChargingNeeds:
     """The most that it will take; None: it only asks."""
     offer: Callable[[str, int], Call]
     """Returns the call that tells it, for the transaction's id and a power in watts."""
+    departure_ms: int | None = None
+    energy_wh: int | None = None
+    """What it still needs."""
 
 
 @statically_frozen

@@ -8,6 +8,7 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.station import Card, CardStatus, ConnectorPoint, Registration, Station
+from nodes.ocpp._profiles import PROFILE_ACTIONS
 from nodes.ocpp.connection import Disconnected
 from nodes.ocpp.gateway import CALL_TIMEOUT_S, StationGateway
 from nodes.ocpp.messages import ACCEPTING, status_in
@@ -148,6 +149,10 @@ class StationOperator:
             return problem(STATION_OFFLINE, f"{station_id} is not connected")
         if action in actor.dialect.from_station:
             return _invalid("action", f"{action} is sent by stations")
+        in_sites = [each.point_id for each in station.connectors if self._gateway.limit_w(each.point_id) is not None]
+        if action in PROFILE_ACTIONS and in_sites:
+            advice = "Set a grid limit for the site, or take the station's points out of it"
+            return _invalid("action", f"{in_sites[0]} is in a site, which sets the profiles of {station_id}. {advice}")
         try:
             check(connection.version, action, payload)
         except CallFailed as error:

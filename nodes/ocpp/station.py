@@ -4,6 +4,7 @@ The messages of a station are handled one after the other, also if it connects a
 """
 
 import asyncio
+from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
@@ -11,6 +12,8 @@ from functools import partial
 from typing import Protocol
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain.commands import StateNeeds
+from nodes.domain.point import Point
 from nodes.domain.station import Registration, Station
 from nodes.errors import StoreError
 from nodes.ocpp.authorization import Authorization
@@ -38,7 +41,7 @@ from nodes.ocpp.times import UnreadableTime
 from nodes.ocpp.transactions import Transactions
 from nodes.ocpp.v16 import Dialect16
 from nodes.ports import Clock, Store
-from nodes.requests.request import Ask
+from nodes.requests.request import Ask, Request
 
 HEARTBEAT_S = 300
 PENDING_S = 10
@@ -87,6 +90,15 @@ class StationHost(Protocol):
     def send_later(self, station_id: str, call: Call) -> None:
         """Send a call, after the response that is being made."""
 
+    def limit_w(self, point_id: str) -> int | None:
+        """Return what a point's site gives it now; None: it is in no site."""
+
+    def on_report(self, actor: "StationActor", report: TransactionReport) -> None:
+        """The station has reported about a transaction, or a connector's readings."""
+
+    def repeat_limit(self, point_id: str) -> None:
+        """Have a point's site send the limit of its transaction."""
+
     def check_history(self) -> None:
         """Raise ``TryLater`` if the node's data is outdated: it doesn't know what stations have begun."""
 
@@ -117,6 +129,9 @@ class StationActor:
         """Since when it takes calls."""
         self.reported_ms = 0
         """When it last reported about a transaction."""
+        self.lag_ms: int | None = None
+        """How far its clock is behind at most, as its reports about transactions show; None: there was none."""
+        self._lags_ms: deque[int] = deque(maxlen=3)
         self.is_deleted = False
         self.turn = asyncio.Lock()
         """Held while one of its messages is handled, and while it is deleted."""
@@ -140,6 +155,7 @@ class StationActor:
         self._registry = registry
         self._clock = clock
         self._host = host
+        self._ask = ask
 
     @property
     def record(self) -> Station:
@@ -296,6 +312,10 @@ class StationActor:
         raise CallFailed(ErrorCode.SECURITY_ERROR, f"the station is {registration.lower()}")
 
     async def _answer_accepted(self, dialect: Dialect, message: _Report) -> Json:
+        if isinstance(message, TransactionReport):
+            self._lags_ms.append(self.heard_ms - (message.readings[-1][0] if message.readings else message.at_ms))
+            self.lag_ms = min(self._lags_ms)
+            self._host.on_report(self, message)
         match message:
             case TransactionReport(phase=Phase.UPDATED, transaction_id=None):
                 await self.transactions.read_connector(message)
@@ -310,7 +330,7 @@ class StationActor:
                 self.cards.show(message.id_tag)
                 return dialect.authorized(self.cards.check(message.id_tag, None))
             case ChargingNeeds():
-                return {"status": "Accepted" if self._agree(message) else "Rejected"}
+                return {"status": "Accepted" if await self._agree(message) else "Rejected"}
             case CertificateRequest():
                 self.certificate_request = message.csr
                 return {"status": "Accepted"}
@@ -321,6 +341,7 @@ class StationActor:
 
     def _boot(self, dialect: Dialect, boot: Boot, now_ms: int) -> Json:
         self.has_booted = True
+        self._lags_ms.clear()
         station = self.record
         vendor, model, serial, firmware = boot.vendor, boot.model, boot.serial, boot.firmware
         known = replace(station, vendor=vendor, model=model, serial=serial, firmware=firmware)
@@ -343,11 +364,20 @@ class StationActor:
         for point in await self.connectors.report(report):
             self._host.on_status(point.id)
 
-    def _agree(self, needs: ChargingNeeds) -> bool:
-        """Let a car's transaction take all that its point has, if it asks or wants more. Returns whether that was agreed."""
+    async def _agree(self, needs: ChargingNeeds) -> bool:
+        """Tell a car what its transaction may take, if it asks or wants more. Returns whether that was agreed.
+
+        That is all that its point has, or in a site its share.
+        """
         point = self.connectors.point(needs.connector)
         if point is None:
             return False
+        if (limit_w := self._host.limit_w(point.id)) is not None:
+            if needs.planned_w is not None and needs.planned_w <= limit_w:
+                return True
+            await self._state_needs(point, needs)
+            self._host.repeat_limit(point.id)
+            return needs.planned_w is None
         if needs.planned_w is not None and needs.planned_w <= point.spec.max_power_w:
             return True
         is_own = point.session is not None and point.session.station_id == self.id
@@ -356,3 +386,13 @@ class StationActor:
         if name is not None:
             self._host.send_later(self.id, needs.offer(name, point.spec.max_power_w))
         return name is not None and needs.planned_w is None
+
+    async def _state_needs(self, point: Point, needs: ChargingNeeds) -> None:
+        """Keep a car's departure and energy as its session's needs. The driver's own departure goes first."""
+        session = point.session
+        if session is None or session.station_id != self.id or (needs.departure_ms is None and not needs.energy_wh):
+            return
+        is_to_come = needs.departure_ms is not None and needs.departure_ms > self._clock.now_ms()
+        departure_ms = session.departure_ms or (needs.departure_ms if is_to_come else None)
+        wanted_wh = session.energy_wh + needs.energy_wh if needs.energy_wh else session.wanted_wh
+        await self._ask(Request(point.id, StateNeeds(session.id, departure_ms, wanted_wh)))

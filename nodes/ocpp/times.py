@@ -18,10 +18,11 @@ class UnreadableTime(CallFailed):
     """A text that should be a time isn't. The schemas' checks leave that to ``read_time``."""
 
 
-def read_time(text: str, now_ms: int) -> int:
+def read_time(text: str, now_ms: int, *, is_past: bool = True) -> int:
     """Return a time in milliseconds since the Unix epoch. Without a time zone it is UTC, which many stations leave out.
 
-    A time that is still to come, or of a clock that was never set, is replaced by ``now_ms``. Raises ``UnreadableTime``.
+    If it ``is_past``, a time that is still to come, or of a clock that was never set, is replaced by ``now_ms``. Raises
+    ``UnreadableTime``.
     """
     try:
         moment = _moment(text.strip())
@@ -30,7 +31,7 @@ def read_time(text: str, now_ms: int) -> int:
             ErrorCode.PROPERTY_VIOLATION, f"expected a time such as 2026-12-18T10:00:00Z, got {text[:40]!r}"
         ) from error
     ms = round((moment if moment.tzinfo else moment.replace(tzinfo=UTC)).timestamp() * 1000)
-    return ms if now_ms - _BEHIND_MS <= ms <= now_ms else now_ms
+    return ms if not is_past or now_ms - _BEHIND_MS <= ms <= now_ms else now_ms
 
 
 def _moment(text: str) -> datetime:

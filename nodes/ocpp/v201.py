@@ -1,5 +1,6 @@
 """OCPP 2.0.1 and 2.1: translates their messages (``nodes.ocpp.messages``). A connector's number is that of its EVSE."""
 
+from contextlib import suppress
 from functools import partial
 
 from nodes.domain.station import Card
@@ -24,9 +25,10 @@ from nodes.ocpp.messages import (
 )
 from nodes.ocpp.meter_values import registers
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
-from nodes.ocpp.times import read_time, time_text
+from nodes.ocpp.times import UnreadableTime, read_time, time_text
 from nodes.ocpp.v16 import CARD_STATUS
 
+_BATTERY_MAX_WH = 2_000_000
 _CARD_USES = {"Authorized": CardUse.SHOWN, "RemoteStart": CardUse.REMOTE, "StopAuthorized": CardUse.STOPS}
 _PHASES = {"Started": Phase.STARTED, "Updated": Phase.UPDATED, "Ended": Phase.ENDED}
 _NOTICES: dict[str, Json] = {
@@ -79,7 +81,7 @@ class Dialect201(Dialect):
                 serial, firmware = station.get("serialNumber"), station.get("firmwareVersion")
                 return Boot(station["vendorName"], station["model"], serial, firmware)
             case "NotifyEVChargingNeeds":
-                return ChargingNeeds(payload["evseId"], None, partial(_offer, payload["evseId"]))
+                return _needs(payload["evseId"], payload["chargingNeeds"])
             case "NotifyEVChargingSchedule":
                 schedule = payload["chargingSchedule"]
                 most = max(period["limit"] for period in schedule["chargingSchedulePeriod"])
@@ -181,6 +183,15 @@ def _in_context(meter_values: list[Json], context: str | None) -> list[Json]:
         value | {"sampledValue": [sample for sample in value["sampledValue"] if sample.get("context") == context]}
         for value in meter_values
     ]
+
+
+def _needs(evse: int, needs: Json) -> ChargingNeeds:
+    energy_wh = (needs.get("acChargingParameters") or needs.get("dcChargingParameters") or {}).get("energyAmount")
+    departure_ms = None
+    with suppress(KeyError, UnreadableTime):
+        departure_ms = read_time(needs["departureTime"], 0, is_past=False)
+    is_plausible = energy_wh is not None and 0 < energy_wh <= _BATTERY_MAX_WH
+    return ChargingNeeds(evse, None, partial(_offer, evse), departure_ms, int(energy_wh) if is_plausible else None)
 
 
 def _offer(evse: int, transaction_id: str, power_w: int) -> Call:

@@ -135,6 +135,16 @@ class ReadSession:
 
 
 @statically_frozen
+class FollowPower:
+    """Read the power limit of a session, and say which one the client follows. It can be repeated, so it needs no key."""
+
+    session_id: str
+    applied: int | None = None
+    """The ``version`` of the last limit that the client has applied."""
+    driver_id: str | None = None
+
+
+@statically_frozen
 class FindPoints:
     """Find a node's points by name. The request's ``point_id`` is the node's id."""
 
@@ -213,6 +223,7 @@ Query = (
     | ReadCalendar
     | ReadReservation
     | ReadSession
+    | FollowPower
     | FindPoints
     | ReadJournal
     | ReadSnapshot

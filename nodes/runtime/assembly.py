@@ -97,7 +97,7 @@ def assemble(
         carry=carry,
         configured=settings.peers.values(),
     )
-    node = Node(config, clock, store, bus, peers if traces is None else traces.peers(peers), url=url)
+    node = Node(config, clock, store, bus, peers if traces is None else traces.peers(peers), url=url, has_threads=True)
     store.watch(node.actor.journal.fail)
     return node, authenticator
 

@@ -273,6 +273,7 @@ class AllotmentRow(Row, table=True):
     disobeys: bool
     number: int = Field(sa_type=BigInteger)
     grants: str = Field(sa_type=_JSON)
+    wiring: str | None = Field(default=None, sa_type=_STRING)
 
 
 OF_SETTINGS = text("type in ('point.created', 'point.changed')")

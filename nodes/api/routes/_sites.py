@@ -12,6 +12,7 @@ from fastapi.exceptions import RequestValidationError
 from nodes.api.documentation import problems, success
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._at_node import AskedNode, run_at
+from nodes.api.schemas._power import SitePowerAnswer
 from nodes.api.schemas._sites import GridLimitBody, SiteAnswer, SiteBody, SiteList, SiteMeterAnswer, SiteMeterBody
 from nodes.api.schemas.fields import Body, invalid
 from nodes.documents import Finding
@@ -63,6 +64,20 @@ def sites_router(handler: RequestHandler) -> APIRouter:
     async def get_site(http: HttpRequest, site_id: _SitePath) -> Response:
         """The response can be edited and sent back with `PUT`."""
         return await _run(handler, http, "getSite", site_id, lambda site: _site_answer(node, site))
+
+    @router.get(
+        "/{id}/power",
+        operation_id="getSitePower",
+        summary="Get how a site shares its power",
+        responses=success(SitePowerAnswer, point=False) | problems("unknown-site"),
+    )
+    async def get_site_power(http: HttpRequest, site_id: _SitePath) -> Response:
+        """Counted power is the most that the points may be drawing. Measured power follows from their energy registers, and
+        is a minute or two old.
+        """
+        return await _run(
+            handler, http, "getSitePower", site_id, lambda site: Answer(200, orjson.dumps(node.power.state(site.id)))
+        )
 
     @router.put(
         "/{id}",

@@ -10,16 +10,17 @@ from nodes.api.documentation import command_docs, listed, problems, query_docs, 
 from nodes.api.middleware.caller import driver_of, identity_of
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes.driver_bookings import RequestedPage, list_bookings, page_of_driver_or_point
+from nodes.api.schemas._power import FollowAnswer, FollowBody
 from nodes.api.schemas.fields import SessionPath, WhoseQuery
 from nodes.api.schemas.requests import MeterBody, NeedsBody, StopBody
 from nodes.api.schemas.responses import SessionAnswer, SessionPage
 from nodes.domain.commands import Meter, StateNeeds, Stop
 from nodes.domain.ids import SESSION_ID_PATTERN, point_of
 from nodes.requests.principal import Role
-from nodes.requests.request import BookingKind, ReadSession
+from nodes.requests.request import BookingKind, FollowPower, ReadSession
 
 _FOR_CHARGERS = """id point_id reservation_id status started_ms ended_ms energy_wh implausible_wh cost_minor price_per_kwh_minor
-currency max_power_w max_energy_wh metered_ms reason stop_reason stop_pending meter_start_wh meter_stop_wh
+currency max_power_w max_energy_wh metered_ms reason stop_reason stop_pending meter_start_wh meter_stop_wh power
 witness""".split()  # noqa: SIM905 - shorter than one line for each
 """The members of a session that a charger reads. It can ask for any session, and their ids are public."""
 _ANONYMOUS = {"driver_id": "", "id_tag": None, "station_id": None, "transaction_id": None}
@@ -80,6 +81,22 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         and don't end the session. Only the driver and operators can read them.
         """
         return await ask(http, "stateNeeds", StateNeeds(session_id, *body.needs(), driver_of(http, body.driver_id)))
+
+    @router.post(
+        "/{id}/power",
+        operation_id="followPower",
+        summary="Get a session's power limit, and acknowledge one",
+        openapi_extra=query_docs(),
+        responses=success(FollowAnswer, point=False) | problems("unknown-point", "unknown-session"),
+    )
+    async def follow_power(session_id: SessionPath, http: HttpRequest, body: FollowBody | None = None) -> Response:
+        """For the client that controls the current at a point without a station. Ask right after the start, and then at least
+        once a minute. When `version` has grown, apply the limit and ask again with it as `applied`: only then can others have
+        the power. In a site, a session that doesn't ask counts with its point's maximum.
+        """
+        wish = body or FollowBody()
+        action = FollowPower(session_id, wish.applied, driver_of(http, wish.driver_id))
+        return await handler.ask(http, "followPower", point_of(session_id), action)
 
     @router.post(
         "/{id}/meter",

@@ -23,6 +23,7 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip, TripStatus
 from nodes.ports import Refused
+from nodes.power._state import Reason
 from nodes.requests.request import NodeState
 from nodes.responses.record_models import ModelOf
 from nodes.trips.answers import STOP_MEMBERS
@@ -153,6 +154,16 @@ class ReservationPage(HeldPageAnswer):
     items: list[ReservationAnswer]
 
 
+class SessionPower(AnswerModel):
+    """A session's share of its site's power."""
+
+    version: int = Field(description="grows with each new limit; 0: none was granted")
+    limit_w: int = Field(description="the most that it may draw, in watts")
+    until_ms: Millis | None = Field(description="when the limit falls to `then_w`, unless it is renewed")
+    then_w: int
+    reason: Reason | None = Field(description="why it is less than the point's maximum")
+
+
 class SessionAnswer(ModelOf[AnswerModel, Session, response_field]):
     """A charging session."""
 
@@ -160,6 +171,7 @@ class SessionAnswer(ModelOf[AnswerModel, Session, response_field]):
         default=False,
         description="it has ended, but its station hasn't confirmed the stop: energy may still flow, and is billed",
     )
+    power: SessionPower | None = Field(default=None, description="only when one active session in a site is read")
     departure_ms: Millis | None = Field(default=None, description="when the driver means to leave; only if stated")
     wanted_wh: int | None = Field(default=None, description="the energy that the driver wants in all; only if stated")
     witness: Witness

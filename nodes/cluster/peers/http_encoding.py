@@ -29,6 +29,7 @@ from nodes.requests.request import (
     CallApi,
     CancelTrip,
     FindPoints,
+    FollowPower,
     Ping,
     PlanTrip,
     Query,
@@ -255,6 +256,12 @@ def _stop_body(stop: StopWish) -> dict[str, Any]:
 def _of_query(point_id: str, query: Query) -> tuple[str, str, dict[str, Any] | None]:
     if isinstance(query, CallApi):
         return query.method, query.path, query.body
+    if isinstance(query, FollowPower):
+        return (
+            "POST",
+            f"/v1/sessions/{query.session_id}/power",
+            {"applied": query.applied, "driver_id": query.driver_id},
+        )
     if isinstance(query, Ping):
         return (
             "POST",
@@ -286,7 +293,7 @@ def _query_path(point_id: str, query: Query) -> str:
             return f"/v1/{query.kind}?{urlencode(_bookings_query(point_id, query))}"
         case ReadConfirmedPosition():
             return f"/v1/attested?node={point_id}&of={query.of}"
-        case Ping() | CallApi():
+        case Ping() | CallApi() | FollowPower():
             raise AssertionError("these are no plain GET requests")
 
 

@@ -40,5 +40,6 @@ def upgrade(op: Operations) -> None:
         Column("disobeys", Boolean, nullable=False),
         Column("number", BigInteger, nullable=False),
         Column("grants", JSON_TEXT, nullable=False),
+        Column("wiring", STRING),
         sqlite_with_rowid=False,
     )

@@ -5,6 +5,7 @@ CREATE TABLE allotment (
   disobeys BOOLEAN NOT NULL,
   number BIGINT NOT NULL,
   grants TEXT NOT NULL,
+  wiring VARCHAR,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

@@ -9,11 +9,11 @@ IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s
 """Ids that nodes give, as they are in the examples."""
 ORDER = """
 createPoint criarPonto listPoints getPoint changePoint getCalendar listarPontos reservar
-reserve getReservation startReservation getSession stateNeeds meter stop plugIn stop cancelReservation
+reserve getReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
 listNodes ping removeNode getAttested getJournal getSnapshot
 putStation getStation listStations commandStation dismissUnassigned putCard listCards deleteCard deleteStation
-putSite getSite listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
+putSite getSite getSitePower listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""

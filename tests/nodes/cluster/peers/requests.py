@@ -11,6 +11,7 @@ from nodes.domain.point import TERMS_RANGES, Connector, Location, PointSpec, Ter
 from nodes.requests.request import (
     BookingKind,
     CancelTrip,
+    FollowPower,
     Nearby,
     PlanTrip,
     ReadBookings,
@@ -104,8 +105,10 @@ ABOUT_SOMETHING_ON_IT: dict[type, st.SearchStrategy[object]] = {
     c.CommitStop: st.builds(c.CommitStop, RESERVATIONS, TRIPS),
     c.StartReservation: st.builds(c.StartReservation, RESERVATIONS, st.none() | DRIVERS, st.none() | WH),
     c.Meter: st.builds(c.Meter, SESSIONS, WH, st.none() | DRIVERS),
+    c.StateNeeds: st.builds(c.StateNeeds, SESSIONS, st.none() | MS, st.none() | WH, st.none() | DRIVERS),
     c.Stop: st.builds(c.Stop, SESSIONS, st.none() | WH, st.none() | DRIVERS),
     ReadReservation: st.builds(ReadReservation, RESERVATIONS),
+    FollowPower: st.builds(FollowPower, SESSIONS, st.none() | WH, st.none() | DRIVERS),
     ReadSession: st.builds(ReadSession, SESSIONS),
 }
 VERS = st.integers(0, 2**53 - 1)
@@ -140,7 +143,7 @@ ABOUT_A_TRIP: dict[type, st.SearchStrategy[object]] = {
     ),
     ReadStop: st.builds(ReadStop, POINTS, TRIPS),
 }
-READS = (ReadPoint, ReadCalendar, ReadReservation, ReadSession, ReadTrip, ReadDecision, ReadStop)
+READS = (FollowPower, ReadPoint, ReadCalendar, ReadReservation, ReadSession, ReadTrip, ReadDecision, ReadStop)
 KEYED = (c.Reserve, c.ReserveNow, c.PrepareStop, PlanTrip)
 
 

@@ -1,0 +1,191 @@
+"""What operators and drivers are shown of a site's power, as JSON data."""
+
+from collections.abc import Mapping, Sequence
+from enum import StrEnum
+from typing import Any
+
+from nodes.domain.site import MeterValue
+from nodes.power import _safety
+from nodes.power._limits import SiteLimits
+from nodes.power._safety import Count
+from nodes.power._slot import Slot
+
+Json = dict[str, Any]
+
+
+class PointState(StrEnum):
+    """The state of a point in its site."""
+
+    IDLE = "IDLE"
+    CHARGING = "CHARGING"
+    WAITING = "WAITING"
+    """A car is there, and has no power."""
+    OFFLINE = "OFFLINE"
+    """It can't be given another limit, and keeps its share."""
+    UNMANAGED = "UNMANAGED"
+    """It has accepted no limit, and counts with its maximum."""
+    DISOBEYING = "DISOBEYING"
+    """It refuses or exceeds its limits, and counts with its maximum."""
+    NOT_RESUMING = "NOT_RESUMING"
+    """Its car was paused, and takes nothing although it was offered power again."""
+
+
+class Reason(StrEnum):
+    """Why a session gets less than its point's maximum, or a site less than its connection's rating."""
+
+    STARTING = "starting"
+    SHARED = "shared"
+    SCHEDULE = "schedule"
+    BUILDING = "building"
+    GRID = "grid"
+    PRICE = "price"
+    CAR = "car"
+    ENDED = "ended"
+
+
+_OF_LIMIT = {
+    "grid_limit": Reason.GRID,
+    "schedule": Reason.SCHEDULE,
+    "meter": Reason.BUILDING,
+    "meter_stale": Reason.BUILDING,
+    "load": Reason.BUILDING,
+}
+
+
+def state_of(slot: Slot, now_ms: int) -> PointState:
+    """Return a point's state."""
+    if slot.allotment.disobeys:
+        return PointState.DISOBEYING
+    if slot.allotment.default_w is None:
+        return PointState.UNMANAGED
+    if not slot.is_online or (slot.failures and not slot.refusals):
+        return PointState.OFFLINE
+    if slot.session is None:
+        return PointState.IDLE
+    if slot.usage.is_not_resuming and slot.needed_wh != 0:
+        return PointState.NOT_RESUMING
+    return PointState.CHARGING if slot.share(now_ms).power_w else PointState.WAITING
+
+
+def problem_of(slot: Slot) -> str | None:
+    """Return what an operator has to know about a point."""
+    counted = f"so it counts with its maximum of {slot.max_w:,} W"
+    advice = "Check the station's smart charging settings" if slot.has_station else "Its client must follow the limit"
+    if slot.allotment.disobeys:
+        return f"{slot.id} doesn't keep its power limit, {counted}. {advice}"
+    if slot.allotment.default_w is None and slot.failures:
+        what = (
+            "hasn't accepted a charging profile" if slot.has_station else "has a session that doesn't ask for its limit"
+        )
+        return f"{slot.id} {what}, {counted}. {advice}"
+    if slot.usage.is_not_resuming and slot.needed_wh != 0:
+        return f"the car at {slot.id} was paused and doesn't resume charging. Unplug it and plug it in again"
+    return None
+
+
+class SiteState:
+    """A site's power at one moment."""
+
+    def __init__(self, limits: SiteLimits, meter: MeterValue | None, counts: Mapping[str, Count], now_ms: int) -> None:
+        self._limits = limits
+        self._counts = counts
+        self._now_ms = now_ms
+        self._limits_w = limits.at(now_ms / 1000, meter)
+        self._left_w = _safety.left(self._limits_w, counts.values(), now_ms)
+        self._cause = limits.reason(now_ms / 1000, meter)
+
+    def session(self, slot: Slot) -> Json:
+        """Return the limit of a point's session."""
+        share, grant = slot.share(self._now_ms), slot.grant
+        return {
+            "version": 0 if grant is None else grant.number,
+            "limit_w": share.power_w,
+            "until_ms": share.until_ms,
+            "then_w": share.tail_w,
+            "reason": self._reason(slot, share.power_w),
+        }
+
+    def site(self, slots: Sequence[Slot], scheduler_problem: str | None) -> Json:
+        """Return the state of the site, its circuits and its points."""
+        site = self._limits.site
+        measured = [Count(slot.loads, _measured_w(slot) or 0) for slot in slots]
+        measured_w = _safety.left([0.0] * len(self._left_w), measured, self._now_ms)
+        circuits = [
+            {
+                "name": row.circuit,
+                "phase": row.phase,
+                "limit_w": round(limit_w),
+                "counted_w": round(limit_w - left_w),
+                "measured_w": round(-taken_w),
+            }
+            for row, limit_w, left_w, taken_w in zip(
+                self._limits.rows, self._limits_w, self._left_w, measured_w, strict=True
+            )
+        ]
+        of_site = [scheduler_problem, *self._site_problems(slots)]
+        problems = [(None, text) for text in of_site] + [(slot.id, problem_of(slot)) for slot in slots]
+        return {
+            "site": site.id,
+            "as_of_ms": self._now_ms,
+            "scheduler": site.scheduler,
+            "reason": _OF_LIMIT.get(self._cause),
+            **{name: circuits[0][name] for name in ("limit_w", "counted_w", "measured_w")},
+            "circuits": circuits,
+            "points": [self._point(slot) for slot in slots],
+            "problems": [{"point_id": point_id, "text": text} for point_id, text in problems if text is not None],
+        }
+
+    def _site_problems(self, slots: Sequence[Slot]) -> list[str]:
+        problems = []
+        if self._cause == "meter_stale":
+            problems.append("The meter has no recent value, so the firm limit holds. Push its values more often.")
+        # What can't be lowered now
+        fixed = (
+            self._counts[slot.id] if not slot.is_managed or not slot.is_online else Count(slot.loads, slot.floor_w)
+            for slot in slots
+            if slot.failures or not slot.is_online or slot.allotment.default_w is not None
+        )
+        for row, left_w in zip(self._limits.rows, _safety.left(self._limits_w, fixed, self._now_ms), strict=True):
+            if left_w < -1:
+                where = ("The grid connection" if row.circuit is None else f"Circuit {row.circuit}") + (
+                    "" if row.phase is None else f" ({row.phase})"
+                )
+                problems.append(
+                    f"{where} may be overloaded by {-left_w:,.0f} W: reserved shares and the points that are offline or "
+                    "not managed need more than its limit. Its other points get no further power."
+                )
+        return problems
+
+    def _point(self, slot: Slot) -> Json:
+        granted_w = 0 if slot.session is None else slot.share(self._now_ms).power_w
+        return {
+            "point_id": slot.id,
+            "station_id": slot.wiring.station_id,
+            "session_id": None if slot.session is None else slot.session.id,
+            "state": state_of(slot, self._now_ms),
+            "max_power_w": slot.max_w,
+            "granted_w": granted_w,
+            "counted_w": round(self._counts[slot.id].at(self._now_ms)),
+            "measured_w": _measured_w(slot),
+            "reason": None if slot.session is None else self._reason(slot, granted_w),
+        }
+
+    def _reason(self, slot: Slot, power_w: int) -> Reason | None:
+        if power_w >= slot.max_w:
+            return None
+        if slot.session is None or (not power_w and (slot.wanted is None or slot.wanted.power_w)):
+            return Reason.STARTING
+        if (
+            slot.needed_wh == 0
+            or slot.usage.most_w(self._now_ms / 1000, slot.min_w) < power_w + slot.ampere_w < slot.max_w
+        ):
+            return Reason.CAR
+        room_w, tightest = min((self._left_w[row] / share, row) for row, share in slot.loads)
+        if self._limits.site.scheduler == "cheapest" and room_w >= max(slot.min_w - power_w, slot.ampere_w):
+            return Reason.PRICE
+        is_connection = self._limits.rows[tightest].circuit is None
+        return _OF_LIMIT.get(self._cause, Reason.SHARED) if is_connection else Reason.SHARED
+
+
+def _measured_w(slot: Slot) -> int | None:
+    return None if slot.usage.measured_w is None else round(slot.usage.measured_w)

@@ -1,0 +1,155 @@
+"""What one session takes, judged from its energy register over windows: more than it may, or less than it is offered."""
+
+from dataclasses import dataclass
+from enum import Enum
+from math import inf
+
+_TOLERANCE = 1.1
+"""A limit in amperes allows that much more power at the highest permitted voltage (EN 50160)."""
+_STANDBY_W = 150.0
+"""What a station, or a car that doesn't charge, may take."""
+_WINDOW_S = 50.0
+_IDLE_WINDOW_S = 110.0
+_LONGEST_WINDOW_S = 600.0
+_STEPS = 10
+"""A window has that many steps of the register, or would have had them at the offered power."""
+_MARGIN_A = 1.5
+"""What a car is offered beyond its use. If it takes half of that, it is offered more again."""
+_NOT_RESUMING_S = 300.0
+_PROBE_S = 900.0
+"""When a car that has taken nothing is offered power again. Each further pause is four times as long, as is the first one
+after a car has stopped by itself."""
+_LONGEST_PAUSE_S = 4 * 3_600.0
+
+
+class Verdict(Enum):
+    """What a window shows."""
+
+    EXCEEDS = "exceeds"
+    FOLLOWS = "follows"
+    """It has taken a good part of the offer, and no more."""
+    UNCLEAR = "unclear"
+
+
+@dataclass(slots=True)
+class _Window:
+    arrived_s: float
+    stamp_s: float
+    energy_wh: int
+    allowed_w: float
+    """The most that it was allowed since."""
+    offered_w: float | None
+    """What it was offered all the time since; None: that has changed, or isn't certain."""
+
+
+class Usage:
+    """The power of one session."""
+
+    def __init__(self, ampere_w: float, phases: int, max_w: int) -> None:
+        """``ampere_w``: the power of one ampere on each of the point's phases. ``max_w``: the point's maximum."""
+        self.measured_w: float | None = None
+        self.is_not_resuming = False
+        """Whether it was paused while it charged, and takes nothing although it is offered power again."""
+        self._ampere_w = ampere_w
+        self._phases = phases
+        self._max_w = max_w
+        self._has_charged = False
+        self._window: _Window | None = None
+        self._step_wh = 1_000
+        """The register's resolution, as far as its values show it."""
+        self._unused_wh = 0.0
+        """Of the last window: a late reading moves energy into the next one."""
+        self._phase_share = 1.0
+        """The part of the point's phases that the car seems to use."""
+        self._cap_w = inf
+        self._was_low = False
+        self._was_paused = False
+        self._idle_s = 0.0
+        self._pause_s = _PROBE_S
+        self._probe_s = inf
+
+    def most_w(self, now_s: float, min_w: float) -> float:
+        """Return the most that is worth offering. A car that takes nothing gets its minimum now and then."""
+        if self._cap_w == 0 and now_s < self._probe_s:
+            return 0.0
+        return max(self._cap_w, min_w, 2 * _MARGIN_A * self._ampere_w)
+
+    def interrupt(self) -> None:
+        """Begin anew with the next reading: the ones that follow may be from a backlog."""
+        self._window, self._unused_wh, self.measured_w = None, 0.0, None
+
+    def on_grant(self, power_w: float) -> None:
+        """A limit is sent."""
+        self._unused_wh, self._was_low, self._idle_s = 0.0, False, 0.0
+        self._was_paused |= power_w == 0 and self._cap_w > 0 and (self.measured_w or 0.0) > _STANDBY_W
+        if self._window is not None:
+            self._window.allowed_w, self._window.offered_w = max(self._window.allowed_w, power_w), None
+
+    def read(self, now_s: float, stamp_s: float, energy_wh: int, allowed_w: float, offered_w: float | None) -> Verdict:
+        """Take a reading. ``allowed_w``: the highest limit that may be in force; ``offered_w``: the one that certainly is."""
+        while energy_wh % self._step_wh:
+            self._step_wh //= 10
+        window, following = self._window, _Window(now_s, stamp_s, energy_wh, allowed_w, offered_w)
+        if window is None:
+            self._window = following
+            return Verdict.UNCLEAR
+        shorter_s, duration_s = sorted((now_s - window.arrived_s, stamp_s - window.stamp_s))
+        taken_wh = energy_wh - window.energy_wh
+        is_live = duration_s - shorter_s <= max(10.0, duration_s / 4)  # a station's clock may be wrong by any time
+        hours = duration_s / 3_600
+        is_jump = not 0 <= taken_wh <= 2 * self._max_w * max(hours, _WINDOW_S / 3_600) + self._step_wh
+        if not is_live or is_jump:
+            self._window, self._unused_wh = following, 0.0
+            return Verdict.UNCLEAR
+        excess_wh = taken_wh - self._step_wh - (window.allowed_w * _TOLERANCE + _STANDBY_W) * hours
+        exceeds = excess_wh > self._unused_wh
+        visible_wh = max(taken_wh, (offered_w or inf) * hours if duration_s >= _IDLE_WINDOW_S else 0.0)
+        is_complete = exceeds or visible_wh >= _STEPS * self._step_wh or duration_s >= _LONGEST_WINDOW_S
+        if duration_s < _WINDOW_S or not is_complete:
+            if allowed_w < window.allowed_w:  # so that the lower limit is checked soon
+                self._window = following
+            return Verdict.UNCLEAR
+        self._window, self.measured_w = following, taken_wh / hours
+        self._unused_wh = max(0.0, window.allowed_w * hours - taken_wh) if allowed_w == window.allowed_w else 0.0
+        self._has_charged |= self.measured_w > _STANDBY_W
+        if self.measured_w > _STANDBY_W and self._cap_w == 0:
+            self._cap_w, self._pause_s, self.is_not_resuming = inf, _PROBE_S, False
+        if exceeds:
+            return Verdict.EXCEEDS
+        if not offered_w or window.offered_w != offered_w:
+            return Verdict.UNCLEAR
+        if self.measured_w <= _STANDBY_W:
+            self._on_idle(now_s, duration_s, offered_w)
+            return Verdict.UNCLEAR
+        self._on_use(self.measured_w, offered_w)
+        return Verdict.FOLLOWS if 0.8 * offered_w <= self.measured_w <= _TOLERANCE * offered_w else Verdict.UNCLEAR
+
+    def _on_idle(self, now_s: float, duration_s: float, offered_w: float) -> None:
+        self._idle_s += duration_s
+        may_be_waking = self._was_paused or not self._has_charged
+        is_visible = offered_w * self._idle_s / 3_600 >= 2 * self._step_wh
+        if not is_visible or (may_be_waking and self._idle_s < _NOT_RESUMING_S):
+            return
+        if self._cap_w > 0:
+            self._pause_s = _PROBE_S if may_be_waking else 4 * _PROBE_S
+        elif now_s >= self._probe_s:
+            self._pause_s = min(4 * self._pause_s, _LONGEST_PAUSE_S)
+        self._cap_w, self._probe_s, self.is_not_resuming = 0.0, now_s + self._pause_s, self._was_paused
+
+    def _on_use(self, measured_w: float, offered_w: float) -> None:
+        self._was_paused, self._idle_s = False, 0.0
+        # A car on fewer phases takes a fixed part of any offer. Lowering the offer to its use would lower its use again.
+        if measured_w > self._phase_share * offered_w * _TOLERANCE:
+            self._phase_share = 1.0
+        for pins in range(1, self._phases):
+            if abs(measured_w / offered_w - pins / self._phases) < 0.03 and (
+                pins == 1 or offered_w <= self._cap_w < inf
+            ):
+                self._phase_share = pins / self._phases
+        used_w, margin_w = measured_w / self._phase_share, _MARGIN_A * self._ampere_w
+        is_low = used_w + 2 * margin_w < offered_w and used_w < 0.8 * offered_w
+        if is_low and self._was_low:
+            self._cap_w = used_w + margin_w
+        elif used_w > self._cap_w - margin_w / 2:
+            self._cap_w = inf
+        self._was_low = is_low

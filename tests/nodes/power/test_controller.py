@@ -1,0 +1,317 @@
+"""A site's controller with simulated stations, and with clients over HTTP."""
+
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import orjson
+import pytest
+
+from nodes.domain.commands import Meter, PlugIn, Stop
+from nodes.domain.site import GridLimit, MeterValue
+from nodes.ocpp.schemas import Version
+from nodes.power._safety import OVERLOAD_MS
+from nodes.requests.request import FollowPower, ReadSession
+from sim.scenario.quirks import Quirk
+from tests.nodes.ocpp.virtual_site import VERSIONS
+from tests.nodes.power.garage import MAX_W, SITE, Charger, Garage, play
+
+LIMIT_W = 13_800
+"""20 A on three phases."""
+MIN_W = 4_140
+
+
+async def _two_cars(garage: Garage, version: Version = Version.V1_6, **more: Any) -> tuple[Charger, Charger]:
+    """Return two stations that share ``LIMIT_W``. The second car has come when the first had full power."""
+    first, second = await garage.add(version), await garage.add(version)
+    garage.define(**{"limit_w": LIMIT_W, "scheduler": "equal_share"} | more)
+    await garage.wait(70)
+    await first.arrive()
+    await garage.wait(30)
+    await second.arrive()
+    await garage.wait(90)
+    return first, second
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_cars_share_the_limit_and_one_is_lowered_before_the_other_starts(tmp_path: Path, version: Version) -> None:
+    async def story(garage: Garage) -> None:
+        first, second = await _two_cars(garage, version)
+        assert (garage.drawn_w(), garage.peak_w) == ([6_900, 6_900], LIMIT_W)
+        assert garage.of_points("reason") == ["shared", "shared"]
+        first.station.unplug(1)
+        await garage.wait(300)
+        assert garage.drawn_w() == [0, MAX_W]
+        assert garage.of_points("state") == ["IDLE", "CHARGING"]
+        assert garage.state()["measured_w"] == pytest.approx(MAX_W, rel=0.01)
+        purposes = [profile["chargingProfilePurpose"] for profile in second.profiles]
+        assert purposes == ["TxDefaultProfile", "TxProfile", "TxProfile"]
+        second.station.unplug(1)
+        await garage.wait(5)
+        controller = garage.node.power.controllers[SITE]
+        assert (controller._timer, controller._tasks, garage.state()["counted_w"]) == (None, {}, 0)
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("is_connected", [False, True])
+def test_a_station_that_cannot_be_reached_keeps_its_share_also_after_a_restart(
+    tmp_path: Path, is_connected: bool
+) -> None:
+    async def story(garage: Garage) -> None:
+        first, second = await garage.add(), await garage.add(Version.V2_0_1)
+        garage.define(limit_w=LIMIT_W, scheduler="equal_share")
+        await garage.wait(70)
+        await first.arrive()
+        await garage.wait(20)
+        await garage.stop()
+        await garage.start()
+        second.connect()
+        if is_connected:
+            first.is_deaf = True
+            first.connect()
+        await garage.wait(15)
+        await second.arrive()
+        await garage.wait(200)
+        assert (garage.drawn_w(), garage.of_points("state")) == ([MAX_W, 0], ["OFFLINE", "WAITING"])
+        first.disconnect()
+        first.is_deaf = False
+        await garage.wait(5)
+        first.connect()
+        await garage.wait(100)
+        assert (garage.drawn_w(), garage.peak_w) == ([6_900, 6_900], LIMIT_W)
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("behind_s", [0, 7_200])
+def test_a_scheduled_limit_holds_without_the_node(tmp_path: Path, behind_s: int) -> None:
+    async def story(garage: Garage) -> None:
+        charger = await garage.add(behind_s=behind_s)
+        schedule = [{"start": "07:10", "end": "08:00", "limit_w": 5_520}]  # it is 07:00
+        garage.define(limit_w=LIMIT_W, time_zone="UTC", schedule=schedule)
+        await garage.wait(70)
+        await charger.arrive()
+        await garage.wait(60)
+        await garage.stop()
+        await garage.wait(330)
+        assert charger.drawn_w == MAX_W
+        await garage.wait(110)
+        assert charger.drawn_w == 5_520
+        await garage.start()
+
+    play(tmp_path, story, points=1)
+
+
+def test_power_that_depends_on_a_meter_is_renewed_while_it_reports(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        charger = await garage.add(Version.V2_0_1)
+        garage.define(limit_w=20_000, meter={"firm_limit_w": MIN_W})
+        await garage.wait(70)
+        await charger.arrive()
+        for _ in range(24):
+            garage.node.sites.push(SITE, MeterValue(at_ms=garage.clock.now_ms(), power_w=2_000))
+            await garage.wait(30)
+            assert charger.drawn_w == MAX_W
+        assert len(charger.profiles) <= 4
+        charger.disconnect()
+        await garage.wait(510)
+        assert charger.drawn_w == MIN_W
+        await garage.wait(90)
+        assert "no recent value" in garage.state()["problems"][0]["text"]
+
+    play(tmp_path, story, points=1)
+
+
+def test_a_grid_limit_cuts_at_once_and_ends_by_itself(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        await _two_cars(garage)
+        now_ms, site = garage.clock.now_ms(), garage.node.sites.all()[0]
+        limit = GridLimit(name="peak", start_ms=now_ms, end_ms=now_ms + 300_000, limit_w=MIN_W)
+        garage.node.sites.change(replace(site, grid_limits=(limit,)))
+        await garage.wait(15)
+        assert (garage.drawn_w(), garage.of_points("reason")) == ([MIN_W, 0], ["grid", "grid"])
+        await garage.wait(300)
+        assert garage.drawn_w() == [6_900, 6_900]
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize(("quirk", "state"), [("rejects-profiles", "UNMANAGED"), ("ignores-profiles", "DISOBEYING")])
+def test_a_station_that_keeps_no_limit_counts_with_its_maximum(
+    tmp_path: Path, version: Version, quirk: str, state: str
+) -> None:
+    async def story(garage: Garage) -> None:
+        good, bad = await garage.add(version), await garage.add(version, quirks=(Quirk(quirk),))
+        garage.define(limit_w=MAX_W + MIN_W, scheduler="equal_share")
+        await garage.wait(70)
+        await good.arrive()
+        await bad.arrive()
+        await garage.wait(OVERLOAD_MS / 1000)
+        assert (garage.drawn_w(), garage.of_points("state")) == ([MIN_W, MAX_W], ["CHARGING", state])
+        assert "counts with its maximum of 11,040 W" in (bad.warning or "")
+        assert good.warning is None
+        assert f'recarga_site_points{{site="{SITE}",state="{state}"}} 1.0' in garage.node.metrics.text().decode()
+
+    play(tmp_path, story)
+
+
+def test_a_station_that_has_lost_its_profiles_gets_them_again_and_is_trusted_again(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        first, _ = await _two_cars(garage)
+        first.station.memory.profiles.clear()
+        first.station.charging.refresh()
+        states = []
+        for _ in range(20):
+            await garage.wait(30)
+            states.append(garage.of_points("state")[0])
+        assert "DISOBEYING" in states
+        assert (states[-1], first.warning, garage.drawn_w()) == ("CHARGING", None, [6_900, 6_900])
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("quirk", ["only-watts", "only-amperes", "stack-level-zero", "profile-times-out"])
+def test_stations_with_limits_of_their_own_get_their_share(tmp_path: Path, version: Version, quirk: str) -> None:
+    async def story(garage: Garage) -> None:
+        charger = await garage.add(version, quirks=(Quirk(quirk),))
+        garage.define(limit_w=7_000)
+        await garage.wait(70)
+        await charger.arrive()
+        await garage.wait(300)
+        assert charger.drawn_w == (7_000 if quirk == "only-watts" else 6_969)  # 10.1 A
+
+    play(tmp_path, story, points=1)
+
+
+@pytest.mark.parametrize(
+    ("vehicle", "drawn_w"),
+    [
+        ({"power_w": 2_000}, [2_000, 9_660]),
+        ({"soc_percent": 100}, [0, MAX_W]),
+        ({"phases": 1}, [2_300, 6_900]),  # it takes all that it is offered, on one phase
+    ],
+)
+def test_what_a_car_does_not_take_goes_to_the_others(tmp_path: Path, vehicle: Any, drawn_w: list[int]) -> None:
+    async def story(garage: Garage) -> None:
+        first, second = await garage.add(), await garage.add()
+        garage.define(limit_w=LIMIT_W, scheduler="equal_share")
+        await garage.wait(70)
+        await first.arrive(**vehicle)
+        await second.arrive()
+        await garage.wait(720)
+        assert garage.drawn_w() == drawn_w
+
+    play(tmp_path, story)
+
+
+def test_a_car_that_took_nothing_is_offered_power_again(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        first, second = await garage.add(), await garage.add()
+        garage.define(limit_w=LIMIT_W, scheduler="equal_share")
+        await garage.wait(70)
+        await first.arrive(soc_percent=100)
+        await second.arrive()
+        await garage.wait(600)
+        assert (garage.of_points("granted_w")[0], garage.of_points("reason")[0]) == (0, "car")
+        vehicle = first.station.connectors[1].vehicle
+        assert vehicle is not None
+        vehicle.soc_percent = 10
+        await garage.wait(1_500)
+        assert garage.drawn_w() == [6_900, 6_900]
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_points_join_and_leave_while_cars_charge(tmp_path: Path, version: Version) -> None:
+    async def story(garage: Garage) -> None:
+        first, second = await garage.add(version), await garage.add(version)
+        await garage.wait(5)
+        await first.arrive()
+        await second.arrive()
+        garage.define(limit_w=LIMIT_W, scheduler="equal_share")
+        await garage.wait(300)
+        assert garage.drawn_w() == [6_900, 6_900]
+        answer = await garage.operator.command("CP1", "ClearChargingProfile", {})
+        assert (answer.status, "is in a site" in orjson.loads(answer.body)["detail"]) == (422, True)
+        garage.define(limit_w=MIN_W, points=[first.point_id])
+        await garage.wait(15)
+        assert garage.drawn_w() == [MIN_W, MAX_W]
+        first.disconnect()
+        garage.node.sites.define((), deleted=[SITE])
+        await garage.stop()
+        await garage.start()
+        first.connect()
+        await garage.wait(30)
+        assert (garage.drawn_w(), first.station.memory.profiles) == ([MAX_W, MAX_W], [])
+        await garage.stop()
+        await garage.start()
+        assert not garage.node.actor.recovered_allotments
+
+    play(tmp_path, story)
+
+
+def test_a_reserved_share_is_kept_free_and_needs_no_node(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        first, second = await garage.add(), await garage.add()
+        garage.define(limit_w=LIMIT_W, points=[first.point_id, {"point_id": second.point_id, "reserved_w": MIN_W}])
+        await garage.wait(70)
+        await first.arrive()
+        second.is_deaf = True
+        await second.arrive()
+        await garage.wait(200)
+        assert garage.drawn_w()[1] == MIN_W
+        assert garage.peak_w <= LIMIT_W
+
+    play(tmp_path, story)
+
+
+async def _follow(garage: Garage, session: Any, applied: Any = None) -> Any:
+    action = FollowPower(session["id"], None if applied is None else applied["version"])
+    return (await garage.ask(session["point_id"], action))["power"]
+
+
+def test_an_http_session_is_raised_only_when_the_other_has_acknowledged_its_cut(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        garage.define(limit_w=LIMIT_W, scheduler="equal_share")
+        first = await garage.ask(garage.points[0], PlugIn("ana", duration_s=3_600))
+        full = await _follow(garage, first)
+        assert full == {"version": 1, "limit_w": MAX_W, "until_ms": None, "then_w": MAX_W, "reason": None}
+        second = await garage.ask(garage.points[1], PlugIn("bia", duration_s=3_600))
+        waiting = await _follow(garage, second)
+        assert (waiting["limit_w"], waiting["reason"]) == (0, "starting")
+        await garage.stop()
+        await garage.start()
+        cut = await _follow(garage, first, full)
+        assert (cut["limit_w"], (await _follow(garage, second, waiting))["limit_w"]) == (6_900, 0)
+        await _follow(garage, first, cut)
+        assert (await garage.ask(garage.points[1], ReadSession(second["id"])))["power"]["limit_w"] == 6_900
+        await garage.ask(garage.points[0], Stop(first["id"], 10))
+        assert ((await _follow(garage, first))["reason"], garage.of_points("counted_w")[0]) == ("ended", 0)
+        assert "power" not in await garage.ask(garage.points[0], ReadSession(first["id"]))
+
+    play(tmp_path, story)
+
+
+def test_an_http_session_that_does_not_ask_or_takes_more_counts_with_its_maximum(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        garage.define(limit_w=MAX_W + MIN_W)
+        silent = await garage.ask(garage.points[0], PlugIn("ana", duration_s=3_600))
+        await garage.wait(65)
+        greedy = await garage.ask(garage.points[1], PlugIn("bia", duration_s=3_600))
+        assert (await _follow(garage, greedy, await _follow(garage, greedy)))["limit_w"] == MIN_W
+        for minute in (1, 2):
+            await garage.wait(60)
+            await garage.ask(garage.points[1], Meter(greedy["id"], minute * 181))
+        await garage.wait(5)
+        assert garage.of_points("state") == ["UNMANAGED", "DISOBEYING"]
+        assert "may be overloaded by 6,900 W" in garage.state()["problems"][0]["text"]
+        await _follow(garage, silent, await _follow(garage, silent))
+        await garage.ask(garage.points[1], Stop(greedy["id"], 400))
+        await garage.wait(5)
+        assert (garage.of_points("state"), garage.state()["problems"]) == (["CHARGING", "IDLE"], [])
+
+    play(tmp_path, story)
