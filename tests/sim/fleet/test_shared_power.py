@@ -250,7 +250,7 @@ def test_a_scheduler_that_raises_is_a_warning_and_its_file_is_part_of_the_scenar
 
 
 def test_the_sites_of_a_points_file_are_not_ignored_in_silence(tmp_path):
-    points = {"points": [{"id": "a", "max_power_w": 9_000}], "sites": [{"id": "s", "limit_w": 5_000, "points": ["a"]}]}
+    points = Fleet(loaded(tmp_path, {"limit_w": 9_000}).scenario).city.files["server1"]
     (tmp_path / "points.json").write_text(json.dumps(points))
     city = Fleet(loaded(tmp_path, None, network={"nodes": 1, "points_files": {"server1": "points.json"}}).scenario).city
     assert any("its sites and their limits are not played" in warning for warning in city.warnings)
