@@ -14,6 +14,8 @@ _HORIZON_S = 2 * _DAY_S
 """A car that stays longer is planned as if it left then. Prices are seldom known further ahead."""
 _SPARE_S = 300.0
 """A plan ends this long before a departure, since cars are late to follow it and slow down when nearly full."""
+_MANY_CARS = 60
+"""With more, plans end at half hours, so that the program grows with the cars and not with their square."""
 _ROOM = 1.5
 """Room is left for so many times the cars that are expected."""
 _CERTAINTY = 0.9
@@ -80,7 +82,10 @@ def _cheaper_later_wh(situation: Situation, cars: list[Car], left_w: list[float]
     stays = []
     for car in cars:
         deadline_s = _deadline_s(car, now_s)
-        spare_s = min(_SPARE_S, max(0.0, latest_start_s(car) - now_s))
+        spare_s = _SPARE_S
+        if len(cars) > _MANY_CARS:
+            spare_s += (deadline_s - _SPARE_S) % (_HOUR_S / 2)
+        spare_s = min(spare_s, max(0.0, latest_start_s(car) - now_s))
         stays.append(Stay(now_s, max(next_s, deadline_s - spare_s), car.needed_wh or 0.0, car.max_w, car.loads))
 
     # Expected cars compete for the cheap hours. Those of the safety margin only need room, at any price.

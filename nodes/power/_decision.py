@@ -168,7 +168,7 @@ def _checked(result: object, situation: Situation) -> dict[str, float]:
 
 
 def _checked_watts(car: Car, value: object) -> float:
-    if not isinstance(value, (Real, Decimal)) or isinstance(value, bool) or not isfinite(value):
+    if isinstance(value, bool) or not isinstance(value, (Real, Decimal)) or not isfinite(value):
         raise _Invalid(f"gave {car.id} {value!r:.60}, which is not a number of watts")
     watts = float(value)
     least_w = min(car.min_w, car.max_w)

@@ -8,10 +8,10 @@ from nodes.power._program import NoOptimum, Stay, changes, solve, value_at
 
 __all__ = ["NoOptimum", "Optimum", "Stay", "optimum"]
 
-_GROUP_COLUMNS_MAX = 150_000
+_GROUP_COLUMNS_MAX = 300_000
 """Variables of one program. Its time grows faster than its size; this many take a few seconds."""
-_COLUMNS_MAX = 1_500_000
-"""Variables of all programs together: about three years of 25 vans."""
+_COLUMNS_MAX = 4_000_000
+"""Variables of all programs together: about ten years of 25 vans, and ten seconds."""
 _TIME_LIMIT_S = 60.0
 
 
