@@ -55,7 +55,7 @@ LOWEST_PYTHON ?= $(BIN)/python
 LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test_points_and_sessions.py auth/test_keys.py \
 	auth/test_tokens.py clients/terminal/test_app.py::test_the_application_is_translated_to_portuguese contracts/test_bus_contract.py \
 	contracts/test_store_contract.py ocpp/test_gateway_16.py ocpp/test_keepalive.py ocpp/test_wire.py \
-	runtime/test_traces.py store/test_migrations.py test_metrics.py) \
+	power/test_optimum.py runtime/test_traces.py store/test_migrations.py test_metrics.py) \
 	$(addprefix tests/sim/, cli/test_run.py cli/test_show_workbooks.py cli/test_sweep_dask.py queueing/test_ciw.py report/test_tables.py \
 	runs/test_virtual_run.py scenario/test_load.py) tests/recarga/test_frames.py tests/test_notebook.py
 

@@ -46,7 +46,8 @@ class Plan:
         first = max(0, bisect_right(site.prices, self._now_ms - 8_000 * _AHEAD_S, key=lambda each: each.start_ms) - 1)
         last = bisect_right(site.prices, self._now_ms + 7_000 * _AHEAD_S, key=lambda each: each.start_ms)
         prices = [(each.start_ms / 1000, each.price) for each in site.prices[first:last]]
-        return Situation(now_s, site.period_s, cars, self._room_w, ahead, prices, past)
+        free_points = len(site.points) - len(self._slots)  # at most: some of the fixed ones have a car
+        return Situation(now_s, site.period_s, cars, self._room_w, ahead, prices, past, free_points)
 
     def shares(self, decided_w: Mapping[str, float]) -> dict[str, Share]:
         """Return each slot's share for the scheduler's decision."""
