@@ -123,7 +123,7 @@ def _cell_side(cell: CellRow, folder: Path, *, has_nodes: bool) -> Side:
 
 def _run_side(folder: Path) -> Side:
     files = read_run_files(folder)
-    begin, report = files.recording.begin, report_of(files, audit(folder).to_json())
+    begin, report = files.recording.begin, report_of(files, audit(folder).to_json(), optimum=False)
     measured = measure(records_of(files))
     run = RunRow(
         seed=begin.seed,

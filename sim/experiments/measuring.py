@@ -128,7 +128,7 @@ _ALL = (
     Measure("peak_15min_w", "peak of 15 minutes", _WATTS, 0, "A site's highest mean power in a quarter of an hour."),
     Measure("simultaneity", "simultaneity factor", _NUMBER, 0, "The peak, divided by the installed power."),
     Measure("longest_queue", "longest queue", _NUMBER, 0, "Most vehicles that waited at once for a site's chargers."),
-    Measure("vehicles_without_energy", "without energy", _NUMBER, -1, "Vehicles of a run that came and got nothing."),
+    Measure("vehicles_without_energy", "vehicles without energy", _NUMBER, -1, "Of a run: they came and got nothing."),
     Measure("energy_cost_minor", "cost of energy", _MINOR, 0, "What the sites paid for the energy of a run."),
     Measure("demand_charge_minor", "demand charge", _MINOR, 0, "What the sites paid for their peaks of 15 minutes."),
     Measure("optimum_share", "share of optimum", SHARE, 1, "Delivered energy, of the most that any schedule could."),

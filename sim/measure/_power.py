@@ -230,8 +230,9 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
 
     quarters = log.edges(from_s, until_s, QUARTER_S)
     quarter_wh = energies_wh(log.segments, [from_s, *quarters[1:]])
-    highest = max(range(len(quarter_wh)), key=lambda at: round(quarter_wh[at], 1))
-    peak_15min_w = min(round(quarter_wh[highest] * 3600 / QUARTER_S), round(peak_w))
+    most_wh = max(quarter_wh)
+    highest = next(at for at, each_wh in enumerate(quarter_wh) if each_wh > most_wh - 0.1)  # the first of equal ones
+    peak_15min_w = min(round(most_wh * 3600 / QUARTER_S), round(peak_w))
 
     installed_w, per_kw = round(sum(log.site["points"].values())), log.site.get("demand_charge_per_kw")
     site = SitePower(
@@ -260,6 +261,8 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
     )
     if not limits or not site.wanted_wh:
         return site
+    if site.excess_w and has_optimum:
+        return replace(site, optimum=OptimalSchedule(note="it keeps to the limit, and this run did not"))
     if not has_optimum:
         return replace(site, optimum=OptimalSchedule(note="sweeps compute it only if a limit names optimum_share"))
     return _with_optimum(site, log)

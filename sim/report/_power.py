@@ -55,10 +55,14 @@ def covers_the_fleet(report: Report) -> bool:
 
 
 def explanation(report: Report) -> str:
-    """Return the explanation of the verdict; with sites, after how many vehicles left with their energy."""
+    """Return the explanation of the verdict; with sites, after how many vehicles left with their energy, unless a
+    promise was broken.
+    """
     if not report.power:
         return report.explanation
-    return " ".join([*satisfied_sentences(report.power), without_repetition(report, report.explanation)])
+    parts = [" ".join(satisfied_sentences(report.power)), without_repetition(report, report.explanation)]
+    is_broken = any(promise.violation_count for promise in report.promises.values())
+    return " ".join(reversed(parts) if is_broken else parts)
 
 
 def without_repetition(report: Report, text: str) -> str:
@@ -81,7 +85,8 @@ def peak_words(site: SitePower) -> str:
     if site.limit_w is None:
         return f"{peak}, without a limit"
     if site.excess_w:
-        return f"{peak}, and exceeded its limit of {limit_words(site)} by up to {whole(site.excess_w)} W"
+        excess = power(site.excess_w) if site.excess_w >= 1000 else f"{site.excess_w} W"
+        return f"{peak}, and exceeded its limit of {limit_words(site)} by up to {excess}"
     return f"{peak}, within its limit of {limit_words(site)}"
 
 

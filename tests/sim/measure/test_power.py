@@ -80,6 +80,8 @@ def test_rounding_never_puts_the_peak_above_a_limit_that_held(limit_w: float) ->
 def test_power_above_the_limit_of_its_time_is_shown() -> None:
     found = measured(visit(0, HOUR, 9_000, 9_000), limits=[(0, 20_000), (900, 8_000), (2 * HOUR, 50_000)])
     assert (found.limit_w, found.lowest_limit_w, found.excess_w) == (20_000, 8_000, 1_000)
+    over = measured(visit(0, HOUR, 9_000, 9_000), limits=[(0, 8_000)], options={"optimum": True})
+    assert over.optimum_share is None, "no schedule within the limit compares with it"
 
 
 def test_the_optimum_is_computed_on_request_only() -> None:

@@ -3,6 +3,7 @@
 import csv
 import json
 from dataclasses import replace
+from datetime import date
 from io import StringIO
 from pathlib import Path
 from typing import Any
@@ -11,6 +12,7 @@ import pytest
 from rich.console import Console
 
 from nodes.documents import DocumentError
+from recarga import Run
 from sim.audit import audit
 from sim.errors import ReportError
 from sim.experiments.figures import format_interval
@@ -26,6 +28,7 @@ from sim.report.terminal import print_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data
+from tests.sim.report.chromium import Window, open_sections, opened
 
 NAME = "North <b>Depot"
 LIMITS = {
@@ -106,6 +109,22 @@ def test_the_page_and_the_terminal_begin_with_the_satisfied_vehicles(played: tup
         places = [text.index(words) for words in (*order, last)]
         assert places == sorted(places)
     assert NAME not in page
+
+
+@pytest.mark.system
+@pytest.mark.long
+@pytest.mark.parametrize("window", [Window(1280), Window(390, scheme="dark")], ids=["desk", "phone"])
+def test_the_page_is_accessible_and_fits_the_screen(played: tuple[Report, RunFolder], window: Window) -> None:
+    axe = pytest.importorskip("axe_playwright_python.sync_playwright", reason="axe is not installed")
+    with opened(played[1].report_html, window) as page:
+        open_sections(page)
+        assert [rule["id"] for rule in axe.Axe().run(page).response["violations"]] == []
+        assert page.evaluate("document.documentElement.scrollWidth") <= window.width
+
+
+def test_the_load_profile_is_a_typed_frame(played: tuple[Report, RunFolder]) -> None:
+    last = Run(played[1].path, played[0]).table("load_profile", "plain")[-1]
+    assert (last["site"], last["from"].date(), last["limit_w"], last["price"]) == (NAME, date(2026, 3, 2), 10_000, None)
 
 
 def test_the_log_may_be_missing_only_if_the_scenario_has_no_power(
