@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 from simpy.events import Event
 
 from sim.fleet._intake import Intake
+from sim.fleet._limit_follower import LimitFollower
 from sim.fleet.driver import Driver
 from sim.history import Json
 
@@ -51,14 +52,36 @@ class _ModelSupply(Supply):
         self._shared.unplug(self._plug)
 
 
+class _NodeSupply(Supply):
+    """A share that the point's node decides. A vehicle that becomes full sends a reading at once."""
+
+    def __init__(self, driver: Driver, session: Json, intake: Intake, reserved_w: float) -> None:
+        full = driver.client.environment.event()
+        super().__init__(driver, full)
+        self._follower = LimitFollower(driver, session, intake, reserved_w, full)
+
+    def unplug(self) -> None:
+        self._follower.stop()
+
+
+def stated_needs(driver: Driver, point_id: str, departure_ms: int, wanted_wh: int) -> dict[str, int]:
+    """Return what a driver tells the node when plugging in, as members of the command."""
+    site = driver.client.city.power_site_of.get(point_id) if driver.client.has_nodes else None
+    if site is None or site.power is None or not (site.definition and site.power.knows_departures):
+        return {}
+    return {"departure_ms": departure_ms, "wanted_wh": max(1, wanted_wh)}
+
+
 def connect(
     driver: Driver, session: Json, intake: Intake, departure_s: float, *, tells_when_full: bool
 ) -> Supply | None:
     """Begin to offer power to a vehicle. None: its site has no limit, so the offer will not change."""
     client = driver.client
     site = client.city.power_site_of.get(session["point_id"])
-    if site is None or site.definition is None or (shared := client.shared_power(site)) is None:
+    if site is None or site.power is None or site.definition is None:
         intake.offer(driver.now_s, intake.max_w)
         return None
+    if (shared := client.shared_power(site)) is None:
+        return _NodeSupply(driver, session, intake, site.power.reserved_w)
     full = client.environment.event() if tells_when_full else None
     return _ModelSupply(driver, full, shared, session["point_id"], intake, departure_s)

@@ -7,6 +7,7 @@ from simpy.events import Event
 
 from nodes.domain.commands import PlugIn
 from nodes.requests.request import Request
+from sim.fleet._supply import stated_needs
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.driver import Driver
 from sim.fleet.point_queue import QueuePosition
@@ -91,12 +92,14 @@ class WalkIn:
     def _plug_in_at(self, point_id: str) -> Generator[Event, Any, RequestOutcome]:
         driver = self._driver
         driver.attempts += 1
-        room_wh = self._stay.charge_of(point_id).room_wh
+        charge = self._stay.charge_of(point_id)
+        room_wh = charge.room_wh
         self.end_ms = driver.civil_ms(driver.plan.end_of_stay_s(driver.now_s))
         end_ms = self.end_ms if driver.plan.names_end else None
         value: Json = {"driver_id": driver.id, "max_energy_wh": room_wh}
         value |= {} if end_ms is None else {"end_ms": end_ms}
-        request = Request(point_id, PlugIn(driver.id, end_ms, room_wh), driver.new_key())
+        needs = stated_needs(driver, point_id, self.end_ms, charge.target_wh)
+        request = Request(point_id, PlugIn(driver.id, end_ms, room_wh, **needs), driver.new_key())
         started = yield from driver.request("start", request, value)
         if started.kind == "ok":
             driver.client.queue.taken(point_id)
