@@ -11,7 +11,7 @@ from simpy.events import AllOf, Event, Process
 
 from sim.engine.randomness import Randomness
 from sim.fleet._own_fleet import after, own_plans
-from sim.fleet._power_sites import Locate, add_power_sites
+from sim.fleet._power_setup import Locate, add_power_sites
 from sim.fleet.arrivals import arrival_times, count_vehicles
 from sim.fleet.city import City, build_city
 from sim.fleet.far_points import far_points_warnings

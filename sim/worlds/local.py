@@ -13,7 +13,7 @@ import aiohttp
 import orjson
 
 from nodes.util.clocks import ClockRate
-from sim.fleet._power_sites import own_schedulers
+from sim.fleet._power_setup import own_schedulers
 from sim.fleet.city import City
 from sim.scenario.faults import Fault, OneWay, Partition
 from sim.worlds.namespaces import Namespaces

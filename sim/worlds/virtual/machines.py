@@ -9,7 +9,7 @@ import orjson
 from nodes.config import NodeConfig, Strategy
 from nodes.documents import parse_document
 from nodes.points.points_file import points_file_of
-from sim.fleet._power_sites import own_schedulers
+from sim.fleet._power_setup import own_schedulers
 from sim.fleet.city import City
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario
