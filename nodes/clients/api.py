@@ -128,10 +128,16 @@ class Network:
         end_ms: int | None = None,
         duration_s: int | None = None,
         key: str | None = None,
+        departure_ms: int | None = None,
+        wanted_wh: int | None = None,
     ) -> Reservation:
-        """Reserve ``[start_ms, end_ms)``, or ``duration_s`` from now on. Raises ``Refused``, often with an ``alternative``."""
+        """Reserve ``[start_ms, end_ms)``, or ``duration_s`` from now on. Raises ``Refused``, often with an ``alternative``.
+
+        ``departure_ms`` and ``wanted_wh``, here and with a start: see ``state_needs``.
+        """
         window = {"start_ms": start_ms, "end_ms": end_ms, "duration_s": duration_s}
-        body = {"point_id": point_id, "driver_id": driver_id, **window}
+        body: Json = {"point_id": point_id, "driver_id": driver_id, **window}
+        body |= {"departure_ms": departure_ms, "wanted_wh": wanted_wh}
         return Reservation.read((await self._command("POST", "/v1/reservations", body, key=key)).data)
 
     async def reservations(self, driver_id: str, *, active: bool | None = None, most: int = _ITEMS_MAX) -> ListResult:
@@ -155,9 +161,12 @@ class Network:
         *,
         max_energy_wh: int | None = None,
         key: str | None = None,
+        departure_ms: int | None = None,
+        wanted_wh: int | None = None,
     ) -> Session:
         """Start the charging session of a reservation. ``max_energy_wh``: free capacity of the battery."""
         body = {"driver_id": driver_id, "max_energy_wh": max_energy_wh}
+        body |= {"departure_ms": departure_ms, "wanted_wh": wanted_wh}
         return Session.read(
             (await self._command("POST", f"/v1/reservations/{reservation_id}/start", body, key=key)).data
         )
@@ -171,6 +180,8 @@ class Network:
         max_energy_wh: int | None = None,
         duration_s: int | None = None,
         key: str | None = None,
+        departure_ms: int | None = None,
+        wanted_wh: int | None = None,
     ) -> Session:
         """Start a charging session at a point: under the driver's reservation if one can start now, else without.
 
@@ -178,7 +189,21 @@ class Network:
         """
         window = {"end_ms": end_ms, "duration_s": duration_s}
         body = {"driver_id": driver_id, "max_energy_wh": max_energy_wh, **window}
+        body |= {"departure_ms": departure_ms, "wanted_wh": wanted_wh}
         return Session.read((await self._command("POST", f"/v1/points/{point_id}/start", body, key=key)).data)
+
+    async def state_needs(
+        self,
+        session_id: str,
+        driver_id: str | None = None,
+        *,
+        departure_ms: int | None = None,
+        wanted_wh: int | None = None,
+        key: str | None = None,
+    ) -> Session:
+        """Say when the driver leaves, and the energy that they want in all, for a site's scheduler. Replaces both."""
+        body = {"driver_id": driver_id, "departure_ms": departure_ms, "wanted_wh": wanted_wh}
+        return Session.read((await self._command("PUT", f"/v1/sessions/{session_id}/needs", body, key=key)).data)
 
     async def meter(
         self, session_id: str, energy_wh: int, driver_id: str | None = None, *, key: str | None = None

@@ -132,6 +132,9 @@ class Reservation(ModelOf[Identified, reservation.Reservation, _client_field], T
     cancel_until_ms: int | None = None
     point_status: str | None = None
     """The status of a point that is out of service."""
+    departure_ms: int | None = None
+    wanted_wh: int | None = None
+    """This and the departure: as the driver stated them."""
 
     @property
     def is_open(self) -> bool:
@@ -149,6 +152,9 @@ class Session(ModelOf[Identified, session.Session, _client_field], TypedAs[sessi
 
     stop_pending: bool = False
     """Whether it has ended, and its station hasn't confirmed the stop: energy may still flow."""
+    departure_ms: int | None = None
+    wanted_wh: int | None = None
+    """This and the departure: as the driver stated them."""
 
     @property
     def is_open(self) -> bool:

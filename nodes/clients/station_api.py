@@ -98,7 +98,7 @@ class Stations:
         async def read(node_id: str) -> Sequence[Station]:
             return _read_items(Station, (await self._client.ask("GET", "/v1/stations", query={"node": node_id})).data)
 
-        found = await self._everywhere(read)
+        found = await _everywhere(self._network, read)
         found.items.sort(key=lambda each: (not each.is_waiting, each.node, each.id))
         return found
 
@@ -114,7 +114,7 @@ class Stations:
                 return ()
             return (Station.read(reply.data),)
 
-        found = await self._everywhere(read)
+        found = await _everywhere(self._network, read)
         if found.items:
             stations: Sequence[Station] = found.items
             return max(stations, key=lambda each: (each.connected, each.registration == "ACCEPTED"))
@@ -177,7 +177,7 @@ class Stations:
                 if (cursor := page.get("next_cursor")) is None:
                     return cards
 
-        found = await self._everywhere(read)
+        found = await _everywhere(self._network, read)
         distinct = {tuple(getattr(card, name) for name in Card.model_fields): card for card in found.items}
         return ListResult(sorted(distinct.values(), key=lambda card: card.id_tag), found.errors)
 
@@ -200,7 +200,7 @@ class Stations:
             path = _card_path(id_tag, node_id)
             return (Card.read((await self._client.ask("PUT", path, body=body)).data),)
 
-        return await self._everywhere(put)
+        return await _everywhere(self._network, put)
 
     async def delete_card(self, id_tag: str) -> ListResult:
         """Delete a card on all nodes. Returns it as each had it. Raises ``NotFound``, and ``Refused`` if a node keeps it."""
@@ -213,36 +213,35 @@ class Stations:
                 missing.append(error)
                 return ()
 
-        deleted = await self._everywhere(delete)
+        deleted = await _everywhere(self._network, delete)
         if not deleted.items:
             raise deleted.errors[0] if deleted.errors else missing[0]
         return deleted
 
-    async def _everywhere(self, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
-        """Ask every node that is there; one that has crashed is an error. Those that the token isn't for, and older ones without
-        stations, are left out, unless there is no other.
-        """
-        nodes = [node for node in await self._network.nodes() if node.state not in _GONE]
-        dead = [node.id for node in nodes if node.state == "DEAD"]
-        results = await asyncio.gather(*(ask(node.id) for node in nodes if node.id not in dead), return_exceptions=True)
-        items: list[Any] = []
-        errors: list[ClientError] = [
-            Unreachable(f"{node_id}: it is down; repeat this when it is back") for node_id in dead
-        ]
-        useless: list[ClientError] = []
-        for result in results:
-            match result:
-                case NotAllowed() | NotFound():
-                    useless.append(result)
-                case TemporaryFailure() | Unreachable():
-                    errors.append(result)
-                case BaseException():
-                    raise result
-                case _:
-                    items += result
-        if useless and len(useless) == len(results):
-            raise useless[0]
-        return ListResult(items, errors)
+
+async def _everywhere(network: Network, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
+    """Ask every node that is there; one that has crashed is an error. Those that the token isn't for, and older ones without
+    the route, are left out, unless there is no other.
+    """
+    nodes = [node for node in await network.nodes() if node.state not in _GONE]
+    dead = [node.id for node in nodes if node.state == "DEAD"]
+    results = await asyncio.gather(*(ask(node.id) for node in nodes if node.id not in dead), return_exceptions=True)
+    items: list[Any] = []
+    errors: list[ClientError] = [Unreachable(f"{node_id}: it is down; repeat this when it is back") for node_id in dead]
+    useless: list[ClientError] = []
+    for result in results:
+        match result:
+            case NotAllowed() | NotFound():
+                useless.append(result)
+            case TemporaryFailure() | Unreachable():
+                errors.append(result)
+            case BaseException():
+                raise result
+            case _:
+                items += result
+    if useless and len(useless) == len(results):
+        raise useless[0]
+    return ListResult(items, errors)
 
 
 def _path(station_id: str, node_id: str, more: str = "") -> str:

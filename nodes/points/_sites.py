@@ -1,7 +1,7 @@
 """The ``sites`` of a points file: reads them, and imports them into a node."""
 
 import hashlib
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path as FilePath
 
@@ -77,12 +77,12 @@ def import_sites(
     }
     taken = {point.point_id for site in changed.values() for point in site.points}
     in_file = {site.id for site in sites}
-    renamed = [
-        site.id
+    renamed = {
+        site.id: site
         for site in registry.all()
         if site.file_digest and site.id not in in_file and site.points
         if taken.issuperset(point.point_id for point in site.points)
-    ]
+    }
     problems: list[Problem] = []
     for entry, site in zip(entries, sites, strict=True):
         if site.id in changed:
@@ -90,7 +90,14 @@ def import_sites(
             problems += _problems(entry.document, entry.at, findings)
     if problems:
         raise DocumentError(problems)
-    registry.define(changed.values(), renamed)
+    registry.define([_with_grid_limits(site, renamed.values()) for site in changed.values()], renamed)
+
+
+def _with_grid_limits(site: Site, former: Iterable[Site]) -> Site:
+    """Return a site with the grid limits of the former sites whose points it has, so that a new id lifts none."""
+    points = {point.point_id for point in site.points}
+    absorbed = (each for each in former if any(point.point_id in points for point in each.points))
+    return replace(site, grid_limits=tuple(limit for each in absorbed for limit in each.grid_limits))
 
 
 def _point_findings(points: Plain, site: str, slugs: Collection[str], site_of: dict[str, str]) -> Iterator[Finding]:

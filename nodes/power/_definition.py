@@ -28,6 +28,10 @@ _LEAST_LIMIT_W = 1_000
 """No car charges with less, and no building's peak is lower: the number was meant in kW."""
 _LEAST_SHARE_W = 500
 """The same for one point, which takes 600 W with 6 A at 100 V."""
+_MOST_CURRENT_A = 6_300
+"""The largest circuit breakers for low voltage."""
+_MOST_VOLTAGE_V = 350
+"""Canada's 600 V grids have 347 V. A higher number is that between two phases, which would give 1.7 times the power."""
 _TIME_OF_DAY = re.compile(r"([01]?[0-9]|2[0-3]):[0-5][0-9]|24:00")
 _SCHEDULER_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_-]{0,63}")
 
@@ -39,6 +43,18 @@ def _in_watts(least_w: int) -> AfterValidator:
         return power_w
 
     return AfterValidator(checked)
+
+
+def _in_amperes(current_a: float) -> float:
+    if current_a > _MOST_CURRENT_A:
+        raise ValueError(f"{current_a:g} A is more than a fuse has; if it is in watts, give limit_w")
+    return current_a
+
+
+def _to_neutral(voltage_v: int) -> int:
+    if voltage_v > _MOST_VOLTAGE_V:
+        raise ValueError(f"expected the voltage between a phase and neutral, found {voltage_v}; a 400 V grid has 230")
+    return voltage_v
 
 
 def _time_of_day(text: str) -> str:
@@ -76,6 +92,9 @@ IN_WATTS = _in_watts(_LEAST_LIMIT_W)
 _CHECKS = {
     "limit_w": IN_WATTS,
     "firm_limit_w": IN_WATTS,
+    "limit_a": AfterValidator(_in_amperes),
+    "firm_limit_a": AfterValidator(_in_amperes),
+    "voltage_v": AfterValidator(_to_neutral),
     "reserved_w": _in_watts(_LEAST_SHARE_W),
     "min_power_w": _in_watts(_LEAST_SHARE_W),
     "start": AfterValidator(_time_of_day),

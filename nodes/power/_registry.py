@@ -78,7 +78,7 @@ class SiteRegistry:
                 changes[site.id] = site
             else:
                 digest = site.file_digest or known.file_digest
-                changes[site.id] = replace(site, grid_limits=known.grid_limits, file_digest=digest)
+                changes[site.id] = replace(site, grid_limits=known.grid_limits + site.grid_limits, file_digest=digest)
         self._save(changes)
 
     def change(self, site: Site) -> None:

@@ -95,6 +95,10 @@ _COMMANDS = {
         "Charging stations that connect by OCPP: accept them, restart them, begin charges. For operators, at any node.",
     ),
     "card": ("nodes.clients.commands.station:card", "Drivers' cards for charging stations. For operators."),
+    "site": (
+        "nodes.clients.commands._site:site",
+        "Sites, whose points share a grid connection: define them, limit them, watch them. For operators.",
+    ),
     "web": (
         "nodes.cli:web",
         "Serve the web client, and forward its requests to the first node that responds. (Every node also serves it at /ui.)",

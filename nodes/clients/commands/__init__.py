@@ -21,6 +21,7 @@ from nodes.clients.commands.command import (
     print_error,
 )
 from nodes.clients.commands.driver import (
+    _needs,
     cancel,
     events,
     meter,
@@ -80,6 +81,7 @@ for _function in (
     cancel,
     reservations,
     start,
+    _needs,
     meter,
     stop,
     sessions,
@@ -89,7 +91,7 @@ for _function in (
     nodes,
     events,
 ):
-    add_command(app, _function)
+    add_command(app, _function, _function.__name__.lstrip("_"))
 
 _point = typer.Typer(help="Show a point; create and change points as an operator.", no_args_is_help=True)
 for _point_function in (show, create, change, maintenance, fault):

@@ -3,7 +3,7 @@
 from collections.abc import Awaitable, Callable
 from contextlib import aclosing
 from functools import partial
-from typing import TYPE_CHECKING, Annotated, TypeVar
+from typing import TYPE_CHECKING, Annotated, Any, TypeVar
 
 import typer
 
@@ -34,6 +34,17 @@ SessionArgument = Annotated[
     str, typer.Argument(metavar="SESSION|POINT", help="Id of a charging session, or of the point where it is running.")
 ]
 PastOption = Annotated[bool, typer.Option("--past", help="Include past ones.")]
+_LeaveOption = Annotated[
+    str | None, typer.Option(metavar="TIME", help="When you mean to leave, so that a site shares its power better.")
+]
+_WantOption = Annotated[str | None, typer.Option(metavar="KWH", help="The energy that you want in all.")]
+
+
+def _parse_needs(leave: str | None, want_kwh: str | None, from_ms: int) -> dict[str, Any]:
+    return {
+        "departure_ms": None if leave is None else parse_time_ms(leave, from_ms),
+        "wanted_wh": None if want_kwh is None else parse_thousandths(want_kwh),
+    }
 
 
 # Reservations
@@ -52,6 +63,8 @@ async def reserve(
         typer.Option("--or-next", help="If the time is taken, reserve the next free window that the node suggests."),
     ] = False,
     key: KeyOption = None,
+    leave: _LeaveOption = None,
+    want_kwh: _WantOption = None,
 ) -> None:
     """Reserve a window on a point. A reservation from now on is shortened if another one follows.
 
@@ -64,14 +77,15 @@ async def reserve(
         start_ms = context.now_ms if start is None else parse_time_ms(start, context.now_ms)
         end_ms = start_ms + requested_ms if end is None else parse_time_ms(end, start_ms)
         requested_ms, window = end_ms - start_ms, {"start_ms": start_ms, "end_ms": end_ms}
+    needs = _parse_needs(leave, want_kwh, window.get("start_ms", context.now_ms))
     try:
-        reservation = await context.network.reserve(point, driver_id, **window, key=key)
+        reservation = await context.network.reserve(point, driver_id, **window, key=key, **needs)
     except Refused as refusal:
         if not or_next or refusal.alternative is None:
             raise
         # Another request, so it needs another key: the node would answer the same key with the same refusal.
         start_ms, end_ms = refusal.alternative
-        reservation = await context.network.reserve(point, driver_id, start_ms=start_ms, end_ms=end_ms)
+        reservation = await context.network.reserve(point, driver_id, start_ms=start_ms, end_ms=end_ms, **needs)
     await _print_reserved(context, reservation, requested_ms)
 
 
@@ -140,13 +154,16 @@ async def start(
     duration: Annotated[
         str | None, typer.Option("--for", metavar="DURATION", help="Duration, instead of --until: 30m, 1h30m.")
     ] = None,
+    leave: _LeaveOption = None,
+    want_kwh: _WantOption = None,
 ) -> None:
     """Plug in: start a charging session, with a reservation or without."""
     room_wh = None if room_kwh is None else parse_thousandths(room_kwh)
+    needs = _parse_needs(leave, want_kwh, context.now_ms)
     if is_reservation_id(what):
         if end is not None or duration is not None:
             raise BadInput("bad.until")
-        session = await context.network.start(what, context.settings.driver, max_energy_wh=room_wh, key=key)
+        session = await context.network.start(what, context.settings.driver, max_energy_wh=room_wh, key=key, **needs)
     elif is_point_id(what):
         if end is not None and duration is not None:
             raise BadInput("bad.for_until")
@@ -154,13 +171,29 @@ async def start(
         duration_s = None if duration is None else parse_duration_ms(duration) // 1000
         driver_id = await context.driver()
         session = await context.network.plug_in(
-            what, driver_id, end_ms=end_ms, duration_s=duration_s, max_energy_wh=room_wh, key=key
+            what, driver_id, end_ms=end_ms, duration_s=duration_s, max_energy_wh=room_wh, key=key, **needs
         )
     else:
         raise BadInput("bad.start_id", typed=what[:60])
     context.print_object(
         session, f"{context.localizer('charging_at', point=plain(session.point_id))}\n{plain(session.id)}"
     )
+
+
+async def _needs(
+    context: CommandContext,
+    session: SessionArgument,
+    leave: _LeaveOption = None,
+    want_kwh: _WantOption = None,
+    key: KeyOption = None,
+) -> None:
+    """Say when you leave and how much energy you want, while charging. What isn't given is no longer stated."""
+    needs, localizer = _parse_needs(leave, want_kwh, context.now_ms), context.localizer
+    session_id = await find_session(context, session)
+    stated = await context.network.state_needs(session_id, context.settings.driver, key=key, **needs)
+    when = "–" if stated.departure_ms is None else localizer.moment(stated.departure_ms, context.now_ms)
+    energy = "–" if stated.wanted_wh is None else localizer.energy(stated.wanted_wh)
+    context.print_object(stated, localizer("needs", when=when, energy=energy))
 
 
 async def meter(

@@ -1,0 +1,121 @@
+"""Typed client for operators' requests about sites: points that share a grid connection."""
+
+from collections.abc import Sequence
+from urllib.parse import quote
+
+from nodes.clients.api import ListResult, Network
+from nodes.clients.objects import ApiObject, Identified, Json
+from nodes.clients.station_api import _everywhere, _read_items
+
+
+class GridLimit(ApiObject):
+    """A lower limit of a site's grid connection for some time."""
+
+    name: str
+    start_ms: int
+    end_ms: int
+    limit_w: int | None = None
+    limit_a: float | None = None
+
+
+class Site(Identified):
+    """A site. ``raw`` is its whole definition, which ``Sites.put`` takes."""
+
+    name: str
+    limit_w: int | None = None
+    limit_a: float | None = None
+    scheduler: str
+    points: list[Json]
+    grid_limits: list[GridLimit]
+
+
+class MeterEffect(ApiObject):
+    """What a site's points may take together after a meter value, and until when that value counts."""
+
+    limit_w: int
+    stale_ms: int
+
+
+class PointPower(ApiObject):
+    """The share of one point. ``reason``: why it is less than the point's maximum."""
+
+    point_id: str
+    state: str
+    granted_w: int
+    measured_w: int | None = None
+    reason: str | None = None
+
+
+class SitePower(ApiObject):
+    """How a site's power is shared. ``counted_w``: the most that its points may be drawing."""
+
+    limit_w: int
+    counted_w: int
+    points: list[PointPower]
+    problems: list[Json]
+
+
+class Sites:
+    """Operators' requests about sites, at any node. A site's id names its node: ``server1.depot``."""
+
+    def __init__(self, network: Network) -> None:
+        self._network = network
+        self._client = network.client
+
+    async def list(self) -> ListResult:
+        """Return the sites of all nodes, sorted by id."""
+
+        async def read(node_id: str) -> Sequence[Site]:
+            return _read_items(Site, (await self._client.ask("GET", "/v1/sites", query={"node": node_id})).data)
+
+        found = await _everywhere(self._network, read)
+        found.items.sort(key=lambda site: site.id)
+        return found
+
+    async def get(self, site_id: str) -> Site:
+        """Return a site. Raises ``NotFound``."""
+        return await self._ask("GET", _path(site_id))
+
+    async def put(self, site_id: str, definition: Json) -> Site:
+        """Create or replace a site. Raises ``InvalidRequest``, whose ``body["errors"]`` names what is wrong."""
+        return await self._ask("PUT", _path(site_id), definition)
+
+    async def delete(self, site_id: str) -> Site:
+        """Delete a site, and return it as it was. Its points are no longer limited."""
+        return await self._ask("DELETE", _path(site_id))
+
+    async def limit(
+        self,
+        site_id: str,
+        name: str,
+        *,
+        end_ms: int,
+        start_ms: int | None = None,
+        limit_w: int | None = None,
+        limit_a: float | None = None,
+    ) -> Site:
+        """Set the grid limit of that name, from ``start_ms`` or now."""
+        body = {"start_ms": start_ms, "end_ms": end_ms, "limit_w": limit_w, "limit_a": limit_a}
+        return await self._ask("PUT", _path(site_id, "limits", name), body)
+
+    async def lift(self, site_id: str, name: str) -> Site:
+        """Delete the grid limit of that name."""
+        return await self._ask("DELETE", _path(site_id, "limits", name))
+
+    async def meter(
+        self, site_id: str, *, power_w: float | None = None, currents_a: Sequence[float] | None = None
+    ) -> MeterEffect:
+        """Report what everything but the site's points takes now: in all, or on L1, L2 and L3."""
+        body = {"power_w": power_w, "currents_a": currents_a}
+        return MeterEffect.read((await self._client.ask("POST", _path(site_id, "meter"), body=body)).data)
+
+    async def power(self, site_id: str) -> SitePower:
+        """Return how a site's power is shared now."""
+        return SitePower.read((await self._client.ask("GET", _path(site_id, "power"))).data)
+
+    async def _ask(self, method: str, path: str, body: Json | None = None) -> Site:
+        return Site.read((await self._client.ask(method, path, body=body)).data)
+
+
+def _path(*parts: str) -> str:
+    return "/v1/sites/" + "/".join(quote(part, safe="") for part in parts)

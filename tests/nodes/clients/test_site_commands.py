@@ -1,0 +1,39 @@
+"""``recarga site`` and drivers' needs, run against real nodes. The site is at another node than the one that is asked."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.nodes.clients.command_runner import CommandRunner
+from tests.nodes.clients.processes import NodeProcess
+
+pytestmark = [pytest.mark.system, pytest.mark.long]
+SITE = "server2.depot"
+
+
+def test_a_site_is_defined_limited_and_deleted(nodes: tuple[NodeProcess, NodeProcess], tmp_path: Path) -> None:
+    site, file = CommandRunner(nodes[:1], "site"), tmp_path / "depot.yaml"
+    assert "such as server1.depot" in site.run("show", "depot", code=2).stderr
+    site.run("set", SITE, "--amperes", "63", "--point", "server2.a")
+    changed = site.one("set", SITE, "--kw", "30", "--point", "a", "--point", "b")
+    assert (changed["limit_a"], changed["limit_w"], len(changed["points"])) == (63, 30_000, 2)
+    file.write_text("limit_a: 32\npoints:\n  - a\n  - nowhere\n")
+    assert (
+        "depot.yaml:4:5: points[1]: there is no point server2.nowhere"
+        in site.run("set", SITE, str(file), code=2).stderr
+    )
+    file.write_text("limit_a: 32\npoints: [a]\nmeter: {firm_limit_a: 6}\n")
+    site.run("set", SITE, str(file))
+    assert "peak: 10 kW" in site.run("limit", SITE, "peak", "--kw", "10", "--for", "2h").stdout
+    assert site.one("meter", SITE, "--kw", "-2,5")["limit_w"] == 12_500
+    assert site.one("lift", SITE, "peak")["grid_limits"] == []
+    assert "3 × 32 A" in site.run("list").stdout
+    site.run("delete", SITE)
+    site.run("show", SITE, code=5)
+
+
+def test_a_driver_states_and_changes_needs(client: CommandRunner) -> None:
+    session = client.one("start", "server2.a", "--leave", "+3h", "--want-kwh", "40")
+    assert session["wanted_wh"] == 40_000 and session["departure_ms"] > session["started_ms"]
+    assert client.run("needs", session["id"], "--want-kwh", "12,5").stdout == "departure: –; energy: 12.50 kWh\n"
+    client.run("stop", session["id"])
