@@ -15,7 +15,7 @@ class Intake:
     __slots__ = ("_battery", "_before_wh", "_flat_wh", "_from_s", "full_s", "max_w", "power_w", "segments", "target_wh")
 
     def __init__(self, battery: Battery, max_w: float, target_wh: float, now_s: float) -> None:
-        self.max_w = max_w
+        self.max_w = float(max_w)
         """The smaller of the vehicle's and the point's highest power."""
         self.target_wh = target_wh
         self.power_w = 0.0

@@ -1,7 +1,7 @@
 """The queue of drivers who have no reservation and wait for an occupied point."""
 
 from bisect import bisect_left, insort_right
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from itertools import count
 
@@ -32,6 +32,7 @@ class QueuePosition:
 
 _Lane = list[QueuePosition]
 """Drivers who accept the same points, in the order in which they are called."""
+_NO_LANES: Mapping[frozenset[str], _Lane] = {}
 
 
 class PointQueue:
@@ -97,8 +98,11 @@ class PointQueue:
 
     def freed(self, point_id: str) -> None:
         """Report that a vehicle has left a point."""
-        lanes = self._lanes_at.get(point_id)
-        if lanes and (first := min(filter(None, map(_front, lanes.values())), key=_rank, default=None)):
+        first = None
+        for lane in self._lanes_at.get(point_id, _NO_LANES).values():
+            if (front := _front(lane)) is not None and (first is None or _rank(front) < _rank(first)):
+                first = front
+        if first is not None:
             self._call(first, point_id)
         else:
             self._vacated[point_id] = None
@@ -111,7 +115,7 @@ class PointQueue:
         """Whether a driver further ahead was called to the point or would accept it. Without ``position``: any
         driver.
         """
-        for lane in self._lanes_at.get(point_id, {}).values():
+        for lane in self._lanes_at.get(point_id, _NO_LANES).values():
             for other in lane:
                 if position is not None and _rank(other) >= _rank(position):
                     break
@@ -129,10 +133,11 @@ class PointQueue:
         return position.at_front
 
     def _call_to_vacated(self, position: QueuePosition) -> None:
-        point_id = next((each for each in self._vacated if each in position.wanted), None)
-        if point_id is not None:
-            del self._vacated[point_id]
-            self._call(position, point_id)
+        for point_id in self._vacated:
+            if point_id in position.wanted:
+                del self._vacated[point_id]
+                self._call(position, point_id)
+                return
 
     def _call(self, position: QueuePosition, point_id: str) -> None:
         position.turn.succeed(point_id)
@@ -145,7 +150,10 @@ def _rank(position: QueuePosition) -> tuple[int, int]:
 
 def _front(lane: _Lane) -> QueuePosition | None:
     """Return the first driver who hasn't been called."""
-    return next((each for each in lane if not each.turn.triggered), None)
+    for each in lane:
+        if not each.turn.triggered:
+            return each
+    return None
 
 
 def _advance(lane: _Lane) -> None:

@@ -29,12 +29,12 @@ class Vehicle:
     Drivers on a trip (``Journey``) or without a reservation (``WalkIn``) replace steps 1 and 2.
     """
 
-    _WALK_IN = WalkIn
+    _DRIVER, _WALK_IN = Driver, WalkIn
 
     def __init__(self, plan: Plan, client: FleetClient) -> None:
         self._plan = plan
         self._client = client
-        self._driver = Driver(plan, client)
+        self._driver = self._DRIVER(plan, client)
         self._stay = Stay(self._driver)
 
     @property
@@ -92,7 +92,7 @@ class Vehicle:
 
     def _candidates(self, start_s: float) -> Generator[Event, Any, list[str]]:
         """Return the points to try, in order: those that a search shows as free, or else any popular one."""
-        plan, city, rng = self._plan, self._client.city, self._driver.rng
+        plan, city = self._plan, self._client.city
         if plan.station is not None:
             return [plan.station]
         if plan.insists:
@@ -100,7 +100,7 @@ class Vehicle:
         seen = yield from self._driver.find_points(start_s)
         if not seen:
             return self._driver.any_point()
-        return city.choose(seen, self._client.scenario.fleet.candidates, rng)
+        return city.choose(seen, self._client.scenario.fleet.candidates, self._driver.rng)
 
     def _reserve(self, point_id: str, start_s: float) -> Generator[Event, Any, RequestOutcome]:
         driver = self._driver

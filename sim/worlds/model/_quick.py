@@ -10,14 +10,14 @@ from typing import Any
 
 from simpy.events import Event
 
-from nodes.domain.commands import Meter, PlugIn, Reserve, StartReservation, Stop
+from nodes.domain.commands import Meter, Reserve, StartReservation, Stop
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Connector, Point
 from nodes.domain.reservation_rules import _against_terms
 from nodes.domain.tariff import cost_minor, plausible_energy_wh
 from nodes.requests.request import Request
-from sim.fleet.client import Answered, Identity, ObservedVersion
-from sim.fleet.driver import _SEARCH_LIMIT
+from sim.fleet.client import Answered, Identity
+from sim.fleet.driver import _SEARCH_LIMIT, Driver
 from sim.fleet.plan import Plan
 from sim.fleet.point_queue import QueuePosition
 from sim.fleet.request_outcome import RequestOutcome
@@ -151,37 +151,29 @@ class QuickClient(ModelClient):
         near = self.points._near(search, without)  # noqa: SLF001 - of this package
         return Answered(RequestOutcome("ok", 200, {"items": list(map(self._items.__getitem__, near[: search.limit]))}))
 
-    def request(
-        self,
-        caller: Identity,
-        f: str,
-        node_id: str,
-        request: Request,
-        value: Json,
-        seen: ObservedVersion | None = None,
-    ) -> Event:
-        """See ``FleetClient.request``. Raises ``NotQuick`` instead of refusing."""
-        del value, seen
+    def answer(self, request: Request, node_id: str, class_name: str) -> Json:
+        """Carry out a request, and return the response's body. Raises ``NotQuick`` instead of refusing."""
         point, action, now_ms = self._by_id[request.point_id], request.action, self.civil_ms()
         if type(action) is Stop:
-            body = self._stop(point, action, now_ms)
-        elif type(action) is PlugIn and action.end_ms is not None and not point.windows:
-            point.reserve(action.driver_id, now_ms, action.end_ms, now_ms)
-            body = self._start(point, action.driver_id, now_ms)
-        elif type(action) is StartReservation:
+            return self._stop(point, action, now_ms)
+        if type(action) is StartReservation:
             point.begin(action.reservation_id, now_ms)
-            body = self._start(point, action.reservation_id, now_ms)
-        elif type(action) is Reserve:
+            return self._start(point, action.reservation_id, now_ms)
+        if type(action) is Reserve:
             start_ms, end_ms, time_ns = action.start_ms, action.end_ms, self.bridge.elapsed_ns()
             point.reserve(action.driver_id, start_ms, end_ms, now_ms)
-            row = self.operations.send(f, node_id, request.point_id, time_ns, time_ns, caller.class_name)
+            row = self.operations.send("reserve", node_id, request.point_id, time_ns, time_ns, class_name)
             self.operations.complete(row, Outcome.ACCEPTED, "", time_ns)
-            body = {"id": action.driver_id, "point_id": request.point_id, "start_ms": start_ms, "end_ms": end_ms}
-        elif type(action) is Meter and now_ms <= point.windows[action.session_id].end_ms:
-            body = {"status": "ACTIVE"}
-        else:
-            raise NotQuick
-        return Answered(RequestOutcome("ok", 200, body))
+            return {"id": action.driver_id, "point_id": request.point_id, "start_ms": start_ms, "end_ms": end_ms}
+        if type(action) is Meter and now_ms <= point.windows[action.session_id].end_ms:
+            return {"status": "ACTIVE"}
+        raise NotQuick
+
+    def plug_in(self, point_id: str, driver_id: str, end_ms: int) -> Json:
+        """Start the session of a driver without a reservation. Raises ``NotQuick``."""
+        point, now_ms = self._by_id[point_id], self.civil_ms()
+        point.reserve(driver_id, now_ms, end_ms, now_ms)
+        return self._start(point, driver_id, now_ms)
 
     def _start(self, point: _QuickPoint, session_id: str, now_ms: int) -> Json:
         identifier = point.state.id
@@ -220,17 +212,31 @@ class QuickClient(ModelClient):
         return list(found.values())
 
 
+class _QuickDriver(Driver):
+    """Needs no keys and no retries."""
+
+    client: QuickClient
+
+    def new_key(self) -> str:
+        return ""
+
+    def request(
+        self, f: str, request: Request, value: Json, *, patient: bool = True
+    ) -> Generator[Event, Any, RequestOutcome]:
+        del f, value, patient
+        yield from ()
+        return RequestOutcome("ok", 200, self.client.answer(request, self._node_id, self.plan.class_name))
+
+
 class _QuickWalkIn(WalkIn):
     """Leaves out what only helps against refusals, and against points that become free without a vehicle leaving them."""
 
-    @property
-    def _client(self) -> QuickClient:
-        return self._driver.client  # type: ignore[return-value] # that of a ``QuickVehicle``
+    _driver: _QuickDriver
 
     def _visible_points(
         self, start_s: float | None, position: QueuePosition | None = None
     ) -> Generator[Event, Any, list[str]]:
-        client = self._client
+        client = self._driver.client
         if (pool := client.pool_of(self._driver.plan)) is None:
             return (yield from super()._visible_points(start_s, position))
         for point_id in reversed(pool.free):
@@ -239,18 +245,26 @@ class _QuickWalkIn(WalkIn):
         return []
 
     def _acceptable_points(self) -> Generator[Event, Any, Collection[str]]:
-        pool = self._client.pool_of(self._driver.plan)
+        pool = self._driver.client.pool_of(self._driver.plan)
         return (yield from super()._acceptable_points()) if pool is None else pool.points
 
     def _choose(self, free: list[str]) -> list[str]:
         return free if len(free) < 2 else super()._choose(free)
 
+    def _plug_in_at(self, point_id: str) -> Generator[Event, Any, RequestOutcome]:
+        driver = self._driver
+        driver.attempts += 1
+        self.end_ms = driver.civil_ms(driver.plan.end_of_stay_s(driver.now_s))
+        driver.client.queue.taken(point_id)
+        yield from ()
+        return RequestOutcome("ok", 200, driver.client.plug_in(point_id, driver.id, self.end_ms))
+
     def _next_point(self, position: QueuePosition, until_s: float) -> Generator[Event, Any, str | None]:
-        yield from self._client.pause_until(position.turn, max(0.0, until_s - self._driver.now_s))
+        yield from self._driver.client.pause_until(position.turn, max(0.0, until_s - self._driver.now_s))
         return position.called_to
 
 
 class QuickVehicle(Vehicle):
     """A vehicle whose client is a ``QuickClient``."""
 
-    _WALK_IN = _QuickWalkIn
+    _DRIVER, _WALK_IN = _QuickDriver, _QuickWalkIn
