@@ -145,14 +145,19 @@ def _cpu_s(turns: dict[str, list[Figures]], demand: str, name: str) -> tuple[lis
 def _row(demand: str, name: str, task: Task, rounds: list[Figures]) -> Row:
     first, vehicles = rounds[0], len(task.read())
     energy_kwh = first.get("energy_kwh")
+    visits: Row = {
+        "served": round(first["served"]),
+        "mean wait s": round(first["waited_s"], 1),
+        "in use %": round(100 * first["charging_share"], 2),
+    }
+    if task.limit_kw is not None:  # each counts a vehicle that waits for power in another way
+        visits = dict.fromkeys(visits, "")
     return {
         "demand": demand,
         "simulator": name,
         "vehicles / CPU s": round(median(vehicles / turn["cpu_s"] for turn in rounds)),
         "CPU s in all": round(median(turn["whole_cpu_s"] for turn in rounds), 2),
         "peak MB": round(max(turn["peak_mb"] for turn in rounds)),
-        "served": round(first["served"]),
-        "mean wait s": round(first["waited_s"], 1),
         "kWh": "" if energy_kwh is None else round(energy_kwh),
-        "in use %": round(100 * first["charging_share"], 2) if task.limit_kw is None else "",
+        **visits,
     }

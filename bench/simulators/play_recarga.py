@@ -10,16 +10,21 @@ import sys
 from collections.abc import Callable
 from functools import partial
 
-import sim.runs.virtual_run  # noqa: F401 - a worker imports it once for all its replications
 from bench.simulators.adapter import Outcome, Task, run
 from bench.simulators.car_park import scenario
 from sim.experiments import replication, worker
 
+_SITE = {"name": "Site", "chargers": 1, "vehicles_per_day": 5, "power": {"limit_w": 11_000}}
+_FIRST = {"name": "first", "time": {"duration_s": 86_400}, "network": {"sites": [_SITE]}}
+
+
+def _kind(world: str) -> dict[str, bool]:
+    return {"has_nodes": world == "full", "with_report": world == "report"}
+
 
 def play(world: str, task: Task) -> Callable[[], Outcome]:
     """Play the task."""
-    kind = {"has_nodes": world == "full", "with_report": world == "report"}
-    found = worker.play(replication.Task("bench", 0, 1, scenario(task), "none", "bench", **kind)).figures
+    found = worker.play(replication.Task("bench", 0, 1, scenario(task), "none", "bench", **_kind(world))).figures
 
     def evaluate() -> Outcome:
         hours = task.duration_s / 3_600
@@ -34,5 +39,7 @@ def play(world: str, task: Task) -> Callable[[], Outcome]:
 
 
 if __name__ == "__main__":
-    gc.freeze()  # as a sweep's worker does
+    # A sweep's worker imports modules and builds validators once for all its replications, and then freezes them.
+    worker.play(replication.Task("first", 0, 1, _FIRST, "none", "bench", **_kind(sys.argv[2])))
+    gc.freeze()
     run(partial(play, sys.argv[2]))

@@ -35,7 +35,7 @@ from sim.report.html import render
 from sim.report.run_files import read_run_files
 from sim.report.verdict import explain_model, judge
 from sim.runs._event_loop import run_loop
-from sim.runs._quick_run import QuickRun, play_quickly
+from sim.runs._quick_run import play_quickly
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, scenario_from_data
@@ -47,19 +47,23 @@ def play(task: Task) -> Result:
     """Run a task, in memory or in a temporary folder. Raises ``DocumentError`` for an invalid scenario."""
     started_s = time.process_time()
     loaded = scenario_from_data(task.data, f"seed {task.seed}")
+    if not (task.has_nodes or task.is_local or task.with_report):
+        with infrequent_gc():
+            result = _played_quickly(task, loaded, started_s)
+            gc.collect()
+        if result is not None:
+            return result
     try:
-        if not (task.has_nodes or task.is_local or task.with_report):
-            with infrequent_gc():
-                if (run := play_quickly(loaded, task.command)) is not None:
-                    return _of_quick_run(task, loaded, run, started_s)
         with TemporaryDirectory(prefix="recarga-", ignore_cleanup_errors=True) as path:
             return _played(task, loaded, RunFolder(Path(path)), started_s)
     finally:
         gc.collect()  # frees reference cycles, so that thousands of runs in one process don't accumulate them
 
 
-def _of_quick_run(task: Task, loaded: LoadedScenario, run: QuickRun, started_s: float) -> Result:
-    """Return the result of a quick run. Its verdict and notes are those that its report would have."""
+def _played_quickly(task: Task, loaded: LoadedScenario, started_s: float) -> Result | None:
+    """Return the result of a quick run, with the verdict and notes that its report would have. None: it can't be quick."""
+    if (run := play_quickly(loaded, task.command)) is None:
+        return None
     files, recording = run.files, run.files.recording
     records = records_of(files, run.outcomes)
     found, limits = measure(records, task.warm_up), limits_of(files)

@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Generator, Iterator
+from dataclasses import field
 from typing import Any
 
 from simpy.events import Event
@@ -40,16 +41,15 @@ class Charge:
     vehicle_w: float = math.inf
     """The most that the vehicle takes at this kind of connector."""
     curve: Curve = ()
+    room_wh: int = field(init=False, repr=False)
+    """Free capacity of the battery, in whole Wh rounded down."""
+    target_wh: int = field(init=False, repr=False)
+    """Energy that the driver charges if time allows, in whole Wh rounded down."""
 
-    @property
-    def room_wh(self) -> int:
-        """Free capacity of the battery, in whole Wh rounded down."""
-        return int(self.capacity_wh * max(0.0, 1 - self.soc))
-
-    @property
-    def target_wh(self) -> int:
-        """Energy that the driver charges if time allows, in whole Wh rounded down."""
-        return int(min(self.wanted_wh, self.room_wh))
+    def __post_init__(self) -> None:
+        room_wh = int(self.capacity_wh * (1 - self.soc)) if self.soc < 1 else 0
+        self.room_wh = room_wh  # type: ignore[misc] # set once
+        self.target_wh = int(self.wanted_wh) if self.wanted_wh < room_wh else room_wh  # type: ignore[misc]
 
     @property
     def duration_s(self) -> float:

@@ -117,4 +117,5 @@ _MISSING_SHARE = 0.001
 
 def is_satisfied(energy_wh: float, wanted_wh: float) -> bool:
     """Whether a vehicle got the energy that its driver wanted."""
-    return wanted_wh - energy_wh <= max(1.0, _MISSING_SHARE * wanted_wh)
+    missing_wh = wanted_wh - energy_wh
+    return missing_wh <= 1.0 or missing_wh <= _MISSING_SHARE * wanted_wh
