@@ -10,7 +10,9 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime
+from functools import cache
 from pathlib import Path
+from statistics import fmean
 from typing import Any, NamedTuple
 
 from bench.machine import peak_memory_mb
@@ -18,6 +20,7 @@ from bench.machine import peak_memory_mb
 Outcome = dict[str, float]
 """``served``: number of vehicles that charged; ``waited_s``: their mean wait; ``energy_kwh`` and ``charging_share`` (of the points'
 time): both until the last arrival. What a simulator doesn't model is missing."""
+_PLAYING_S = 1.5
 
 
 class Session(NamedTuple):
@@ -51,8 +54,9 @@ class Task:
     scheduler: str = ""
     """Under a limit: Recarga's name for it. It knows departures and energies."""
 
+    @cache  # noqa: B019 - a process has one task
     def read(self) -> list[Session]:
-        """Return the sessions by arrival."""
+        """Return the sessions by arrival. The file is read once, as Recarga's sweeps do."""
         start = datetime.fromisoformat(self.start)
         with Path(self.sessions).open(encoding="utf-8", newline="") as file:
             return [
@@ -90,11 +94,17 @@ class Task:
 def run(play: Callable[[Task], Callable[[], Outcome]]) -> None:
     """Play the task of the command line and print its figures as JSON. ``play`` returns a function that evaluates the results.
 
-    ``cpu_s`` is the time for playing alone, ``whole_cpu_s`` that of the whole process, with imports and evaluation.
+    ``cpu_s`` is the mean time for playing it, again and again for ``_PLAYING_S``, as a sweep would. ``whole_cpu_s`` is that of a
+    process that plays it once, with imports and evaluation.
     """
     task = Task(**json.loads(sys.argv[1]))
     started_s = time.process_time()
     evaluate = play(task)
-    cpu_s = time.process_time() - started_s
-    figures: dict[str, Any] = {**evaluate(), "cpu_s": cpu_s, "whole_cpu_s": time.process_time()}
-    print(json.dumps(figures | {"peak_mb": peak_memory_mb(os.getpid())}, default=float))  # of numpy
+    times_s = [time.process_time() - started_s]
+    figures: dict[str, Any] = {**evaluate(), "whole_cpu_s": time.process_time(), "peak_mb": peak_memory_mb(os.getpid())}
+    del evaluate
+    while sum(times_s) < _PLAYING_S:
+        started_s = time.process_time()
+        play(task)
+        times_s.append(time.process_time() - started_s)
+    print(json.dumps(figures | {"cpu_s": fmean(times_s)}, default=float))  # of numpy

@@ -4,6 +4,7 @@ from collections.abc import Container
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import lru_cache
+from hashlib import sha256
 from math import ceil, inf
 from pathlib import Path
 
@@ -32,6 +33,29 @@ def read_sessions(replay: Replay, warnings: list[str] | None = None) -> list[Rec
 
     Adds to ``warnings`` what is probably a mistake in the file.
     """
+    try:
+        digest = sha256(Path(replay.path).read_bytes()).digest() if Path(replay.path).is_file() else None
+    except OSError:  # reading it again says why
+        digest = None
+    if digest is None:
+        return _read_sessions(replay, warnings)
+    key = replay.model_dump_json(), digest
+    if key not in _last_read:
+        found: list[str] = []
+        sessions = _read_sessions(replay, found)
+        _last_read.clear()
+        _last_read[key] = sessions, found
+    sessions, found = _last_read[key]
+    if warnings is not None:
+        warnings += found
+    return list(sessions)
+
+
+_last_read: dict[tuple[str, bytes], tuple[list[RecordedSession], list[str]]] = {}
+"""Sessions and warnings of the last file, by the replay's settings and the content: all replications of a sweep read it."""
+
+
+def _read_sessions(replay: Replay, warnings: list[str] | None) -> list[RecordedSession]:
     file = read_session_file(replay)
     path = Path(replay.path)
     if file.problems and replay.invalid_rows == "reject":

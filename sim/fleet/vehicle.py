@@ -29,13 +29,13 @@ class Vehicle:
     Drivers on a trip (``Journey``) or without a reservation (``WalkIn``) replace steps 1 and 2.
     """
 
-    _DRIVER, _WALK_IN = Driver, WalkIn
+    _DRIVER, _STAY, _WALK_IN = Driver, Stay, WalkIn
 
     def __init__(self, plan: Plan, client: FleetClient) -> None:
         self._plan = plan
         self._client = client
         self._driver = self._DRIVER(plan, client)
-        self._stay = Stay(self._driver)
+        self._stay = self._STAY(self._driver)
 
     @property
     def energy_wh(self) -> int:

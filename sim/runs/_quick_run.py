@@ -16,6 +16,7 @@ from sim._power_log import PowerLog
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet
 from sim.history import HistoryWriter, Json
+from sim.measure._power import has_sites
 from sim.measure.recording import Recorder
 from sim.report.run_files import RunFiles
 from sim.runs.model_run import _UNPLUG_S, ModelBridge
@@ -79,7 +80,7 @@ def _play(loaded: LoadedScenario, command: str) -> QuickRun:
         scale=1.0,
         fleet_size=fleet.numbers,
         points=ModelPoints(fleet.city.files, int(scenario.time.start.timestamp() * 1000), lambda _: None),
-        power_log=PowerLog(power.append),
+        power_log=PowerLog(power.append) if has_sites(scenario) else PowerLog(),
     )
     record = RunRecord(loaded, fleet, client)
     record.begin("model", command, 1.0)

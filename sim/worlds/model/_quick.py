@@ -10,12 +10,15 @@ from typing import Any
 
 from simpy.events import Event
 
-from nodes.domain.commands import Meter, Reserve, StartReservation, Stop
+from nodes.domain.commands import Reserve, StartReservation, Stop
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Connector, Point
 from nodes.domain.reservation_rules import _against_terms
 from nodes.domain.tariff import cost_minor, plausible_energy_wh
 from nodes.requests.request import Request
+from sim.fleet._intake import Intake
+from sim.fleet._supply import Supply
+from sim.fleet.charging_stay import Stay
 from sim.fleet.client import Answered, Identity
 from sim.fleet.driver import _SEARCH_LIMIT, Driver
 from sim.fleet.plan import Plan
@@ -165,8 +168,6 @@ class QuickClient(ModelClient):
             row = self.operations.send("reserve", node_id, request.point_id, time_ns, time_ns, class_name)
             self.operations.complete(row, Outcome.ACCEPTED, "", time_ns)
             return {"id": action.driver_id, "point_id": request.point_id, "start_ms": start_ms, "end_ms": end_ms}
-        if type(action) is Meter and now_ms <= point.windows[action.session_id].end_ms:
-            return {"status": "ACTIVE"}
         raise NotQuick
 
     def plug_in(self, point_id: str, driver_id: str, end_ms: int) -> Json:
@@ -228,6 +229,30 @@ class _QuickDriver(Driver):
         return RequestOutcome("ok", 200, self.client.answer(request, self._node_id, self.plan.class_name))
 
 
+class _QuickStay(Stay):
+    """Sends no meter readings: within the window, none changes anything."""
+
+    def _stay_plugged(
+        self,
+        session: Json,
+        intake: Intake,
+        supply: Supply | None,
+        window_end_s: float,
+        leaves_s: float,
+        when_full: bool,
+    ) -> Generator[Event, Any, None]:
+        del session, window_end_s
+        driver, client = self.driver, self.driver.client
+        if driver.plan.overstay_s:
+            raise NotQuick
+        if when_full and supply is None and intake.full_s < leaves_s:
+            leaves_s = intake.full_s
+        while (now_s := driver.now_s) < leaves_s and not (
+            (when_full and now_s >= intake.full_s) or client.closing.triggered
+        ):
+            yield from client.pause(leaves_s - now_s) if supply is None else supply.wait(leaves_s - now_s)
+
+
 class _QuickWalkIn(WalkIn):
     """Leaves out what only helps against refusals, and against points that become free without a vehicle leaving them."""
 
@@ -267,4 +292,4 @@ class _QuickWalkIn(WalkIn):
 class QuickVehicle(Vehicle):
     """A vehicle whose client is a ``QuickClient``."""
 
-    _DRIVER, _WALK_IN = _QuickDriver, _QuickWalkIn
+    _DRIVER, _STAY, _WALK_IN = _QuickDriver, _QuickStay, _QuickWalkIn

@@ -140,7 +140,7 @@ def test_random_scenarios_have_the_same_result_without_files(seed: int, tmp_path
     assert_same_as_with_files(task, tmp_path / "run")
 
 
-@pytest.mark.parametrize("name", ["supermarket"])
+@pytest.mark.parametrize("name", ["supermarket", "depot", "schedulers"])
 def test_the_sweeps_that_come_with_the_package_are_quick(name: str, tmp_path: Path) -> None:
     task = task_of(load_scenario(SCENARIOS / f"{name}.yaml").resolved)
     assert is_quick(task)
@@ -163,3 +163,12 @@ def test_other_scenarios_are_played_with_files(kind: Data, chargers: Data, more:
     task = task_of(data | more)
     assert not is_quick(task)
     assert assert_same_as_with_files(task, tmp_path).figures["offered_per_h"]
+
+
+def test_a_file_of_sessions_that_changes_is_read_again(tmp_path: Path) -> None:
+    path, delivered = tmp_path / "sessions.csv", []
+    data = {"name": "replay", "time": {"start": START, "duration_s": 36_000}, "fleet": {"replay": {"path": str(path)}}}
+    for energy_kwh in (5, 5, 7):
+        path.write_text(f"arrival,departure,station_id,energy_kwh\n2026-05-04T01:00Z,2026-05-04T03:00Z,S,{energy_kwh}")
+        delivered.append(play(task_of(data)).figures["energy_kwh_per_h"])
+    assert delivered == pytest.approx([0.5, 0.5, 0.7])
