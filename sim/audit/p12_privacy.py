@@ -4,6 +4,7 @@ Everything that drivers, readers and the public feed received is searched as tex
 a name, a card or a trip is taken from the requests, the stations and the nodes' tables.
 """
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -23,6 +24,7 @@ _CHANNELS = {
     b"replay": "the replayed event stream of {}",
     b"mqtt": "an MQTT message on {}",
 }
+_NEED = re.compile(rb'"(?:departure_ms|wanted_wh)": ?[0-9]')
 _EXCERPT_BYTES = 120
 """Text that a violation quotes on each side of what was found."""
 
@@ -106,6 +108,8 @@ def check_privacy(audit_input: AuditInput, findings: Findings) -> None:
                 owner = min(secret.owners)
                 what = f"the name {owner}" if secret.kind == "name" else f"{owner}'s {secret.kind} {secret.text}"
                 _report(audit_input, findings, f"{secret.kind}-shown", received, what, owner, secret.text)
+        if received.channel != b"response" and (need := _NEED.search(text)):  # a response would have the name, too
+            _report(audit_input, findings, "needs-shown", received, "a driver's stated needs", "", need[0].decode())
         if routes and _is_about_one_point(received):
             _check_route(audit_input, findings, routes, received, words)
     findings.checked += searched.total()

@@ -133,10 +133,16 @@ def _show_points(path: Path, *, json: bool) -> None:
         typer.echo(f"warning: {path}: {warning}", err=True)
     if json:
         columns = {"columns": file.columns, "ignored_columns": file.ignored_columns}
-        say(event="points", points=points, format=file.format, **columns, warnings=file.warnings)
+        sites = [entry.slug for entry in file.sites]
+        say(event="points", points=points, format=file.format, **columns, sites=sites, warnings=file.warnings)
         return
     console().print(f"{path}: {count(len(points), 'charging point')}")
     console().print(f"format: {file.format}")
+    for entry in file.sites:
+        site = entry.site
+        amperes = "" if site.limit_a is None else f"3 × {site.limit_a:g} A at {site.voltage_v} V, "
+        watts = "" if site.limit_w is None else f"{site.limit_w / 1000:g} kW, "
+        console().print(f"site {entry.slug}: {amperes}{watts}{count(len(site.points), 'charging point')}")
     for meaning, column in file.columns.items():
         console().print(f"{meaning}: column {column}")
     if file.ignored_columns:

@@ -5,6 +5,8 @@ from typing import Any
 
 import pytest
 
+from sim.audit.databases import read_database
+from sim.audit.point_model import PointLog
 from tests.nodes.running import MINUTE, Client, Reply, running_node
 
 DEPOT = {"limit_a": 63, "points": ["a", {"point_id": "server1.b", "phases": ["L2"]}]}
@@ -120,7 +122,7 @@ async def test_needs_are_forwarded_inherited_and_changed(client: Client, other: 
     assert (await other.post("/v1/points/server1.centro-01/start", walk_in)).body["departure_ms"] == departure_ms
 
 
-async def test_needs_survive_a_restart(tmp_path: Path) -> None:
+async def test_needs_survive_a_restart_and_the_audit_replays_them(tmp_path: Path) -> None:
     async with running_node(tmp_path) as client:
         await client.create()
         session = (await client.post("/v1/points/server1.centro-01/start", {"driver_id": "ana"})).body
@@ -128,3 +130,6 @@ async def test_needs_survive_a_restart(tmp_path: Path) -> None:
         await client.send("PUT", f"/v1/sessions/{session['id']}/needs", {"wanted_wh": 9_000})
     async with running_node(tmp_path) as client:
         assert (await client.get(f"/v1/sessions/{session['id']}")).body["wanted_wh"] == 9_000
+    database = read_database(tmp_path / "server1.db")
+    replayed = PointLog("server1.centro-01", list(database.journal))
+    assert (replayed.anomalies, replayed.final.sessions) == ([], database.sessions)

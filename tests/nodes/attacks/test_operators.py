@@ -25,6 +25,7 @@ WINDOW = {"start_ms": 4_000_000_000_000, "end_ms": 4_000_000_000_000 + 30 * MINU
 STOP = {"point_id": "server2.a", **WINDOW}
 PONTO = {"nome": "X", "localizacao": "Recife", "potencia_maxima": 22, "tipo_conector": "CCS2", "preco_kwh": 1}
 RESERVATION, SESSION, TRIP = "server2.a.r1-1", "server2.a.s1-1", "server2.trip.t1-1"
+SITE = "/v1/sites/server2.depot"
 REQUESTS: dict[str, tuple[str, str, Any]] = {
     "createPoint": ("POST", "/v1/points", {"id": "server2.b", **POINT}),
     "changePoint": ("PATCH", "/v1/points/server2.a", {"fault": "cable"}),
@@ -54,6 +55,16 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "listCards": ("GET", "/v1/cards?node=server2", None),
     "putCard": ("PUT", "/v1/cards/TAG1?node=server2", {"driver_id": "ana"}),
     "deleteCard": ("DELETE", "/v1/cards/TAG1?node=server2", None),
+    "stateNeeds": ("PUT", f"/v1/sessions/{SESSION}/needs", {"wanted_wh": 1}),
+    "followPower": ("POST", f"/v1/sessions/{SESSION}/power", {"applied": None}),
+    "listSites": ("GET", "/v1/sites?node=server2", None),
+    "getSite": ("GET", SITE, None),
+    "getSitePower": ("GET", f"{SITE}/power", None),
+    "putSite": ("PUT", SITE, {"limit_a": 63, "points": []}),
+    "deleteSite": ("DELETE", SITE, None),
+    "pushSiteMeter": ("POST", f"{SITE}/meter", {"power_w": 0}),
+    "putGridLimit": ("PUT", f"{SITE}/limits/a", {"limit_w": 0, **WINDOW}),
+    "deleteGridLimit": ("DELETE", f"{SITE}/limits/a", None),
     "criarPonto": ("POST", "/", PONTO),
     "reservar": ("POST", "/reservar", {"server_id": 2, "nome_posto": POINT["name"], "nome_cliente": "ana"}),
 }

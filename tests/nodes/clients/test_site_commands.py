@@ -1,5 +1,6 @@
 """``recarga site`` and drivers' needs, run against real nodes. The site is at another node than the one that is asked."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -26,6 +27,7 @@ def test_a_site_is_defined_limited_and_deleted(nodes: tuple[NodeProcess, NodePro
     site.run("set", SITE, str(file))
     assert "peak: 10 kW" in site.run("limit", SITE, "peak", "--kw", "10", "--for", "2h").stdout
     assert site.one("meter", SITE, "--kw", "-2,5")["limit_w"] == 12_500
+    assert "server2.a  IDLE" in re.sub(" {2,}", "  ", site.run("power", SITE).stdout)
     assert site.one("lift", SITE, "peak")["grid_limits"] == []
     assert "3 × 32 A" in site.run("list").stdout
     site.run("delete", SITE)

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from nodes.domain.allotment import Allotment, Grant
 from nodes.domain.commands import (
     BeginTransaction,
     Cancel,
@@ -19,6 +20,8 @@ from nodes.domain.commands import (
 )
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
+from nodes.domain.site import CurveStep, GridLimit, Phase, Price, Site, SitePoint, Weekday
+from nodes.domain.site import Meter as SiteMeter
 from nodes.domain.station import Card, CardDeletion, ConnectorPoint, Registration, Station
 from nodes.errors import StoreError, StoreFull, StoreHeld
 from nodes.ports import Batch
@@ -152,6 +155,35 @@ async def test_a_deleted_station_is_gone_and_a_deleted_card_keeps_its_driver(wor
     again = world.new()
     recovered = again.open(NOW)
     assert (recovered.stations, recovered.cards) == ([second], [deleted])
+    await again.close()
+
+
+@played
+async def test_sites_and_allotments_are_recovered_unless_deleted(world: StoreWorld) -> None:
+    store = world.new()
+    store.open(NOW)
+    plain = Site(id="server1.a", name="A", limit_w=1_000_000_000)
+    site = Site(
+        id="server1.b",
+        name="Pátio",
+        limit_a=15.1,
+        points=(SitePoint(point_id="server1.p1", phases=(Phase.L2,)),),
+        load=(CurveStep(days=(Weekday.SUN,), start="07:00", power_w=5_000),),
+        meter=SiteMeter(firm_limit_a=6.5),
+        prices=(Price(start_ms=NOW, price=-0.1),),
+        grid_limits=(GridLimit(name="peak", start_ms=NOW, end_ms=NOW + HOUR, limit_w=0),),
+    )
+    idle = Allotment(id="server1.p2")
+    granted = Allotment(id="server1.p1", default_w=0, grants=(Grant(number=1, session_id="s", power_w=9, tail_w=9),))
+    for records in ((plain, site, idle, granted), (replace(plain, is_deleted=True), replace(idle, is_deleted=True))):
+        batch = Batch()
+        for record in records:
+            batch.register(record)
+        await store.append(batch)
+    await store.close()
+    again = world.new()
+    recovered = again.open(NOW)
+    assert (recovered.sites, recovered.allotments) == ([site], [granted])
     await again.close()
 
 

@@ -142,3 +142,9 @@ def test_a_late_leak_is_recorded_although_alike_texts_are_not(tmp_path: Path) ->
     lines = lines_of(tmp_path / "received")
     assert [line[4] for line in lines if line[1] == "mqtt"][9:] == ['{"n":9}', '{"n":7, "by":"driver-7"}']
     assert [line[3] for line in lines if line[1] == "response"] == ["driver-1"] * 100
+
+
+def test_stated_needs_are_found_in_events_and_messages(audit_input: AuditInput) -> None:
+    for channel in ("live", "replay", "mqtt"):
+        assert checks(audit_input, '{"data":{"wanted_wh":9000}}', channel=channel) == ["needs-shown"]
+    assert checks(audit_input, '{"departure_ms":17}', to="driver-1") == []
