@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Collection, Iterator
+from contextlib import suppress
 from dataclasses import MISSING
 from datetime import datetime
 from typing import Annotated, Any, Literal, Self
@@ -110,7 +111,7 @@ _Days = Annotated[
 ]
 
 
-def definition_field(member: Member) -> tuple[Any, Any] | None:
+def _definition_field(member: Member) -> tuple[Any, Any] | None:
     """Field rule of definitions (``nodes.responses.record_models``), for numbers, texts and days."""
     if member.name == "days":
         return _Days, [day.value for day in member.default]
@@ -140,33 +141,25 @@ class Definition(BaseModel):
         return self
 
 
-def with_milliseconds(given: Any) -> Any:
-    """Return a mapping with ``start_ms`` and ``end_ms`` for its ``start`` and ``end`` in RFC 3339."""
-    if not isinstance(given, dict):
+def _with_start_ms(given: Any) -> Any:
+    """Return a mapping with ``start_ms`` for its ``start`` in RFC 3339."""
+    if not isinstance(given, dict) or "start" not in given:
         return given
-    given = dict(given)
-    for name in ("start", "end"):
-        if name not in given:
-            continue
-        if f"{name}_ms" in given:
-            raise ValueError(f"expected {name} or {name}_ms, found both")
-        text = given.pop(name)
-        try:
-            when = datetime.fromisoformat(text)
-            is_valid = when.tzinfo is not None and 0 <= when.timestamp() * 1000 <= MS_MAX
-        except (TypeError, ValueError):
-            is_valid = False
-        if not is_valid:
-            raise ValueError(f"expected {name} with its offset, such as 2026-11-02T17:00:00-03:00, found {found(text)}")
-        given[f"{name}_ms"] = round(when.timestamp() * 1000)
-    return given
+    if "start_ms" in given:
+        raise ValueError("expected start or start_ms, found both")
+    text = given["start"]
+    with suppress(TypeError, ValueError):
+        when = datetime.fromisoformat(text)
+        if when.tzinfo is not None and 0 <= (start_ms := round(when.timestamp() * 1000)) <= MS_MAX:
+            return {name: value for name, value in given.items() if name != "start"} | {"start_ms": start_ms}
+    raise ValueError(f"expected start with its offset, such as 2026-11-02T17:00:00-03:00, found {found(text)}")
 
 
-class CircuitDefinition(ModelOf[Definition, Circuit, definition_field]):
+class CircuitDefinition(ModelOf[Definition, Circuit, _definition_field]):
     """A fuse or cable behind the grid connection, with `limit_w`, `limit_a` or both."""
 
 
-class SitePointDefinition(ModelOf[Definition, SitePoint, definition_field]):
+class SitePointDefinition(ModelOf[Definition, SitePoint, _definition_field]):
     """How a charging point is wired. Its id alone stands for three phases at the grid connection."""
 
     point_id: Annotated[str, AfterValidator(_point_name), Field(description="with or without the node's id")]
@@ -177,19 +170,19 @@ class SitePointDefinition(ModelOf[Definition, SitePoint, definition_field]):
     ] = ["L1", "L2", "L3"]
 
 
-class ScheduledLimitDefinition(ModelOf[Definition, ScheduledLimit, definition_field]):
+class ScheduledLimitDefinition(ModelOf[Definition, ScheduledLimit, _definition_field]):
     """A lower limit of the grid connection in some hours of each week. An `end` before `start` is on the next day."""
 
 
-class CurveStepDefinition(ModelOf[Definition, CurveStep, definition_field]):
+class CurveStepDefinition(ModelOf[Definition, CurveStep, _definition_field]):
     """A step of a weekly curve. It holds until the next one starts."""
 
 
-class MeterDefinition(ModelOf[Definition, Meter, definition_field]):
+class MeterDefinition(ModelOf[Definition, Meter, _definition_field]):
     """A meter whose values are pushed. Without a fresh one, the points share the firm limit."""
 
 
-class PriceDefinition(ModelOf[Definition, Price, definition_field]):
+class PriceDefinition(ModelOf[Definition, Price, _definition_field]):
     """What the site pays for energy until the next price. `start`, in RFC 3339, may stand for `start_ms`."""
 
 
@@ -198,10 +191,10 @@ def _point_entry(given: Any) -> Any:
 
 
 _Point = Annotated[SitePointDefinition, BeforeValidator(_point_entry, json_schema_input_type=SitePointDefinition | str)]
-_Price = Annotated[PriceDefinition, BeforeValidator(with_milliseconds)]
+_Price = Annotated[PriceDefinition, BeforeValidator(_with_start_ms)]
 
 
-class SiteDefinition(ModelOf[Definition, Site, definition_field]):
+class SiteDefinition(ModelOf[Definition, Site, _definition_field]):
     """Charging points of one node that share a grid connection, with `limit_w`, `limit_a` or both."""
 
     id: str | None = Field(None, description="if given, the site's id, with or without the node's")
@@ -226,7 +219,10 @@ def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = No
     if isinstance(definition, list):
         return definition
     node, _, slug = site_id.partition(".")
-    values = definition.model_dump(exclude={"grid_limits"}) | {"id": site_id, "name": definition.name or slug}
+    values: dict[str, Any] = definition.model_dump(exclude={"grid_limits"}) | {
+        "id": site_id,
+        "name": definition.name or slug,
+    }
     for point in values["points"]:
         if is_slug(point["point_id"]):
             point["point_id"] = f"{node}.{point['point_id']}"

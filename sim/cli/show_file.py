@@ -140,7 +140,7 @@ def _show_points(path: Path, *, json: bool) -> None:
     console().print(f"format: {file.format}")
     for entry in file.sites:
         site = entry.site
-        amperes = "" if site.limit_a is None else f"3 × {site.limit_a:g} A at {site.voltage_v} V, "
+        amperes = "" if site.limit_a is None else f"{site.limit_a:g} A per phase at {site.voltage_v} V, "
         watts = "" if site.limit_w is None else f"{site.limit_w / 1000:g} kW, "
         console().print(f"site {entry.slug}: {amperes}{watts}{count(len(site.points), 'charging point')}")
     for meaning, column in file.columns.items():

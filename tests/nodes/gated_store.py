@@ -2,12 +2,15 @@
 
 import asyncio
 from dataclasses import dataclass, field
+from typing import Any
 
+from nodes.domain.allotment import Allotment
 from nodes.domain.apply import apply
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
+from nodes.domain.site import Site
 from nodes.domain.station import Card, Station
 from nodes.errors import StoreError, StoreFailed
 from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
@@ -25,6 +28,8 @@ class Disk:
     answers: dict[str, CachedResponse] = field(default_factory=dict)
     stations: dict[str, Station] = field(default_factory=dict)
     cards: dict[str, Card] = field(default_factory=dict)
+    sites: dict[str, Site] = field(default_factory=dict)
+    allotments: dict[str, Allotment] = field(default_factory=dict)
 
 
 class GatedStore:
@@ -59,7 +64,8 @@ class GatedStore:
             point.epoch = self.disk.epoch
         ver = self.disk.events[-1].ver if self.disk.events else 0
         stations, cards = list(self.disk.stations.values()), list(self.disk.cards.values())
-        return Recovered(self.disk.epoch, ver, points, list(self.disk.answers), stations=stations, cards=cards)
+        sites, allotments = list(self.disk.sites.values()), list(self.disk.allotments.values())
+        return Recovered(self.disk.epoch, ver, points, list(self.disk.answers), [], stations, cards, sites, allotments)
 
     async def append(self, batch: Batch) -> None:
         self._check_open()
@@ -73,12 +79,15 @@ class GatedStore:
         self.disk.events.extend(batch.events)
         self.disk.answers.update({kept.key: kept for kept in batch.answers})
         for record in batch.registered.values():
-            if isinstance(record, Station) and record.is_deleted:
-                self.disk.stations.pop(record.id, None)
-            elif isinstance(record, Station):
-                self.disk.stations[record.id] = record
-            else:
+            if isinstance(record, Card):
                 self.disk.cards[record.id_tag] = record
+                continue
+            table: Any = {Station: self.disk.stations, Site: self.disk.sites, Allotment: self.disk.allotments}[
+                type(record)
+            ]
+            table[record.id] = record
+            if record.is_deleted:
+                del table[record.id]
 
     async def find_answer(self, key: str) -> CachedResponse | None:
         self._check_open()

@@ -70,6 +70,8 @@ def batch_rows(batch: Batch, node_id: str, *, answer_retention_ms: int) -> dict[
     for record in batch.registered.values():
         if isinstance(record, Card):
             rows["card"].append(_card_row(record))
+        elif not isinstance(record, Station):
+            raise TypeError(f"these statements can't write a {type(record).__name__}; use nodes.store.database")
         elif record.is_deleted:
             rows["station.deleted"].append({"id": record.id})
         else:
