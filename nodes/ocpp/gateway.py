@@ -102,7 +102,7 @@ class StationGateway(StationCalls):
 
     def on_report(self, actor: StationActor, report: TransactionReport) -> None:
         """See ``StationHost.on_report``."""
-        if self._power is None or not self._power.by_point or report.phase is not Phase.UPDATED or not report.readings:
+        if self._power is None or not self._power.by_point or report.phase is not Phase.UPDATED:
             return
         for each in actor.record.connectors:
             slot = self._power.slot(each.point_id)
@@ -110,7 +110,15 @@ class StationGateway(StationCalls):
                 continue
             sessions = filter(None, (slot.point.session, *slot.point.open_sessions.values()))
             if report.connector is not None or any(one.transaction_id == report.transaction_id for one in sessions):
-                self._power.on_reading(each.point_id, *report.readings[-1])
+                if report.readings:
+                    self._power.on_reading(each.point_id, *report.readings[-1])
+                elif report.is_suspended_by_car:
+                    self._power.on_car_stopped(each.point_id)
+
+    def on_car_stopped(self, point_id: str) -> None:
+        """See ``StationHost.on_car_stopped``."""
+        if self._power is not None:
+            self._power.on_car_stopped(point_id)
 
     def repeat_limit(self, point_id: str) -> None:
         """See ``StationHost.repeat_limit``."""

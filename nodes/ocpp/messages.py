@@ -96,6 +96,8 @@ class TransactionReport:
     """Whether the station says that its earliest reading is that of the transaction's beginning."""
     stop_wh: int | None = None
     """Of an end: the reading that the station gives for it. The other readings are samples."""
+    is_suspended_by_car: bool = False
+    """Of OCPP 2.0.1: whether the car takes nothing, although it may. In 1.6 that is a connector's state."""
 
 
 @statically_frozen

@@ -96,6 +96,9 @@ class StationHost(Protocol):
     def on_report(self, actor: "StationActor", report: TransactionReport) -> None:
         """The station has reported about a transaction, or a connector's readings."""
 
+    def on_car_stopped(self, point_id: str) -> None:
+        """The car at a point takes nothing, although it may."""
+
     def repeat_limit(self, point_id: str) -> None:
         """Have a point's site send the limit of its transaction."""
 
@@ -325,6 +328,9 @@ class StationActor:
                 return dialect.recorded(message, await self.transactions.record(message))
             case StatusReport():
                 await self._report_status(message)
+                for each in self.record.connectors if message.status == "SuspendedEV" else ():
+                    if each.connector == message.connector:
+                        self._host.on_car_stopped(each.point_id)
                 return {}
             case Authorize():
                 self.cards.show(message.id_tag)

@@ -174,6 +174,7 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
         card_use=CardUse.REMOTE if use is CardUse.SHOWN and "remoteStartId" in info else use,
         has_first_reading=bool(first),
         stop_wh=max(last)[1] if last and phase is Phase.ENDED else None,
+        is_suspended_by_car=info.get("chargingState") == "SuspendedEV",
     )
 
 

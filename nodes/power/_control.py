@@ -125,6 +125,11 @@ class PowerControl:
         if (controller := self.by_point.get(point_id)) is not None:
             controller.on_reading(controller.slots[point_id], stamp_ms, register_wh)
 
+    def on_car_stopped(self, point_id: str) -> None:
+        """A station has reported that the car takes nothing, although it may."""
+        if (controller := self.by_point.get(point_id)) is not None:
+            controller.on_car_stopped(controller.slots[point_id])
+
     def on_link(self, point_id: str) -> None:
         """A point's station has become ready, has booted, or is gone."""
         if (controller := self.by_point.get(point_id)) is not None:

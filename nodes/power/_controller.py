@@ -34,6 +34,9 @@ _ASK_MS = 60_000
 _ACKNOWLEDGE_MS = _ASK_MS + _safety.REACTION_MS
 _RENEW_MS = _safety.CLOCK_ERROR_MS + LEAD_MS
 """Lent power is renewed that long before its end."""
+_VOLTAGE_MARGIN = 1.1
+_STOPPED_MS = 900_000
+"""For how long a car that has stopped is taken to have its energy, unless a reading says more."""
 _PAST_S = 8 * 86_400
 
 _log = logging.getLogger(__name__)
@@ -109,6 +112,7 @@ class SiteController:
     def on_reading(self, slot: Slot, stamp_ms: int, energy_wh: int) -> None:
         """The point's meter has been read."""
         now_ms, allotment = self._clock.now_ms(), slot.allotment
+        slot.read_ms = now_ms
         allowed_w = _safety.count(replace(allotment, disobeys=False), slot.max_w, ()).at(now_ms)
         offered_w = slot.share(now_ms).power_w
         is_certain = len(allotment.grants) <= 1 and not (slot.is_busy or slot.failures or allotment.default_w is None)
@@ -123,6 +127,17 @@ class SiteController:
             slot.due_ms, slot.changed_ms = None, 0
             self.wake()
         elif before != (slot.usage.most_w(now_ms / 1000, slot.min_w), slot.usage.is_not_resuming):
+            self.wake()
+
+    def on_car_stopped(self, slot: Slot) -> None:
+        """The car takes nothing any more. If it can have got its stated energy since the last reading, others needn't wait for
+        the next one.
+        """
+        now_ms, session, needed_wh = self._clock.now_ms(), slot.session, slot.needed_wh
+        has_begun = now_ms - slot.since_ms > _safety.REACTION_MS  # stations report the same of a car that is waking up
+        possible_wh = self._counted(slot).at(now_ms) * (now_ms - max(slot.read_ms, slot.since_ms)) / 3_600_000
+        if session is not None and needed_wh is not None and has_begun and needed_wh <= possible_wh * _VOLTAGE_MARGIN:
+            slot.stopped = now_ms, session.energy_wh
             self.wake()
 
     async def on_asked(self, slot: Slot, applied: int | None) -> None:
@@ -171,6 +186,10 @@ class SiteController:
         if (session and session.id) != (slot.session and slot.session.id):
             self._on_session(slot, session, now_ms)
         slot.session = session
+        if slot.stopped is not None:
+            stopped_ms, energy_wh = slot.stopped
+            if session is None or session.energy_wh != energy_wh or now_ms - stopped_ms >= _STOPPED_MS:
+                slot.stopped = None
         if not slot.has_station:
             if session is not None and slot.due_ms is not None and slot.due_ms <= now_ms:
                 slot.failures, slot.due_ms, self._must_decide = 1, None, True
@@ -188,6 +207,7 @@ class SiteController:
         slot.session, slot.wanted, slot.usage = session, None, Usage(slot.ampere_w, slot.wiring.phases, slot.max_w)
         slot.since_ms, slot.changed_ms, slot.failures, slot.refusals, slot.due_ms = now_ms, 0, 0, 0, None
         slot.needs_grant = self._must_decide = True
+        slot.stopped = None
         if slot.has_station:
             return
         slot.has_asked = slot.grant is not None

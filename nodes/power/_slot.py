@@ -60,6 +60,10 @@ class Slot:
     """When the session last started to charge or was paused."""
     changed_ms: int = 0
     """When its power was last changed."""
+    read_ms: int = 0
+    """When its meter was last read."""
+    stopped: tuple[int, int] | None = None
+    """When the car stopped by itself, probably with the energy that was asked for; and the session's last energy then."""
     needs_default: bool = True
     needs_grant: bool = True
     """These two: whether the station may have another limit than the last one, so that it has to be sent again."""
@@ -128,7 +132,9 @@ class Slot:
     def needed_wh(self) -> int | None:
         """What is missing of the energy that the driver has asked for."""
         session = self.session
-        return None if session is None or session.wanted_wh is None else max(0, session.wanted_wh - session.energy_wh)
+        if session is None or session.wanted_wh is None:
+            return None
+        return 0 if self.stopped is not None else max(0, session.wanted_wh - session.energy_wh)
 
 
 class Stations(Protocol):

@@ -7,11 +7,12 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.domain.commands import Meter, PlugIn, Stop
+from nodes.domain.commands import Meter, PlugIn, StateNeeds, Stop
 from nodes.domain.site import GridLimit, MeterValue
 from nodes.ocpp.schemas import Version
 from nodes.power._safety import OVERLOAD_MS
 from nodes.requests.request import FollowPower, ReadSession
+from sim.battery import linear_taper
 from sim.scenario.quirks import Quirk
 from tests.nodes.ocpp.virtual_site import VERSIONS
 from tests.nodes.power.garage import MAX_W, SITE, Charger, Garage, play
@@ -313,5 +314,34 @@ def test_an_http_session_that_does_not_ask_or_takes_more_counts_with_its_maximum
         await garage.ask(garage.points[1], Stop(greedy["id"], 400))
         await garage.wait(5)
         assert (garage.of_points("state"), garage.state()["problems"]) == (["CHARGING", "IDLE"], [])
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize(("wanted_wh", "second_w"), [(1_000, MAX_W), (20_000, 0)])
+def test_a_car_that_stops_with_its_stated_energy_gives_way_before_the_next_reading(
+    tmp_path: Path, version: Version, wanted_wh: int, second_w: int
+) -> None:
+    """The first car stops after 1 kWh. If it has asked for much more, that may be a pause."""
+
+    async def story(garage: Garage) -> None:
+        first, second = await garage.add(version), await garage.add(version)
+        first.station.configuration["MeterValueSampleInterval"] = "3600"
+        garage.define(limit_w=MAX_W, scheduler="earliest_deadline", period_s=300)
+        await garage.wait(70)
+        for hours, charger, vehicle in ((5, first, {"capacity_wh": 100_000, "soc_percent": 99}), (9, second, {})):
+            await charger.arrive(**vehicle)
+            await garage.wait(5)
+            session = garage.node.actor.point(charger.point_id).session
+            departure_ms = garage.clock.now_ms() + hours * 3_600_000
+            needs = StateNeeds(session.id, departure_ms, wanted_wh if charger is first else 30_000)
+            await garage.ask(charger.point_id, needs)
+        first.station.connectors[1].vehicle.curve = linear_taper(1)
+        first.station.charging.refresh()
+        await garage.wait(200)
+        assert garage.drawn_w() == [MAX_W, 0]
+        await garage.wait(250)
+        assert garage.drawn_w() == [0, second_w]
 
     play(tmp_path, story)
