@@ -1,5 +1,6 @@
 """Makes the sites of a run from the scenario's sections ``power``, with definitions that the nodes' own rules check."""
 
+import os
 import re
 from bisect import bisect_right
 from collections.abc import Callable, Iterator
@@ -44,6 +45,9 @@ def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate
         city.power_site_of |= dict.fromkeys(site.points, site)
         if site.power is None:
             continue
+        for key, file_name in site.power.files():
+            if not os.path.isfile(file_name):  # noqa: PTH113 - unlike Path.is_file it raises nothing
+                raise DocumentError([locate((*path, key), f"there is no file {file_name}")])
         if site.power.prices is not None:
             city.warnings += _read_prices(site, site.power.prices, scenario, end_s)
         if site.power.has_limit:

@@ -74,6 +74,8 @@ class SharedPower:
         self._gives_all = site.power.scheduler in SCHEDULERS and site.power.scheduler != "cheapest"
         self._plugs: dict[str, Plug] = {}
         """Those that need energy, by point."""
+        self._occupied = 0
+        """Points with a vehicle, full or not."""
         self._ordered: list[Plug] | None = None
         self._short: deque[Plug] = deque()
         self._past: list[Visit] = []
@@ -101,6 +103,7 @@ class SharedPower:
         known_s = self._start_s + departure_s if self._knows_needs else None
         plug = Plug(self._site, point_id, intake, self._start_s + now_s, known_s)
         plug.full, plug.tie = full, tie
+        self._occupied += 1
         if intake.full_s <= now_s:
             return plug
         if not self._plugs:
@@ -118,6 +121,7 @@ class SharedPower:
     def unplug(self, plug: Plug) -> None:
         """End a vehicle's visit."""
         now_s = self._environment.now
+        self._occupied -= 1
         self._past.append(Visit(plug.arrival_s, self._start_s + now_s, plug.intake.charged_wh(now_s)))
         if self._plugs.get(plug.point_id) is plug:
             self._release(plug)
@@ -179,7 +183,7 @@ class SharedPower:
                 )
             )  # fmt: skip
         epoch_s = self._start_s + now_s
-        free = len(self._site.points) - len(self._plugs)
+        free = max(0, len(self._site.points) - self._occupied)
         situation = Situation(
             epoch_s, self._period_s, cars, self._limits_w, self._ahead, self._site.prices, self._past, free
         )

@@ -15,7 +15,7 @@ from sim.battery import AC_CONNECTORS, Battery, Curve, linear_taper, typical_cur
 from sim.charger.energy import Visit
 from sim.fleet._intake import Intake, ended_at
 from sim.fleet._station_stay import StationStay
-from sim.fleet._supply import Supply, connect
+from sim.fleet._supply import Supply, connect, stated_needs
 from sim.fleet.driver import Driver
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
@@ -102,7 +102,8 @@ class Stay:
         yield from driver.wait(arrival_s - driver.now_s)
         came_s, charge = driver.now_s, self.charge_of(reservation["point_id"])
         self._came_s = came_s
-        action = StartReservation(reservation["id"], driver.id, charge.room_wh)
+        needs = stated_needs(driver, reservation["point_id"], reservation["end_ms"], charge.target_wh)
+        action = StartReservation(reservation["id"], driver.id, charge.room_wh, **needs)
         value = {"reservation_id": reservation["id"], "max_energy_wh": charge.room_wh}
         while not driver.client.closing.triggered:
             request = Request(reservation["point_id"], action, driver.new_key())

@@ -9,7 +9,6 @@ from sim.report.run_files import RunFiles
 from sim.report.wording import count, duration, listed
 from sim.scenario.power import Power
 
-_NEED_DEPARTURES = ("earliest_deadline", "least_laxity", "cheapest")
 _IGNORE_DEPARTURES = ("first_come", "equal_share")
 
 
@@ -63,16 +62,8 @@ def _about_ends(records: Sequence[Json]) -> Iterator[Note]:
 
 
 def _about_departures(limited: Sequence[Power]) -> Iterator[Note]:
-    unknown = [power for power in limited if not power.knows_departures]
-    if blind := [power.scheduler for power in unknown if power.scheduler in _NEED_DEPARTURES]:
-        text = (
-            f"The scheduler {blind[0]} plans by departures, but isn't told any: power.knows_departures is false. "
-            "Set it to true if the site will know when each vehicle leaves, and what it needs."
-        )
-        yield Note(key="power.knows_departures", text=text)
-    elif any(
-        "knows_departures" not in each.model_fields_set and each.scheduler not in _IGNORE_DEPARTURES for each in unknown
-    ):
+    by_default = (power for power in limited if "knows_departures" not in power.model_fields_set)
+    if any(power.scheduler not in _IGNORE_DEPARTURES for power in by_default):
         text = (
             "The scheduler doesn't know when vehicles leave or what they need: power.knows_departures is false by default. "
             "Where that is known, a smaller connection may do."

@@ -20,6 +20,7 @@ _SHARES = (
     "simultaneity",
 )
 """Figures from 0 to 1."""
+_NEED_DEPARTURES = ("earliest_deadline", "least_laxity", "cheapest")
 
 Finding = tuple[Path, str]
 """The path of a value, and what is wrong with it."""
@@ -28,6 +29,7 @@ Finding = tuple[Path, str]
 def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     """Yield what is valid, but probably a mistake."""
     yield from _powers(scenario)
+    yield from _schedulers(scenario)
     yield from _durations(scenario)
     yield from _places(scenario)
     yield from _beside_replay(scenario)
@@ -46,6 +48,16 @@ def _powers(scenario: Scenario) -> Iterator[Finding]:
         if kind.max_power_w < USUAL_POWER_W_MIN:
             message = f"{kind.max_power_w} W is below 1 kW; the unit is watts, not kilowatts"
             yield ("network", *keys, "max_power_w"), message
+
+
+def _schedulers(scenario: Scenario) -> Iterator[Finding]:
+    for keys, power in scenario.network.power_sections():
+        if power.has_limit and power.scheduler in _NEED_DEPARTURES and not power.knows_departures:
+            message = (
+                f"{power.scheduler} plans by departures, but is told none; set knows_departures: true if the site will "
+                "know when each vehicle leaves and what it needs"
+            )
+            yield ("network", *keys, "scheduler"), message
 
 
 def _durations(scenario: Scenario) -> Iterator[Finding]:

@@ -6,6 +6,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, Field, model_validator
 
+from nodes.domain.fields import MAX_POWER_W
 from sim.scenario.quantities import Name, ScenarioModel
 from sim.scenario.week import WeekTimes, check_overlaps
 
@@ -13,6 +14,8 @@ _FILE_KEYS = ("prices", "load", "solar")
 """Keys whose value is the path of a file."""
 _LIMIT_W_MIN = 1_000
 """Below it no car charges: 6 A are 1,380 W on one phase."""
+_SHARE_W_MIN = 500
+"""The same for one charger, which gives 600 W with 6 A at 100 V."""
 
 
 def _in_watts(watts: int) -> int:
@@ -28,7 +31,13 @@ def _with_zeros(limits: dict[str, int]) -> dict[str, int]:
     return limits
 
 
-Watts = Annotated[int, Field(ge=0, le=1_000_000_000), AfterValidator(_in_watts)]
+def _share_in_watts(watts: int) -> int:
+    if 0 < watts < _SHARE_W_MIN:
+        raise ValueError(f"no car charges with {watts} W; the unit is watts, and 6 A at 230 V are 1380 on each phase")
+    return watts
+
+
+Watts = Annotated[int, Field(ge=0, le=MAX_POWER_W), AfterValidator(_share_in_watts)]
 LimitW = Annotated[int, Field(ge=1, le=1_000_000_000), AfterValidator(_in_watts)]
 LimitA = Annotated[int, Field(ge=6, le=100_000)]
 File = Annotated[str, Field(min_length=1)]
@@ -75,7 +84,7 @@ class Power(_Limited):
     scheduler: Annotated[str, Field(min_length=1)] = "fair"
     """Who gets how much: ``fair``, ``first_come``, ``earliest_deadline``, ``least_laxity``, ``equal_share``, ``cheapest``,
     or your own as ``file.py:function``, relative to the scenario file."""
-    period_s: Annotated[int, Field(ge=10, le=3_600)] = 60
+    period_s: Annotated[int, Field(ge=1, le=3_600)] = 60
     """Time between two decisions of the scheduler."""
     min_power_w: Watts | None = None
     """A vehicle gets nothing, or at least this; 0 allows any rate. Default: 6 A on each phase of its charger."""

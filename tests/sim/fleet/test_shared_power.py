@@ -81,6 +81,7 @@ def test_freed_power_is_handed_on_at_once_between_two_decisions(tmp_path):
 def test_the_scheduler_knows_departures_only_if_the_scenario_says_so(tmp_path, knows, got):
     site = site_of(tmp_path, {"limit_w": 10_000, "scheduler": "earliest_deadline", "knows_departures": knows})
     assert energies(share(site, [(0, 2 * HOUR, 10_000), (0, HOUR, 10_000)])) == got
+    assert any("is told none" in each for each in load_scenario(tmp_path / "yard.yaml").warnings()) != knows
 
 
 def test_a_battery_that_takes_less_frees_power(tmp_path):
@@ -162,6 +163,8 @@ WALL = {"name": "wall", "limit_w": 11_000}
         ({"limit_w": 9_000, "scheduler": "fiar"}, r"yaml:17:\d+: .*scheduler: .*did you mean 'fair'"),
         ({"limit_w": 9_000, "scheduler": "broken.py:schedule"}, r"yaml:17:\d+: .*cannot be loaded.*line 2"),
         ({"limit_w": 9_000, "scheduler": "cheapest"}, "cheapest needs prices"),
+        ({"prices": "none.csv"}, r"yaml:16:\d+: .*power\.prices: there is no file .*none\.csv"),
+        ({"limit_w": 9_000, "min_power_w": 6}, r"yaml:17:\d+: .*no car charges with 6 W"),
         ({"prices": "short.csv"}, r"short\.csv:.*but they are needed"),
         ({"limit_w": 9_000, "load": "kw.csv"}, r"kw\.csv:1:2: .*for kilowatts name the column power_kw"),
         ({"limit_w": 9_000, "load": "late.csv"}, r"late\.csv:2:1: .*the run is from 2026-05-04 00:00"),

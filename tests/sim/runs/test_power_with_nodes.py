@@ -46,10 +46,12 @@ def test_model_and_nodes_deliver_the_same_energy(tmp_path, power, kind):
     assert nodes.energy_wh == pytest.approx(model.energy_wh, rel=0.03)
 
 
-def test_a_node_runs_a_users_scheduler_with_stated_needs_and_its_failure_is_a_warning(tmp_path):
+@pytest.mark.parametrize("walk_up_share", [1, 0])
+def test_a_users_scheduler_gets_stated_needs_and_its_failure_is_a_warning(tmp_path, walk_up_share):
     (tmp_path / "own.py").write_text("def plan(situation):\n    raise KeyError(situation.cars[0].needed_wh)\n")
     power = {"scheduler": f"{tmp_path}/own.py:plan", "knows_departures": True, "limit_w": 70_000}
-    report = report_of(VirtualRun, tmp_path / "run", power, {"wanted_wh": 1_500, "stay_s": 900})
+    kind = {"wanted_wh": 1_500, "stay_s": 1_800, "walk_up_share": walk_up_share, "lateness_s": 0}
+    report = report_of(VirtualRun, tmp_path / "run", power, kind)
     [note] = (note for note in report.notes if note.key == "power.scheduler")
     assert note.is_warning
     assert "raised KeyError: 1500" in note.text
