@@ -353,6 +353,7 @@ class SiteController:
     async def _send_default(self, slot: Slot, power_w: int) -> Outcome:
         slot.needs_default, slot.needs_grant = False, True
         outcome = await self._stations.set_default(slot, power_w)
+        slot.accepted_w = power_w if outcome is Outcome.ACCEPTED else 0
         if outcome is not Outcome.ACCEPTED:
             slot.needs_default = True
         if outcome is Outcome.REFUSED:

@@ -67,6 +67,8 @@ class Slot:
     needs_default: bool = True
     needs_grant: bool = True
     """These two: whether the station may have another limit than the last one, so that it has to be sent again."""
+    accepted_w: int = 0
+    """The default that its station has last accepted. It is shown at once, and counted only after the time to react."""
     is_busy: bool = False
     """Whether a call is under way."""
     failures: int = 0

@@ -8,7 +8,7 @@ from nodes.domain.site import MeterValue
 from nodes.power import _safety
 from nodes.power._limits import SiteLimits
 from nodes.power._safety import Count
-from nodes.power._slot import Slot
+from nodes.power._slot import Share, Slot
 
 Json = dict[str, Any]
 
@@ -96,7 +96,7 @@ class SiteState:
 
     def session(self, slot: Slot) -> Json:
         """Return the limit of a point's session."""
-        share, grant = slot.share(self._now_ms), slot.grant
+        share, grant = self._share(slot), slot.grant
         return {
             "version": 0 if grant is None else grant.number,
             "limit_w": share.power_w,
@@ -135,6 +135,10 @@ class SiteState:
             "problems": [{"point_id": point_id, "text": text} for point_id, text in problems if text is not None],
         }
 
+    def _share(self, slot: Slot) -> Share:
+        is_new = slot.grant is None and slot.allotment.default_w is None
+        return Share.of(slot.accepted_w) if is_new else slot.share(self._now_ms)
+
     def _site_problems(self, slots: Sequence[Slot]) -> list[str]:
         problems = []
         if self._cause == "meter_stale":
@@ -157,7 +161,7 @@ class SiteState:
         return problems
 
     def _point(self, slot: Slot) -> Json:
-        granted_w = 0 if slot.session is None else slot.share(self._now_ms).power_w
+        granted_w = 0 if slot.session is None else self._share(slot).power_w
         return {
             "point_id": slot.id,
             "station_id": slot.wiring.station_id,
