@@ -11,7 +11,7 @@ from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Fie
 
 from nodes.documents import Finding, Path, Plain, check
 from nodes.documents.problems import found, suggestion
-from nodes.domain.fields import MS_MAX, Member
+from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX, Member
 from nodes.domain.ids import is_point_id, is_slug, owner_of
 from nodes.domain.site import Circuit, CurveStep, Meter, Price, ScheduledLimit, Site, SitePoint
 from nodes.power._limits import Row, SiteLimits, week_seconds
@@ -184,6 +184,10 @@ class MeterDefinition(ModelOf[Definition, Meter, _definition_field]):
 
 class PriceDefinition(ModelOf[Definition, Price, _definition_field]):
     """What the site pays for energy until the next price. `start`, in RFC 3339, may stand for `start_ms`."""
+
+    price: float = Field(
+        ge=-MAX_PRICE_MINOR, le=MAX_PRICE_MINOR, description="per kWh, in the currency", examples=[0.31]
+    )
 
 
 def _point_entry(given: Any) -> Any:

@@ -11,7 +11,7 @@ from datetime import UTC, datetime
 from math import floor, inf
 from zoneinfo import ZoneInfo
 
-from nodes.domain.site import CurveStep, MeterValue, Phase, ScheduledLimit, Site, Weekday
+from nodes.domain.site import CurveStep, GridLimit, MeterValue, Phase, ScheduledLimit, Site, Weekday
 
 _DAY_S = 86_400
 _WEEK_S = 7 * _DAY_S
@@ -62,7 +62,8 @@ class SiteLimits:
         self._circuits_w = tuple(row.rated_w for row in rows[self._connection_rows :])
         self._parents = {circuit.name: circuit.parent for circuit in site.circuits}
         self.points = {point.point_id: point for point in site.points}
-        self._loads: dict[tuple[str, int | None], Loads] = {}
+        self._loads: dict[tuple[str | None, tuple[Phase, ...]], Loads] = {}
+        self._firm_w: dict[GridLimit, Watts] = {}
         self._starts, self._week = self._weekly()
         try:
             self._zone = ZoneInfo(site.time_zone) if site.time_zone else UTC
@@ -77,18 +78,19 @@ class SiteLimits:
 
         ``pins``: how many of the point's phases the car uses, from the first pin on; all by default.
         """
-        if (point_id, pins) not in self._loads:
-            point = self.points[point_id]
-            phases = point.phases[:pins]
-            path = [point.circuit]
-            while path[-1] is not None:
-                path.append(self._parents[path[-1]])
-            self._loads[point_id, pins] = tuple(
+        point = self.points[point_id]
+        circuit, phases = wiring = point.circuit, point.phases[:pins]
+        if wiring not in self._loads:
+            path = {circuit}
+            while circuit is not None:
+                circuit = self._parents[circuit]
+                path.add(circuit)
+            self._loads[wiring] = tuple(
                 (index, 1.0 if row.phase is None else 1 / len(phases))
                 for index, row in enumerate(self.rows)
                 if row.circuit in path and (row.phase is None or row.phase in phases)
             )
-        return self._loads[point_id, pins]
+        return self._loads[wiring]
 
     def at(self, time_s: float, meter: MeterValue | None = None) -> Watts:
         """Return what the points may take in each row at that time."""
@@ -97,12 +99,7 @@ class SiteLimits:
     def firm_from(self, time_s: float, meter: MeterValue | None = None) -> Watts:
         """Return what the points may take at every time from then on, without sun and without further meter values."""
         found = [self._lowest_w, self._connection_at(time_s, meter, is_firm=True)]
-        for limit in self.site.grid_limits:
-            start_s = max(time_s, limit.start_ms / 1000)
-            end_s = min(limit.end_ms / 1000, start_s + 2 * _WEEK_S)  # then the weeks repeat, also if clocks change
-            while start_s < end_s:
-                found.append(self._connection_at(start_s, None, is_firm=True))
-                start_s = self._next_stretch_s(start_s)
+        found += (self._firm_under(limit, time_s) for limit in self.site.grid_limits if time_s < limit.end_ms / 1000)
         return _lowest(found) + self._circuits_w
 
     def lowest(self, time_s: float, until_s: float, meter: MeterValue | None = None) -> Watts:
@@ -181,6 +178,23 @@ class SiteLimits:
         if meter is None or fresh is not None:
             return left_w
         return _lowest([left_w, self._on_connection(meter.firm_limit_w, meter.firm_limit_a)])
+
+    def _firm_under(self, limit: GridLimit, time_s: float) -> Watts:
+        """Return the least that a grid limit leaves from that time until its end, which is later."""
+        start_s, end_s = max(time_s, limit.start_ms / 1000), limit.end_ms / 1000
+        is_long = end_s - start_s >= 2 * _WEEK_S  # then it meets every hour of the week, also if clocks change
+        is_as_a_whole = is_long or time_s <= limit.start_ms / 1000
+        if is_as_a_whole and limit in self._firm_w:
+            return self._firm_w[limit]
+        stretches = self._week if is_long else []
+        while not is_long and start_s < end_s:
+            stretches.append(self._stretch_at(start_s))
+            start_s = self._next_stretch_s(start_s)
+        grid_w = [self._on_connection(limit.limit_w, limit.limit_a)]
+        firm_w = _lowest(self._left(stretch, grid_w, None, is_firm=True) for stretch in stretches)
+        if is_as_a_whole:
+            self._firm_w[limit] = firm_w
+        return firm_w
 
     def _grid_at(self, time_s: float) -> list[Watts]:
         in_force = (each for each in self.site.grid_limits if each.start_ms / 1000 <= time_s < each.end_ms / 1000)

@@ -92,6 +92,7 @@ def sites_router(handler: RequestHandler) -> APIRouter:
         site = site_from(body, _whole_id(node, site_id))
         if isinstance(site, list):
             raise _invalid(site)
+        body.pop("grid_limits", None)  # ignored and unchecked, so not forwarded
         return await _durably(handler, http, "putSite", owner_of(site.id), lambda: _define(node, site), body)
 
     @router.delete("/{id}", operation_id="deleteSite", summary="Delete a site", responses=of_site)

@@ -101,4 +101,12 @@ def test_changes_and_the_firm_limit_agree_with_sampling(seed: int) -> None:
     samples = [(time_s, limits.at(time_s)) for time_s in range(int(start_s), int(start_s) + 420 * HOUR, HOUR)]
     changes = [now for before, now in pairwise(samples) if before[1] != now[1]]
     assert limits.ahead(start_s, samples[-1][0] + 1) == changes
-    assert limits.firm_from(start_s) == min(watts for _, watts in samples)
+    for hour in (0, 50, 100, 150, 200, 240):
+        assert limits.firm_from(samples[hour][0]) == min(watts for _, watts in samples[hour:])
+
+
+def test_a_long_grid_limit_meets_the_highest_load() -> None:
+    load = [{"days": ["wed"], "start": "09:00", "power_w": 30_000}, {"start": "10:00", "power_w": 0}]
+    grid = GridLimit(name="a", start_ms=0, end_ms=10**12, limit_w=40_000)
+    limits = SiteLimits(replace(site(load=load), grid_limits=(grid,)))
+    assert [limits.firm_from(time_s) for time_s in (5, 10**9 - 1, 10**9)] == [(10_000,), (40_000,), (70_000,)]
