@@ -5,30 +5,30 @@
 # It may leave out the schedule and the reserved shares (sim/faults/swarm.py).
 name: power_exploration
 description: >-
-  Four chargers of 16 A share a fuse of 40 A while nodes crash, stations are cut off, and firmware refuses, ignores or loses
+  Six chargers of 16 A share a fuse of 50 A while their node crashes, stations are cut off, and firmware refuses, ignores or loses
   its charging profiles. No circuit may be overloaded.
 seed: 1
 time:
   start: 2026-05-04T07:00:00Z
-  duration_s: 5400
+  duration_s: 3600
   drain_s: 300
 network:
-  nodes: 2
+  nodes: 1
   kinds:
     - {share: 1, max_power_w: 11000, connector: IEC_62196_T2, price_per_kwh_minor: 139}
   terms: {no_show_s: 600, early_start_s: 300, late_stop_s: 300, cancel_until_s: 0, min_window_s: 300, max_window_s: 14400}
   power:  # of each node's stations
     per_node: true
-    limit_a: 40
+    limit_a: 50
     circuits: [{name: wall, limit_a: 20, chargers: [1, 3]}]
-    schedule: {07:25-07:40: 25, 08:05-08:15: 25}
+    schedule: {07:20-07:30: 36, 07:45-07:55: 36}
     reserved_w: 4140
   stations:
-    per_node: 2
+    per_node: 3
     connectors: 2
     pause_s: {exponential: 200}
     energy_wh: {triangular: [1000, 3000, 8000]}
-    stay_s: {uniform: [1200, 3600]}
+    stay_s: {uniform: [900, 2400]}
     reserve_share: 0.1
     idle_share: 0.1
     idle_s: {uniform: [300, 1800]}
@@ -40,8 +40,9 @@ network:
   sites:
     - name: Yard  # its vehicles get their limits over HTTP
       chargers: {count: 3, max_power_w: 11000, connector: IEC_62196_T2}
-      vehicles_per_h: 6
+      vehicles_per_h: 5
       power: {limit_w: 15000}
 fleet:
+  meter_every_s: 60
   classes:
     - {name: van, share: 1, walk_up_share: 1, stay_s: {uniform: [600, 1800]}}

@@ -143,8 +143,10 @@ class Exploring:
         new_workers, slots = self._pools
         seeds = None if text is None else parse_seeds(text)
         search = BugSearch(loaded.resolved, seeds, self.through_api_share, slots, new_workers)
-        needs = _makes_trips(loaded.scenario), loaded.scenario.network.stations.per_node > 0
-        bugs = [bug for bug in CATALOGUE if (bug.needs_trips, bug.needs_stations) == needs]
+        network = loaded.scenario.network
+        shares_power = network.stations.per_node > 0 and network.power is not None and network.power.has_limit
+        needs = _makes_trips(loaded.scenario), network.stations.per_node > 0, shares_power
+        bugs = [bug for bug in CATALOGUE if (bug.needs_trips, bug.needs_stations, bug.promise == "P13") == needs]
         found: dict[str, BugResult] = {}
         with ExplorationDisplay(json=self.json) as display, closing(search.run(bugs)) as results:
             display.phase("bug", len(bugs))

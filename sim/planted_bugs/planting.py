@@ -53,7 +53,7 @@ class PlantedBug:
 
     name: str
     promise: str
-    """The promise that it breaks, ``P1`` to ``P12`` (docs/audit.md)."""
+    """The promise that it breaks, ``P1`` to ``P13`` (docs/audit.md)."""
     budget_seeds: int
     """Number of seeds within which the exploration must find it."""
     description: str
