@@ -26,7 +26,11 @@ PROFILE_ACTIONS = ("SetChargingProfile", "ClearChargingProfile")
 _BACKDATED_S = 86_400
 """A profile whose start is still to come by the station's clock doesn't limit anything. Clocks that show local time are
 wrong by hours."""
-_UNITS_16 = "ChargingScheduleAllowedChargingRateUnit"
+_UNITS = "ChargingScheduleAllowedChargingRateUnit", "SmartChargingCtrlr", "RateUnit"
+_MEASURANDS = "MeterValuesSampledData", "SampledDataCtrlr", "TxUpdatedMeasurands"
+_INTERVAL = "MeterValueSampleInterval", "SampledDataCtrlr", "TxUpdatedInterval"
+"""Settings: the key of 1.6, and component and variable of 2.0.1."""
+_SAMPLE_INTERVAL_S = 60
 _AC = (None, Connector.IEC_62196_T1, Connector.IEC_62196_T2, Connector.GBT_AC)
 """Elsewhere amperes are, or may be, direct current."""
 _UNSUPPORTED = (ErrorCode.NOT_IMPLEMENTED, ErrorCode.NOT_SUPPORTED)
@@ -43,6 +47,8 @@ class _Known:
     guesses_watts: bool = False
     has_default: bool = False
     """Whether this process has sent it one."""
+    sampling_since_ms: int | None = None
+    """The ``ready_ms`` at which its sampling was last set: a restart may reset it."""
 
 
 class Profiles:
@@ -87,7 +93,7 @@ class Profiles:
             if known.units is None or slot.refusals:
                 known.units = await link.units()
             clearings: list[Json] = []
-            if not slot.is_managed:
+            if slot.needs_clearing:
                 # Some stations take connector 0 for all connectors, and would clear the defaults of the others too.
                 slots = (self.slot_of(each.point_id) for each in link.actor.record.connectors)
                 is_first = not any(each is not None and each.is_managed for each in slots)
@@ -97,10 +103,13 @@ class Profiles:
             for criteria in clearings:
                 if await link.clear(criteria) in (Outcome.UNKNOWN, Outcome.NOT_SENT):
                     return Outcome.NOT_SENT
-            known.has_default = True
+            known.has_default, slot.needs_clearing = True, False
             outcome = await link.set(self._profile(link, slot, [(0, power_w)], self._start_s(), None))
             if outcome is Outcome.REFUSED and not known.units:
                 known.guesses_watts = not known.guesses_watts
+            if outcome is Outcome.ACCEPTED and known.sampling_since_ms != link.actor.ready_ms:
+                known.sampling_since_ms = link.actor.ready_ms
+                await link.set_sampling()
             return outcome
 
     async def set_grant(self, slot: Slot, session: Session, grant: Grant) -> Outcome:
@@ -123,6 +132,11 @@ class Profiles:
         station_id, connector = _place(slot)
         link = self._link(station_id)
         return Outcome.NOT_SENT if link is None else await link.clear(link.by_id(2 * connector + 1))
+
+    async def ask_power(self, slot: Slot) -> bool:
+        """See ``Stations.ask_power``."""
+        station_id, connector = _place(slot)
+        return (link := self._link(station_id)) is not None and await link.trigger_sample(connector)
 
     async def release(self, station_id: str, connector: int) -> Outcome:
         """See ``Stations.release``."""
@@ -214,17 +228,40 @@ class _Link:
 
     async def units(self) -> str:
         """Return the units that the station takes: ``A``, ``W`` or both; empty if it doesn't say."""
-        wanted = {"component": {"name": "SmartChargingCtrlr"}, "variable": {"name": "RateUnit"}}
-        call: Call = ("GetVariables", {"getVariableData": [wanted]})
-        match await self._call(("GetConfiguration", {"key": [_UNITS_16]}) if self.is_16 else call):
-            case {"configurationKey": [{"key": str(key), "value": str(text)}]} if key.lower() == _UNITS_16.lower():
-                pass
-            case {"getVariableResult": [{"attributeStatus": "Accepted", "attributeValue": str(text)}]}:
-                pass
-            case _:
-                return ""
-        names = {name.strip().lower() for name in text.split(",")}
+        names = {name.strip().lower() for name in (await self._setting(*_UNITS)).split(",")}
         return "A" * bool(names & {"current", "a"}) + "W" * bool(names & {"power", "w"})
+
+    async def set_sampling(self) -> None:
+        """Have the station report often enough, and its currents too: only these show an overload of one phase."""
+        interval = await self._setting(*_INTERVAL)
+        if interval.isdecimal() and not 0 < float(interval) <= _SAMPLE_INTERVAL_S:
+            await self._change(*_INTERVAL, str(_SAMPLE_INTERVAL_S))
+        sampled = await self._setting(*_MEASURANDS)
+        if sampled and "Current.Import" not in sampled:
+            await self._change(*_MEASURANDS, f"{sampled},Current.Import")
+
+    async def trigger_sample(self, connector: int) -> bool:
+        """Ask for the measurands of a connector's transaction. Returns whether the station will send them."""
+        of_16 = {"requestedMessage": "MeterValues", "connectorId": connector}
+        of_201 = {"requestedMessage": "TransactionEvent", "evse": {"id": connector}}
+        response = await self._call(("TriggerMessage", of_16 if self.is_16 else of_201))
+        return isinstance(response, dict) and status_in(response) == "Accepted"
+
+    async def _change(self, key: str, component: str, variable: str, value: str) -> None:
+        wanted = {"component": {"name": component}, "variable": {"name": variable}, "attributeValue": value}
+        of_201: Call = "SetVariables", {"setVariableData": [wanted]}
+        await self._call(("ChangeConfiguration", {"key": key, "value": value}) if self.is_16 else of_201)
+
+    async def _setting(self, key: str, component: str, variable: str) -> str:
+        """Return the value of a setting; empty if the station doesn't say."""
+        wanted = {"component": {"name": component}, "variable": {"name": variable}}
+        of_201: Call = "GetVariables", {"getVariableData": [wanted]}
+        match await self._call(("GetConfiguration", {"key": [key]}) if self.is_16 else of_201):
+            case {"configurationKey": [{"key": str(name), "value": str(text)}]} if name.lower() == key.lower():
+                return text
+            case {"getVariableResult": [{"attributeStatus": "Accepted", "attributeValue": str(text)}]}:
+                return text
+        return ""
 
     async def _call(self, call: Call) -> Json | Outcome:
         try:

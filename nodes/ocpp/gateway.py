@@ -25,13 +25,15 @@ from nodes.ocpp._profiles import Profiles
 from nodes.ocpp._station_states import StationStates
 from nodes.ocpp.connection import Connection, Link, TryLater
 from nodes.ocpp.messages import Dialect, Phase, TransactionReport
+from nodes.ocpp.meter_values import flow_of
 from nodes.ocpp.registry import StationRegistry
-from nodes.ocpp.schemas import Version
+from nodes.ocpp.schemas import Json, Version
 from nodes.ocpp.station import StationActor
 from nodes.ocpp.v16 import Dialect16
 from nodes.ocpp.v201 import Dialect201
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.power._control import PowerControl
+from nodes.power._usage import Reading
 from nodes.requests.request import Ask
 
 __all__ = ["CALL_TIMEOUT_S", "PLUG_IN_S", "QUIET_MS", "RESERVE_AHEAD_MS", "StationGateway"]
@@ -100,7 +102,7 @@ class StationGateway(StationCalls):
         slot = self.profiles.slot_of(point_id)
         return None if slot is None else slot.share(self._clock.now_ms()).power_w
 
-    def on_report(self, actor: StationActor, report: TransactionReport) -> None:
+    def on_report(self, actor: StationActor, report: TransactionReport, payload: Json) -> None:
         """See ``StationHost.on_report``."""
         if self._power is None or not self._power.by_point or report.phase is not Phase.UPDATED:
             return
@@ -111,7 +113,8 @@ class StationGateway(StationCalls):
             sessions = filter(None, (slot.point.session, *slot.point.open_sessions.values()))
             if report.connector is not None or any(one.transaction_id == report.transaction_id for one in sessions):
                 if report.readings:
-                    self._power.on_reading(each.point_id, *report.readings[-1])
+                    flow = flow_of(payload.get("meterValue", []))
+                    self._power.on_reading(each.point_id, Reading(*report.readings[-1], *flow))
                 elif report.is_suspended_by_car:
                     self._power.on_car_stopped(each.point_id)
 

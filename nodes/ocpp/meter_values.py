@@ -10,6 +10,7 @@ from nodes.ocpp.times import read_time
 
 _REGISTER = "Energy.Active.Import.Register"
 _UNITS = {"Wh": Decimal(1), "kWh": Decimal(1000)}
+_FLOW_UNITS = {"W": Decimal(1), "kW": Decimal(1000), "A": Decimal(1)}
 _OUTLET = "Outlet"
 _MOST_WH = 10**15
 _POWER_MAX = 15
@@ -24,6 +25,32 @@ def registers(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[int, int
         if register_wh is not None:
             found.append((read_time(each["timestamp"], now_ms), register_wh))
     return tuple(found)
+
+
+def flow_of(meter_values: list[Json]) -> tuple[float | None, float | None]:
+    """Return, of the last meter value, the power in W if the central system has asked for it, and the highest current in A.
+
+    A current without a phase is left out: some stations add the phases up.
+    """
+    powers_w: dict[str | None, float] = {}
+    currents_a = []
+    for sample in meter_values[-1]["sampledValue"] if meter_values else ():
+        measurand, phase = sample.get("measurand"), sample.get("phase")
+        if measurand not in ("Power.Active.Import", "Current.Import") or sample.get("location", _OUTLET) != _OUTLET:
+            continue
+        of_201 = sample.get("unitOfMeasure", {})
+        factor, power = _FLOW_UNITS.get(sample.get("unit") or of_201.get("unit")), of_201.get("multiplier", 0)
+        if (
+            factor is None
+            or abs(power) > _POWER_MAX
+            or (value := _number(sample["value"], factor.scaleb(power))) is None
+        ):
+            continue
+        if measurand == "Current.Import" and phase in ("L1", "L2", "L3"):
+            currents_a.append(float(value))
+        elif measurand == "Power.Active.Import" and sample.get("context") == "Trigger":
+            powers_w[phase and phase[:2]] = float(value)
+    return powers_w.get(None, sum(powers_w.values())) if powers_w else None, max(currents_a, default=None)
 
 
 def reading_at(at_ms: int, register_wh: int) -> tuple[tuple[int, int], ...]:

@@ -93,7 +93,7 @@ class StationHost(Protocol):
     def limit_w(self, point_id: str) -> int | None:
         """Return what a point's site gives it now; None: it is in no site."""
 
-    def on_report(self, actor: "StationActor", report: TransactionReport) -> None:
+    def on_report(self, actor: "StationActor", report: TransactionReport, payload: Json) -> None:
         """The station has reported about a transaction, or a connector's readings."""
 
     def on_car_stopped(self, point_id: str) -> None:
@@ -287,6 +287,10 @@ class StationActor:
             return dialect.heard(now_ms)
         if self.record.registration is not Registration.ACCEPTED:
             return await self._answer_not_accepted(dialect, action, message)
+        if isinstance(message, TransactionReport):
+            self._lags_ms.append(now_ms - (message.readings[-1][0] if message.readings else message.at_ms))
+            self.lag_ms = min(self._lags_ms)
+            self._host.on_report(self, message, payload)
         return await self._answer_accepted(dialect, message)
 
     async def _answer_not_accepted(self, dialect: Dialect, action: str, message: _Report) -> Json:
@@ -315,10 +319,6 @@ class StationActor:
         raise CallFailed(ErrorCode.SECURITY_ERROR, f"the station is {registration.lower()}")
 
     async def _answer_accepted(self, dialect: Dialect, message: _Report) -> Json:
-        if isinstance(message, TransactionReport):
-            self._lags_ms.append(self.heard_ms - (message.readings[-1][0] if message.readings else message.at_ms))
-            self.lag_ms = min(self._lags_ms)
-            self._host.on_report(self, message)
         match message:
             case TransactionReport(phase=Phase.UPDATED, transaction_id=None):
                 await self.transactions.read_connector(message)

@@ -20,7 +20,7 @@ from nodes.power._registry import SiteRegistry
 from nodes.power._safety import Outcome
 from nodes.power._slot import Slot, Stations, Wiring
 from nodes.power._state import Json, Reason, SiteState
-from nodes.power._usage import Usage
+from nodes.power._usage import Reading, Usage
 from nodes.power.schedulers import fair
 from nodes.requests.request import FollowPower, ReadSession, Request
 from nodes.responses.answer import Answer
@@ -115,15 +115,16 @@ class PowerControl:
             controller, event = self.by_point.get(journal_event.point_id), journal_event.event
             if controller is None or isinstance(event, StationStateChanged) or event.type.startswith("reservation."):
                 continue
-            if not isinstance(event, SessionMetered):
+            slot = controller.slots[journal_event.point_id]
+            if isinstance(event, SessionMetered) and not slot.has_station:
+                controller.on_reading(slot, Reading(event.metered_ms, event.energy_wh + (event.implausible_wh or 0)))
+            if not isinstance(event, SessionMetered) or slot.has_just_enough():
                 controller.wake()
-            elif not (slot := controller.slots[journal_event.point_id]).has_station:
-                controller.on_reading(slot, event.metered_ms, event.energy_wh + (event.implausible_wh or 0))
 
-    def on_reading(self, point_id: str, stamp_ms: int, register_wh: int) -> None:
+    def on_reading(self, point_id: str, reading: Reading) -> None:
         """A station has reported a connector's register. One that stands still causes no event."""
         if (controller := self.by_point.get(point_id)) is not None:
-            controller.on_reading(controller.slots[point_id], stamp_ms, register_wh)
+            controller.on_reading(controller.slots[point_id], reading)
 
     def on_car_stopped(self, point_id: str) -> None:
         """A station has reported that the car takes nothing, although it may."""

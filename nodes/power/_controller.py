@@ -21,7 +21,7 @@ from nodes.power._planning import LEAD_MS, Plan
 from nodes.power._safety import Count, Outcome
 from nodes.power._slot import Share, Slot, Stations
 from nodes.power._state import problem_of
-from nodes.power._usage import Usage, Verdict
+from nodes.power._usage import Reading, Usage, Verdict
 from nodes.power.scheduling import Visit
 from nodes.store.journal import Journal
 
@@ -29,6 +29,8 @@ _RETRY_MS = (5_000, 20_000, 60_000, 300_000, 900_000)
 """Pauses after calls that were not accepted. The last one is repeated."""
 _REFUSALS_MAX = 3
 """A station may refuse a grant for a good reason: it hasn't begun the transaction yet, or has ended it."""
+_CLEARS_AT = 4
+"""If a station exceeds its limit that often although it has got its profiles again, a foreign one may override them."""
 _ASK_MS = 60_000
 """An HTTP client asks for its limit within that time of the session's start, and then at least that often."""
 _ACKNOWLEDGE_MS = _ASK_MS + _safety.REACTION_MS
@@ -37,6 +39,8 @@ _RENEW_MS = _safety.CLOCK_ERROR_MS + LEAD_MS
 _VOLTAGE_MARGIN = 1.1
 _STOPPED_MS = 900_000
 """For how long a car that has stopped is taken to have its energy, unless a reading says more."""
+_SAMPLE_S = 6
+"""How often a station is asked for its power after a cut."""
 _PAST_S = 8 * 86_400
 
 _log = logging.getLogger(__name__)
@@ -78,6 +82,7 @@ class SiteController:
     def add(self, slot: Slot) -> None:
         """Take a point in. What it may be drawing is in its allotment."""
         self.slots[slot.id] = slot
+        slot.needs_clearing = slot.allotment.default_w is None
         self.on_link(slot)
         if not slot.has_station:
             self._forget_later(slot)
@@ -109,22 +114,24 @@ class SiteController:
         slot.usage.interrupt()
         self.wake()
 
-    def on_reading(self, slot: Slot, stamp_ms: int, energy_wh: int) -> None:
+    def on_reading(self, slot: Slot, reading: Reading) -> None:
         """The point's meter has been read."""
         now_ms, allotment = self._clock.now_ms(), slot.allotment
         slot.read_ms = now_ms
+        slot.sampled_w = slot.sampled_w if reading.power_w is None else reading.power_w
         allowed_w = _safety.count(replace(allotment, disobeys=False), slot.max_w, ()).at(now_ms)
         offered_w = slot.share(now_ms).power_w
         is_certain = len(allotment.grants) <= 1 and not (slot.is_busy or slot.failures or allotment.default_w is None)
         before = slot.usage.most_w(now_ms / 1000, slot.min_w), slot.usage.is_not_resuming
-        verdict = slot.usage.read(
-            now_ms / 1000, stamp_ms / 1000, energy_wh, allowed_w, offered_w if is_certain else None
-        )
-        if verdict is Verdict.EXCEEDS and not allotment.disobeys and allowed_w < slot.max_w:
-            self._distrust(slot)
+        verdict = slot.usage.read(now_ms / 1000, reading, allowed_w, offered_w if is_certain else None)
+        if verdict is Verdict.EXCEEDS and allowed_w < slot.max_w:
+            slot.excesses += 1
+            slot.needs_clearing |= slot.excesses == _CLEARS_AT
+            if not allotment.disobeys or slot.excesses == _CLEARS_AT:
+                self._distrust(slot)
         elif verdict is Verdict.FOLLOWS and allotment.disobeys and offered_w < 0.8 * slot.max_w:
             self._change(slot, replace(allotment, disobeys=False))
-            slot.due_ms, slot.changed_ms = None, 0
+            slot.due_ms, slot.excesses = None, 0
             self.wake()
         elif before != (slot.usage.most_w(now_ms / 1000, slot.min_w), slot.usage.is_not_resuming):
             self.wake()
@@ -206,8 +213,8 @@ class SiteController:
                 self._past.popleft()
         slot.session, slot.wanted, slot.usage = session, None, Usage(slot.ampere_w, slot.wiring.phases, slot.max_w)
         slot.since_ms, slot.changed_ms, slot.failures, slot.refusals, slot.due_ms = now_ms, 0, 0, 0, None
-        slot.needs_grant = self._must_decide = True
         slot.stopped = None
+        slot.needs_grant, slot.excesses, self._must_decide = True, 0, True
         if slot.has_station:
             return
         slot.has_asked = slot.grant is not None
@@ -257,8 +264,9 @@ class SiteController:
         if not adjustable:
             return
         limits, sessions = self.limits, [(slot, slot.session) for slot in adjustable]
+        free_points = sum(slot.session is None for slot in self.slots.values())
         plan = Plan(limits, self.meter, now_ms, adjustable, fixed)
-        decision = await self.decider.decide(plan.situation(list(self._past)))
+        decision = await self.decider.decide(plan.situation(list(self._past), free_points))
         if decision.problem not in (None, self.problem):
             _log.warning("site %s: %s", self.limits.site.id, decision.problem)
         self.problem = decision.problem
@@ -318,13 +326,19 @@ class SiteController:
                 break
         else:
             return
+        # Its power shows that it has followed only if it was steady, and isn't low because the car uses fewer phases.
+        was_steady = (
+            len(slot.allotment.grants) == 1 and now_ms - slot.changed_ms > _safety.REACTION_MS and not is_doubtful
+        )
+        uses_all = not grant.power_w or slot.wiring.phases == 1 or (slot.usage.measured_w or 0) >= 0.9 * told.power_w
+        is_visible = was_steady and uses_all and grant.power_w < told.power_w
         self._change(slot, allotment)
         slot.usage.on_grant(grant.power_w)
         if grant.power_w != told.power_w:
             slot.changed_ms = now_ms
         if slot.has_station:
             slot.needs_grant = False
-            self._call(slot, partial(self._send_grant, slot, session, grant))
+            self._call(slot, partial(self._send_grant, slot, session, grant, is_visible=is_visible))
         elif slot.due_ms is None:
             slot.due_ms = now_ms + _ACKNOWLEDGE_MS
 
@@ -364,13 +378,13 @@ class SiteController:
             slot.wanted = None
         return outcome
 
-    async def _send_grant(self, slot: Slot, session: Session, grant: Grant) -> Outcome:
+    async def _send_grant(self, slot: Slot, session: Session, grant: Grant, *, is_visible: bool) -> Outcome:
         outcome = await self._stations.set_grant(slot, session, grant)
         self._change(slot, _safety.after_call(slot.allotment, grant, outcome))
         if outcome is not Outcome.ACCEPTED:
             slot.needs_grant = True
         elif len(slot.allotment.grants) > 1:
-            self._spawn(partial(self._follow, slot, grant.number), slot)
+            self._spawn(partial(self._follow, slot, grant.number, grant.power_w if is_visible else None), slot)
         return outcome
 
     async def _clear_grant(self, slot: Slot) -> Outcome:
@@ -380,9 +394,21 @@ class SiteController:
             await self._follow(slot, slot.allotment.number + 1)
         return outcome
 
-    async def _follow(self, slot: Slot, number: int) -> None:
-        """Free the power of the grants before one that is acknowledged, when the car has had the time to follow."""
-        await self._clock.sleep_s(_safety.REACTION_MS / 1000)
+    async def _follow(self, slot: Slot, number: int, cut_w: int | None = None) -> None:
+        """Free the power of the grants before one that is acknowledged, when the car has had the time to follow.
+
+        With ``cut_w`` it is freed earlier, as soon as the station's meter shows no more than that.
+        """
+        until_s = self._clock.monotonic_s() + _safety.REACTION_MS / 1000
+        while (left_s := until_s - self._clock.monotonic_s()) > 0:
+            slot.sampled_w = None
+            if cut_w is None or left_s < _SAMPLE_S or not await self._stations.ask_power(slot):
+                await self._clock.sleep_s(max(0.0, until_s - self._clock.monotonic_s()))
+                break
+            await self._clock.sleep_s(1)  # the report follows the response
+            if slot.sampled_w is not None and slot.sampled_w <= cut_w + 1:
+                break
+            await self._clock.sleep_s(_SAMPLE_S - 1)
         if self._change(slot, _safety.followed(slot.allotment, number)):
             self.wake(decides=not self._is_adjustable(slot))
 

@@ -14,7 +14,7 @@ from nodes.power.scheduling import Car, Situation, Visit
 
 LEAD_MS = 30_000
 """Power that would have to end sooner isn't lent."""
-_RAISE_INTERVAL_MS = 180_000
+_RAISE_INTERVAL_MS = 60_000
 """Stations write each profile to flash memory. A car that charges gets more only that long after its last change."""
 _AHEAD_S = 86_400
 
@@ -35,7 +35,7 @@ class Plan:
         self._soon_s = (now_ms + _safety.margin_ms() + LEAD_MS + 1) / 1000
         self._room_w = self._room(limits.lowest(now_ms / 1000, self._soon_s, meter), now_ms)
 
-    def situation(self, past: Sequence[Visit]) -> Situation:
+    def situation(self, past: Sequence[Visit], free_points: int) -> Situation:
         """Return what the scheduler decides about: the power beyond reserved shares."""
         site, now_s = self._limits.site, self._now_ms / 1000
         cars = sorted(filter(None, map(self._car, self._slots)), key=lambda car: (car.arrival_s, car.id))
@@ -46,7 +46,6 @@ class Plan:
         first = max(0, bisect_right(site.prices, self._now_ms - 8_000 * _AHEAD_S, key=lambda each: each.start_ms) - 1)
         last = bisect_right(site.prices, self._now_ms + 7_000 * _AHEAD_S, key=lambda each: each.start_ms)
         prices = [(each.start_ms / 1000, each.price) for each in site.prices[first:last]]
-        free_points = len(site.points) - len(self._slots)  # at most: some of the fixed ones have a car
         return Situation(now_s, site.period_s, cars, self._room_w, ahead, prices, past, free_points)
 
     def shares(self, decided_w: Mapping[str, float]) -> dict[str, Share]:

@@ -69,6 +69,10 @@ class Slot:
     """These two: whether the station may have another limit than the last one, so that it has to be sent again."""
     accepted_w: int = 0
     """The default that its station has last accepted. It is shown at once, and counted only after the time to react."""
+    needs_clearing: bool = False
+    """Whether other profiles have to be cleared first. Until its default follows, the station then offers full power."""
+    excesses: int = 0
+    """Readings that have shown more than the session's limit."""
     is_busy: bool = False
     """Whether a call is under way."""
     failures: int = 0
@@ -78,6 +82,10 @@ class Slot:
     """Of a station: when a call is repeated. Of an HTTP client: until when it has to ask, or to acknowledge."""
     has_asked: bool = False
     """Whether the session's HTTP client has asked for its limit."""
+    sampled_w: float | None = None
+    """The power that its station has reported since it was last asked for it."""
+    had_enough: bool = False
+    """Whether the session had the energy that its driver wants, at its last reading."""
     problem: str | None = None
     """The last one that was reported."""
 
@@ -138,6 +146,11 @@ class Slot:
             return None
         return 0 if self.stopped is not None else max(0, session.wanted_wh - session.energy_wh)
 
+    def has_just_enough(self) -> bool:
+        """Whether the last reading is the one that completes the energy that the driver wants."""
+        had_enough, self.had_enough = self.had_enough, self.needed_wh == 0
+        return self.had_enough and not had_enough
+
 
 class Stations(Protocol):
     """The charging stations of a node."""
@@ -149,13 +162,16 @@ class Stations(Protocol):
         """Whether a station takes calls."""
 
     async def set_default(self, slot: Slot, power_w: int) -> Outcome:
-        """Set what a connector offers without a grant. Other profiles of a point that isn't managed are cleared first."""
+        """Set what a connector offers without a grant. Other profiles are cleared first if the slot needs that."""
 
     async def set_grant(self, slot: Slot, session: Session, grant: Grant) -> Outcome:
         """Set the limit of a session's transaction."""
 
     async def clear_grant(self, slot: Slot) -> Outcome:
         """Let a connector return to its default."""
+
+    async def ask_power(self, slot: Slot) -> bool:
+        """Have a station report a connector's power now. Returns whether it will."""
 
     async def release(self, station_id: str, connector: int) -> Outcome:
         """Remove all limits of a connector that has left its site."""

@@ -3,6 +3,7 @@
 from dataclasses import dataclass
 from enum import Enum
 from math import inf
+from typing import NamedTuple
 
 _TOLERANCE = 1.1
 """A limit in amperes allows that much more power at the highest permitted voltage (EN 50160)."""
@@ -20,6 +21,18 @@ _PROBE_S = 900.0
 """When a car that has taken nothing is offered power again. Each further pause is four times as long, as is the first one
 after a car has stopped by itself."""
 _LONGEST_PAUSE_S = 4 * 3_600.0
+
+
+class Reading(NamedTuple):
+    """What a point's meter shows."""
+
+    stamp_ms: int
+    """By the meter's clock."""
+    energy_wh: int
+    power_w: float | None = None
+    """Only if it was asked for just now."""
+    current_a: float | None = None
+    """On the phase that has most."""
 
 
 class Verdict(Enum):
@@ -61,6 +74,8 @@ class Usage:
         """Of the last window: a late reading moves energy into the next one."""
         self._phase_share = 1.0
         """The part of the point's phases that the car seems to use."""
+        self._over_s = inf
+        """Since when each reading has shown too high a current."""
         self._cap_w = inf
         self._was_low = False
         self._was_paused = False
@@ -76,7 +91,7 @@ class Usage:
 
     def interrupt(self) -> None:
         """Begin anew with the next reading: the ones that follow may be from a backlog."""
-        self._window, self._unused_wh, self.measured_w = None, 0.0, None
+        self._window, self._unused_wh, self.measured_w, self._over_s = None, 0.0, None, inf
 
     def on_grant(self, power_w: float) -> None:
         """A limit is sent."""
@@ -85,8 +100,23 @@ class Usage:
         if self._window is not None:
             self._window.allowed_w, self._window.offered_w = max(self._window.allowed_w, power_w), None
 
-    def read(self, now_s: float, stamp_s: float, energy_wh: int, allowed_w: float, offered_w: float | None) -> Verdict:
+    def read(self, now_s: float, reading: Reading, allowed_w: float, offered_w: float | None) -> Verdict:
         """Take a reading. ``allowed_w``: the highest limit that may be in force; ``offered_w``: the one that certainly is."""
+        by_energy = self._read_register(now_s, reading.stamp_ms / 1000, reading.energy_wh, allowed_w, offered_w)
+        if reading.current_a is None:
+            return by_energy
+        # A car on one of three phases can overload that phase with less energy than its limit allows.
+        as_balanced_w = reading.current_a * self._ampere_w
+        if as_balanced_w > allowed_w * _TOLERANCE + self._ampere_w:
+            self._over_s = min(self._over_s, now_s)
+            return Verdict.EXCEEDS if now_s - self._over_s >= _WINDOW_S else Verdict.UNCLEAR
+        self._over_s = inf
+        follows = by_energy is not Verdict.EXCEEDS and offered_w and as_balanced_w >= 0.8 * offered_w
+        return Verdict.FOLLOWS if follows and self._phase_share < 1 else by_energy
+
+    def _read_register(
+        self, now_s: float, stamp_s: float, energy_wh: int, allowed_w: float, offered_w: float | None
+    ) -> Verdict:
         while energy_wh % self._step_wh:
             self._step_wh //= 10
         window, following = self._window, _Window(now_s, stamp_s, energy_wh, allowed_w, offered_w)

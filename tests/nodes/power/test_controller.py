@@ -10,6 +10,7 @@ import pytest
 from nodes.domain.commands import Meter, PlugIn, StateNeeds, Stop
 from nodes.domain.site import GridLimit, MeterValue
 from nodes.ocpp.schemas import Version
+from nodes.ocpp.times import time_text
 from nodes.power._safety import OVERLOAD_MS
 from nodes.requests.request import FollowPower, ReadSession
 from sim.battery import linear_taper
@@ -343,5 +344,103 @@ def test_a_car_that_stops_with_its_stated_energy_gives_way_before_the_next_readi
         assert garage.drawn_w() == [MAX_W, 0]
         await garage.wait(250)
         assert garage.drawn_w() == [0, second_w]
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_car_on_one_phase_at_a_station_that_ignores_profiles_is_noticed_from_its_current(
+    tmp_path: Path, version: Version
+) -> None:
+    async def story(garage: Garage) -> None:
+        charger = await garage.add(version, quirks=(Quirk.IGNORES_PROFILES,))
+        charger.station.configuration["MeterValueSampleInterval"] = "900"
+        garage.define(limit_a=8)
+        await garage.wait(70)
+        await charger.arrive(phases=1)
+        await garage.wait(180)
+        assert (charger.drawn_w, garage.of_points("state")) == (MAX_W / 3, ["DISOBEYING"])
+
+    play(tmp_path, story, points=1)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("reaction_s", [10, 55])
+def test_power_is_handed_on_when_the_meter_shows_the_cut(tmp_path: Path, version: Version, reaction_s: int) -> None:
+    async def story(garage: Garage) -> None:
+        first, second = await garage.add(version, reaction_s=reaction_s), await garage.add(version, reaction_s=0)
+        garage.define(limit_w=LIMIT_W, scheduler="equal_share")
+        await garage.wait(70)
+        await first.arrive()
+        await garage.wait(250)
+        await second.arrive()
+        await garage.wait(reaction_s + 10)
+        assert (garage.drawn_w(), garage.peak_w) == ([6_900, 6_900], LIMIT_W)
+
+    play(tmp_path, story)
+
+
+def test_foreign_profiles_are_cleared_once_and_an_installers_maximum_stays(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        charger = await garage.add()
+        await garage.wait(5)
+        for number, purpose, limit in ((7, "TxDefaultProfile", 16), (8, "ChargePointMaxProfile", 8)):
+            schedule = {"chargingRateUnit": "A", "chargingSchedulePeriod": [{"startPeriod": 0, "limit": limit}]}
+            profile = {"chargingProfileId": number, "stackLevel": 5, "chargingSchedule": schedule}
+            profile |= {"chargingProfilePurpose": purpose, "chargingProfileKind": "Relative"}
+            await garage.operator.command(
+                "CP1", "SetChargingProfile", {"connectorId": 0, "csChargingProfiles": profile}
+            )
+        garage.define(limit_w=LIMIT_W)
+        await garage.wait(70)
+        charger.calls.clear()
+        charger.disconnect()
+        await garage.wait(5)
+        charger.connect()
+        await garage.wait(15)
+        assert sorted(profile.id for profile in charger.station.memory.profiles) == [2, 8]
+        assert [action for action, _ in charger.calls if "Profile" in action] == ["SetChargingProfile"]
+
+    play(tmp_path, story, points=1)
+
+
+def test_a_car_that_asks_for_power_gets_its_share_and_states_its_needs(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        first, _ = await _two_cars(garage, Version.V2_0_1)
+        leaves_ms, sent = garage.clock.now_ms() + 3_600_000, len(first.profiles)
+        car = {"energyAmount": 20_000, "evMinCurrent": 6, "evMaxCurrent": 16, "evMaxVoltage": 400}
+        needs = {"requestedEnergyTransfer": "AC_three_phase", "departureTime": time_text(leaves_ms)}
+        actor = garage.node.stations.actor("CP1")
+        payload = {"evseId": 1, "chargingNeeds": needs | {"acChargingParameters": car}}
+        assert await actor.answer(actor.dialect, "NotifyEVChargingNeeds", payload) == {"status": "Accepted"}
+        session = await garage.ask(first.point_id, ReadSession(garage.of_points("session_id")[0]))
+        assert (session["departure_ms"], session["wanted_wh"] - session["energy_wh"]) == (leaves_ms, 20_000)
+        await garage.wait(30)
+        assert (len(first.profiles), garage.drawn_w()) == (sent + 1, [6_900, 6_900])
+
+    play(tmp_path, story)
+
+
+def test_a_paused_car_that_does_not_resume_is_reported(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        charger = await garage.add(quirks=(Quirk.SLEEPING_CARS,))
+        garage.define(limit_w=LIMIT_W, time_zone="UTC", schedule=[{"start": "07:10", "end": "07:25", "limit_w": 0}])
+        await garage.wait(70)
+        await charger.arrive()
+        await garage.wait(2_000)
+        assert garage.of_points("state") == ["NOT_RESUMING"]
+        assert "doesn't resume charging" in (charger.warning or "")
+
+    play(tmp_path, story, points=1)
+
+
+def test_a_node_that_is_fenced_sends_nothing_more(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        first, second = await _two_cars(garage)
+        garage.node._on_fenced()
+        first.calls.clear()
+        second.station.unplug(1)
+        await garage.wait(120)
+        assert (first.calls, first.drawn_w, garage.node.power.controllers[SITE]._tasks) == ([], 6_900, {})
 
     play(tmp_path, story)
