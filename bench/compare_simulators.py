@@ -52,7 +52,8 @@ SIMULATORS = (
 )
 _DEMANDS = (
     f"queue: {VEHICLES:,} drivers without a reservation take any of {POINTS} points, first come, first served",
-    f"recorded: the same sessions without waiting, each at its own of {STATIONS} points",
+    "site: the same with a random number of vehicles at a site, for which Recarga also computes the figures of power",
+    f"recorded: the queue's sessions without waiting, each at its own of {STATIONS} points",
     f"a scheduler and a step: {GARAGE_DAYS} days of a garage whose {GARAGE_POINTS} points share {GARAGE_LIMIT_KW} kW",
     "Recarga's times are of a sweep's whole replication, with its figures; the others' are without evaluation",
 )

@@ -49,6 +49,8 @@ class Task:
     Otherwise each uses the recorded point at the recorded time."""
     step_min: int = 15
     """Step of simulators whose time has steps; under a limit also the time between Recarga's decisions."""
+    is_site: bool = False
+    """Whether Recarga's scenario has the points and the demand as a site, whose power it then measures, too."""
     limit_kw: float | None = None
     """Of all points together. Vehicles then want the recorded energy, and take any rate."""
     scheduler: str = ""

@@ -10,10 +10,7 @@ from random import Random
 from typing import Any
 
 from bench.simulators.adapter import Task
-from sim.engine.randomness import Randomness
-from sim.fleet.arrivals import arrival_times
 from sim.fleet.fleet import Fleet
-from sim.fleet.plan import draw_plan
 from sim.scenario.load import scenario_from_data
 
 START = "2026-05-04T00:00:00+00:00"
@@ -48,12 +45,22 @@ def scenario(task: Task) -> dict[str, Any]:
         "overstay_share": 0,
         "battery": {"capacity_wh": 100_000, "soc_at_arrival": 0, "max_power_w": POWER_W},
     }
+    time = {"start": task.start, "duration_s": task.duration_s, "drain_s": 86_400}
     replay = {"format": "acn", "path": task.sessions}
+    if task.is_site:
+        chargers = {"count": task.points, "max_power_w": POWER_W}
+        site = {"name": "Car park", "chargers": chargers, "vehicles_per_h": VEHICLES / DURATION_S * 3_600}
+        return {
+            "name": "site",
+            "time": time,
+            "network": {"sites": [site]},
+            "fleet": {"meter_every_s": 900, "classes": [queue]},
+        }
     power = {"scheduler": task.scheduler, "period_s": task.step_min * 60, "min_power_w": 0, "knows_departures": True}
     limit = {} if task.limit_kw is None else {"power": power | {"limit_w": round(task.limit_kw * 1_000)}}
     return {
         "name": "car_park",
-        "time": {"start": task.start, "duration_s": task.duration_s, "drain_s": 86_400},
+        "time": time,
         "network": {
             "nodes": 1,
             "points_per_node": task.points,
@@ -70,22 +77,28 @@ def scenario(task: Task) -> dict[str, Any]:
 
 
 def write_sessions(path: Path) -> dict[str, Task]:
-    """Write the sessions of the scenario's vehicles, as if none had to wait, in ACN-Data's format. Return the tasks by name."""
+    """Write the car park's sessions there, and those of the site next to it. Return the tasks by name."""
     queue = Task(str(path), START, DURATION_S, POINTS, POWER_W / 1_000, queues=True)
-    loaded = scenario_from_data(scenario(queue), "car park").scenario
-    city, randomness, start = Fleet(loaded).city, Randomness(loaded.seed), datetime.fromisoformat(START)
+    site = replace(queue, sessions=str(path.with_stem(f"{path.stem}-site")), is_site=True)
+    _write_plans(queue)
+    _write_plans(site)
+    return {"queue": queue, "site": site, "recorded": replace(queue, points=STATIONS, queues=False)}
+
+
+def _write_plans(task: Task) -> None:
+    """Write the sessions of the scenario's vehicles, as if none had to wait, in ACN-Data's format."""
+    fleet, start = Fleet(scenario_from_data(scenario(task), "car park").scenario), datetime.fromisoformat(START)
     free_s = dict.fromkeys((f"P-{number:02}" for number in range(1, STATIONS + 1)), 0.0)
-    with path.open("w", encoding="utf-8", newline="") as file:
+    with Path(task.sessions).open("w", encoding="utf-8", newline="") as file:
         writer = csv.writer(file)
         writer.writerow(["arrival", "departure", "delivered_energy", "station_id"])
-        for arrival_s, vehicle in arrival_times(loaded.fleet, DURATION_S, randomness):
-            stay_s = draw_plan(loaded.fleet, city, randomness, vehicle, arrival_s).stay_s
+        for plan in fleet._plans():  # noqa: SLF001 - what a run would draw
+            arrival_s, stay_s = plan.arrival_s, plan.stay_s
             station = min(free_s, key=free_s.__getitem__)
             assert free_s[station] <= arrival_s, "too few stations"
             free_s[station] = arrival_s + stay_s
             times = [(start + timedelta(seconds=each)).isoformat() for each in (arrival_s, arrival_s + stay_s)]
             writer.writerow([*times, round(stay_s * POWER_W / 3_600_000, 3), station])
-    return {"queue": queue, "recorded": Task(str(path), START, DURATION_S, STATIONS, POWER_W / 1_000, queues=False)}
 
 
 def write_garage(path: Path) -> dict[str, Task]:

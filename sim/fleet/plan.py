@@ -160,7 +160,7 @@ def draw_visit(
         connectors=None if kind.connectors is None else frozenset(kind.connectors),
         priority=kind.priority,
     )
-    if site is not None and plan.walks_up:  # without a reservation there is no window to overstay
+    if site is not None and plan.walks_up and plan.overstay_s:  # without a reservation there is no window to overstay
         plan = replaced(plan, overstay_s=0.0)
     wishes = (kind.battery.max_ac_power_w, kind.wanted_soc, kind.wanted_wh, kind.ready_by)
     return plan if wishes == _NO_WISHES else _with_wishes(plan, kind, randomness.stream("wishes", stream), time)

@@ -8,7 +8,7 @@ import pytest
 from bench import compare_simulators
 from bench.compare_simulators import SIMULATORS, NotInstalled, environment
 from bench.simulators.adapter import Task
-from bench.simulators.car_park import VEHICLES, write_sessions
+from bench.simulators.car_park import VEHICLES, write_garage, write_sessions
 
 
 @pytest.fixture(scope="module")
@@ -16,7 +16,7 @@ def tasks(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Task]:
     return write_sessions(tmp_path_factory.mktemp("demand") / "sessions.csv")
 
 
-@pytest.mark.parametrize("demand", ["queue", "recorded"])
+@pytest.mark.parametrize("demand", ["queue", "site", "recorded"])
 @pytest.mark.long
 def test_recarga_and_ciw_agree(tasks: dict[str, Task], demand: str) -> None:
     """First come, first served, with given stays: there is only one right result."""
@@ -24,10 +24,21 @@ def test_recarga_and_ciw_agree(tasks: dict[str, Task], demand: str) -> None:
     from bench.simulators import play_ciw, play_recarga
 
     ours, theirs = play_recarga.play("model", tasks[demand])(), play_ciw.play(tasks[demand])()
-    assert ours["served"] == theirs["served"] == VEHICLES
+    assert ours["served"] == theirs["served"] == (len(tasks["site"].read()) if demand == "site" else VEHICLES)
     assert ours["waited_s"] == pytest.approx(theirs["waited_s"], abs=0.05), "the history has tenths of a second"
     assert ours["charging_share"] == pytest.approx(theirs["charging_share"], abs=1e-4)
-    assert (theirs["waited_s"] > 600) == (demand == "queue")
+    assert (theirs["waited_s"] > 600) == tasks[demand].queues
+
+
+@pytest.mark.long
+def test_the_garage_is_short_of_power(tmp_path: Path) -> None:
+    """Or the schedulers would have nothing to decide. ACN-Sim delivers 5,863 kWh."""
+    from bench.simulators import play_recarga
+
+    task = write_garage(tmp_path / "garage.csv")["earliest_deadline, 15 min"]
+    delivered_kwh = play_recarga.play("model", task)()["energy_kwh"]
+    assert delivered_kwh == pytest.approx(5_863, rel=0.002)
+    assert delivered_kwh < 0.99 * sum(session.energy_kwh for session in task.read())
 
 
 def test_steps_keep_the_total_stay(tasks: dict[str, Task]) -> None:
