@@ -23,6 +23,7 @@ from sim.audit import audit
 from sim.child_python import child_environment, module_command
 from sim.errors import ExperimentError, LaboratoryError
 from sim.experiments._margins import limits_of, margins_of
+from sim.experiments._quick_run import play_quickly
 from sim.experiments.measuring import Measured, measure, records_of
 from sim.experiments.replication import Result, Task
 from sim.history import select_history
@@ -35,7 +36,6 @@ from sim.report.html import render
 from sim.report.run_files import read_run_files
 from sim.report.verdict import explain_model, judge
 from sim.runs._event_loop import run_loop
-from sim.runs._quick_run import play_quickly
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, scenario_from_data

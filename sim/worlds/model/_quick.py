@@ -1,4 +1,4 @@
-"""The world of a quick run (``sim.runs._quick_run``): points that only ever accept, and drivers who can rely on that.
+"""The world of a quick run (``sim.experiments._quick_run``): points that only ever accept, and drivers who can rely on that.
 
 It knows the plain course of a visit: a free point, a window that the terms allow, a stop within the window. Anything else raises
 ``NotQuick``, and the nodes' own rules (``ModelPoints``) play the run instead.
@@ -107,8 +107,8 @@ class QuickClient(ModelClient):
     def __post_init__(self) -> None:
         super(QuickClient, self).__post_init__()  # a dataclass with slots is another class than the one being defined
         self._by_id = {point.id: _QuickPoint(point) for point in self.points}
-        for point in self.points:
-            terms = point.spec.terms
+        for state in self.points:
+            terms = state.spec.terms
             if not (terms.early_start_s and terms.no_show_s and terms.late_stop_s):
                 raise NotQuick  # without these tolerances a millisecond decides
         for site, ids in self._car_parks():

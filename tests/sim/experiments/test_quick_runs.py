@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
+from sim.experiments._quick_run import play_quickly
 from sim.experiments.replication import Result, Task
 from sim.experiments.worker import _played, play
-from sim.runs._quick_run import play_quickly
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario, scenario_from_data
 
@@ -131,7 +131,7 @@ def assert_same_as_with_files(task: Task, folder: Path) -> Result:
     return quick
 
 
-@pytest.mark.parametrize("seed", [*range(12), *(pytest.param(seed, marks=pytest.mark.long) for seed in range(12, 100))])
+@pytest.mark.parametrize("seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.long) for seed in range(8, 100))])
 def test_random_scenarios_have_the_same_result_without_files(seed: int, tmp_path: Path) -> None:
     rng = Random(seed)
     task = task_of(random_scenario(rng, tmp_path), rng.choice(["none", "mser5", 7_200.0]))
@@ -140,7 +140,7 @@ def test_random_scenarios_have_the_same_result_without_files(seed: int, tmp_path
     assert_same_as_with_files(task, tmp_path / "run")
 
 
-@pytest.mark.parametrize("name", ["supermarket", "depot", "schedulers"])
+@pytest.mark.parametrize("name", ["supermarket", "depot", pytest.param("schedulers", marks=pytest.mark.long)])
 def test_the_sweeps_that_come_with_the_package_are_quick(name: str, tmp_path: Path) -> None:
     task = task_of(load_scenario(SCENARIOS / f"{name}.yaml").resolved)
     assert is_quick(task)
