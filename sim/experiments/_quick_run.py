@@ -25,7 +25,7 @@ from sim.scenario.limits import COUNTS
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Scenario
 from sim.worlds.model._quick import NotQuick, QuickClient, QuickVehicle
-from sim.worlds.model.client import NoNodes
+from sim.worlds.model.client import NoNodes, _has_plain_visits
 from sim.worlds.model.points import ModelPoints
 
 
@@ -49,17 +49,12 @@ def play_quickly(loaded: LoadedScenario, command: str) -> QuickRun | None:
 
 
 def _may_be_quick(scenario: Scenario) -> bool:
-    """Whether drivers only walk in or repeat recorded sessions, all chargers work, and no limit needs the history."""
+    """Whether visits are plain, and no limit needs the history."""
     for limit in scenario.slo:
         counts_requests = any(each.name in COUNTS and not each.needs_nodes for each in limit.comparison.figures)
         if counts_requests or limit.abort_after_s is not None:
             return False
-    if scenario.network.has_outages:
-        return False
-    return scenario.fleet.replay is not None or all(
-        kind.walk_up_share == 1 and not (kind.trip_share or kind.elsewhere_share or kind.open_ended_share)
-        for kind in scenario.fleet.classes
-    )
+    return _has_plain_visits(scenario)
 
 
 def _play(loaded: LoadedScenario, command: str) -> QuickRun:

@@ -165,6 +165,8 @@ class FleetClient:
     stations: "dict[str, tuple[Station, dict[str, str]]]" = field(default_factory=dict, kw_only=True)
     """By point, the simulated station at which vehicles plug in, and the driver of each of its transactions."""
 
+    is_queue_told_all: bool = field(default=False, init=False)
+    """Whether points become free only by vehicles leaving them, so that who waits need not search again."""
     start_ms: int = field(init=False)
     """Civil time at the scenario's start."""
 

@@ -147,6 +147,9 @@ class WalkIn:
         """Wait until called, or until it is time to search again; return the point to try next, if there is one."""
         driver, environment = self._driver, self._driver.client.environment
         since_s = driver.now_s
+        if driver.client.is_queue_told_all:
+            yield from driver.client.pause_until(position.turn, max(0.0, until_s - since_s))
+            return position.called_to
         at_front = None if self._has_tried_all else driver.client.queue.reaching_front(environment, position)
         if at_front is not None:
             # A search would find nothing that isn't claimed. When the run closes, those ahead leave, which wakes this driver.

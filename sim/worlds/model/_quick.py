@@ -243,8 +243,6 @@ class _QuickStay(Stay):
     ) -> Generator[Event, Any, None]:
         del session, window_end_s
         driver, client = self.driver, self.driver.client
-        if driver.plan.overstay_s:
-            raise NotQuick
         if when_full and supply is None and intake.full_s < leaves_s:
             leaves_s = intake.full_s
         while (now_s := driver.now_s) < leaves_s and not (
@@ -254,7 +252,7 @@ class _QuickStay(Stay):
 
 
 class _QuickWalkIn(WalkIn):
-    """Leaves out what only helps against refusals, and against points that become free without a vehicle leaving them."""
+    """Leaves out searches among interchangeable points, and what only helps against refusals."""
 
     _driver: _QuickDriver
 
@@ -283,10 +281,6 @@ class _QuickWalkIn(WalkIn):
         driver.client.queue.taken(point_id)
         yield from ()
         return RequestOutcome("ok", 200, driver.client.plug_in(point_id, driver.id, self.end_ms))
-
-    def _next_point(self, position: QueuePosition, until_s: float) -> Generator[Event, Any, str | None]:
-        yield from self._driver.client.pause_until(position.turn, max(0.0, until_s - self._driver.now_s))
-        return position.called_to
 
 
 class QuickVehicle(Vehicle):

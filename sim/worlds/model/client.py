@@ -12,6 +12,7 @@ from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
 from sim.fleet.request_outcome import RequestOutcome, recorded_answer, trip_of
 from sim.fleet.target import NotSentError, PointSearch
 from sim.history import Json
+from sim.scenario.schema import Scenario
 from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.trips import ModelTrips
 
@@ -20,6 +21,23 @@ if TYPE_CHECKING:
     from sim.fleet._shared_power import SharedPower
 
 _SEARCH: Json = {"what": "points"}
+
+
+def _has_plain_visits(scenario: Scenario) -> bool:
+    """Whether all chargers work, and drivers only repeat recorded sessions, or walk in and leave when they have said."""
+    fleet = scenario.fleet
+    if scenario.network.has_outages:
+        return False
+    if fleet.replay is not None:
+        return True
+    may_overstay = fleet.mean_vehicles(scenario.time.duration_s) > 0  # those who come to a site don't
+    return all(
+        kind.walk_up_share == 1
+        and not (
+            kind.trip_share or kind.elsewhere_share or kind.open_ended_share or (may_overstay and kind.overstay_share)
+        )
+        for kind in fleet.classes
+    )
 
 
 class NoNodes:
@@ -50,6 +68,7 @@ class ModelClient(FleetClient):
         self._trips = ModelTrips(self.points)
         self._items = {point.id: {"id": point.id} for point in self.points}
         self._chargers_fail = self.scenario.network.has_outages
+        self.is_queue_told_all = _has_plain_visits(self.scenario)
 
     def request(
         self,

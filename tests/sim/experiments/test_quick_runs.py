@@ -131,8 +131,11 @@ def assert_same_as_with_files(task: Task, folder: Path) -> Result:
     return quick
 
 
-@pytest.mark.parametrize("seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.long) for seed in range(8, 100))])
+@pytest.mark.parametrize(
+    "seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.long) for seed in range(8, 100)), 302]
+)
 def test_random_scenarios_have_the_same_result_without_files(seed: int, tmp_path: Path) -> None:
+    """With seed 302 a driver's patience ends in the instant in which a vehicle becomes full."""
     rng = Random(seed)
     task = task_of(random_scenario(rng, tmp_path), rng.choice(["none", "mser5", 7_200.0]))
     assert is_quick(task)
