@@ -85,8 +85,8 @@ class CurveStep:
 class Meter:
     """A meter whose values are pushed to the node. The firm limit is what the points may always take together."""
 
-    max_age_s: Annotated[int, Value("seconds for which a value counts", 600, minimum=180, maximum=3_600)] = 600
-    """Power that depends on a value ends 90 s before the value does, for the stations' clocks and reaction."""
+    max_age_s: Annotated[int, Value("seconds for which a value counts", 600, minimum=300, maximum=3_600)] = 600
+    """Power that depends on a value ends 120 s before the value does, for the stations' clocks and reaction."""
     firm_limit_w: LimitW | None = None
     firm_limit_a: LimitA | None = None
 
