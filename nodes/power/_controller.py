@@ -252,8 +252,8 @@ class SiteController:
                 continue
             if slot.session is None or not slot.is_online:
                 slot.wanted = None
-            elif not slot.is_managed:  # a limit by which it can show that it obeys
-                slot.wanted = Share.of(min(slot.max_w, max(slot.min_w, slot.max_w // 4)))
+            elif not slot.is_managed:
+                slot.wanted = self._trial_share(slot, now_ms)
             counted = self._counted(slot)
             # What a failed call was to grant stays free for its repetition.
             pending = slot.wanted if slot.wanted is not None and slot.has_station else Share.of(0)
@@ -277,6 +277,26 @@ class SiteController:
             before_w, slot.wanted = (slot.wanted or slot.share(now_ms)).power_w, shares[slot.id]
             if bool(before_w) != bool(slot.wanted.power_w):
                 slot.since_ms = now_ms
+
+    def _trial_share(self, slot: Slot, now_ms: int) -> Share:
+        """Return a limit by which a point can show that it obeys; its reserved share if the others leave no room for that.
+
+        It counts with its maximum anyway, but that may be more than the limits hold.
+        """
+        trial_w = min(slot.max_w, max(slot.min_w, slot.max_w // 4))
+        others = []
+        for other in self.slots.values():
+            if other is slot:
+                continue
+            if other.allotment.disobeys and not other.usage.is_exceeding:  # else two of them would wait for each other
+                granted = _safety.count(replace(other.allotment, disobeys=False), other.max_w, other.loads)
+                wanted_w = 0 if other.wanted is None else other.wanted.power_w
+                others.append(granted._replace(lasting_w=max(granted.lasting_w, wanted_w)))
+            else:
+                others.append(self._counted(other))
+        lowest = partial(self.limits.lowest, meter=self.meter)
+        fits = _safety.fits(Count(slot.loads, 0), Count(slot.loads, trial_w), others, lowest, now_ms)
+        return Share.of(trial_w if fits else min(trial_w, slot.reserved_w))
 
     def _counted(self, slot: Slot) -> Count:
         return _safety.count(slot.allotment, slot.max_w, slot.loads)

@@ -61,6 +61,8 @@ class Usage:
     def __init__(self, ampere_w: float, phases: int, max_w: int) -> None:
         """``ampere_w``: the power of one ampere on each of the point's phases. ``max_w``: the point's maximum."""
         self.measured_w: float | None = None
+        self._has_exceeded = False
+        """In the last window."""
         self.is_not_resuming = False
         """Whether it was paused while it charged, and takes nothing although it is offered power again."""
         self._ampere_w = ampere_w
@@ -82,6 +84,11 @@ class Usage:
         self._idle_s = 0.0
         self._pause_s = _PROBE_S
         self._probe_s = inf
+
+    @property
+    def is_exceeding(self) -> bool:
+        """Whether the last readings show that it takes more than it may."""
+        return self._has_exceeded or self._over_s < inf
 
     def most_w(self, now_s: float, min_w: float) -> float:
         """Return the most that is worth offering. A car that takes nothing gets its minimum now and then."""
@@ -139,7 +146,7 @@ class Usage:
             if allowed_w < window.allowed_w:  # so that the lower limit is checked soon
                 self._window = following
             return Verdict.UNCLEAR
-        self._window, self.measured_w = following, taken_wh / hours
+        self._window, self.measured_w, self._has_exceeded = following, taken_wh / hours, exceeds
         self._unused_wh = max(0.0, window.allowed_w * hours - taken_wh) if allowed_w == window.allowed_w else 0.0
         self._has_charged |= self.measured_w > _STANDBY_W
         if self.measured_w > _STANDBY_W and self._cap_w == 0:

@@ -159,11 +159,41 @@ def test_a_station_that_keeps_no_limit_counts_with_its_maximum(
     play(tmp_path, story)
 
 
+def _forget_profiles(charger: Charger) -> None:
+    charger.station.memory.profiles.clear()
+    charger.station.charging.refresh()
+
+
+def test_a_distrusted_station_gets_no_trial_where_one_without_limits_fills_the_site(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        forgetful, refusing = await garage.add(), await garage.add(quirks=(Quirk.REJECTS_PROFILES,))
+        garage.define(limit_w=LIMIT_W)
+        await garage.wait(70)
+        await forgetful.arrive()
+        await refusing.arrive()
+        _forget_profiles(forgetful)
+        await garage.wait(OVERLOAD_MS / 1000)
+        garage.peak_w = 0
+        await garage.wait(300)
+        assert (garage.peak_w, garage.of_points("state")) == (MAX_W, ["DISOBEYING", "UNMANAGED"])
+
+    play(tmp_path, story)
+
+
+def test_two_distrusted_stations_do_not_keep_each_other_from_their_trials(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        for charger in await _two_cars(garage):
+            _forget_profiles(charger)
+        await garage.wait(900)
+        assert (garage.of_points("state"), garage.drawn_w()) == (["CHARGING"] * 2, [6_900, 6_900])
+
+    play(tmp_path, story)
+
+
 def test_a_station_that_has_lost_its_profiles_gets_them_again_and_is_trusted_again(tmp_path: Path) -> None:
     async def story(garage: Garage) -> None:
         first, _ = await _two_cars(garage)
-        first.station.memory.profiles.clear()
-        first.station.charging.refresh()
+        _forget_profiles(first)
         states = []
         for _ in range(20):
             await garage.wait(30)
