@@ -10,7 +10,7 @@ from nodes.cluster.gossip.view_reconciliation import mark_forked
 from nodes.cluster.membership.membership import Membership
 from nodes.cluster.peers.fencing import FencingState
 from nodes.config import Metering, NodeConfig
-from nodes.domain.commands import PrepareStop
+from nodes.domain.commands import Meter, PrepareStop
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
 from nodes.driver_bookings import DriverBookings
@@ -37,7 +37,7 @@ from nodes.responses.answer import Answer
 from nodes.responses.problems import FORKED, MISDIRECTED, UNKNOWN_NODE, error_answer, is_problem, problem
 from nodes.trips.trips import Trips
 
-_WITH_POWER = frozenset((ReadSession, FollowPower))
+_WITH_POWER = frozenset((ReadSession, FollowPower, Meter))
 
 
 class Dispatcher:

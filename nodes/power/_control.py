@@ -8,6 +8,7 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.allotment import Allotment
+from nodes.domain.commands import Meter
 from nodes.domain.events import SessionMetered, StationStateChanged
 from nodes.domain.frozen import replaced
 from nodes.domain.site import SitePoint
@@ -82,8 +83,11 @@ class PowerControl:
         return self._state(controller).site(slots, problem)
 
     async def answer(self, request: Request) -> Answer:
-        """Answer ``FollowPower``, or ``ReadSession`` with the session's limit."""
+        """Answer ``FollowPower``, or ``ReadSession`` with the session's limit; or ``Meter``."""
         action, point_id = request.action, request.point_id
+        if isinstance(action, Meter):
+            self._note_standstill(point_id, action)
+            return await self._node_actor.handle(request)
         assert isinstance(action, (FollowPower, ReadSession))
         if isinstance(action, ReadSession) and point_id not in self.by_point:
             return await self._node_actor.handle(request)
@@ -106,6 +110,14 @@ class PowerControl:
             if power is None
             else replaced(answer, body=orjson.dumps(orjson.loads(answer.body) | {"power": power}))
         )
+
+    def _note_standstill(self, point_id: str, meter: Meter) -> None:
+        """Pass on an HTTP client's reading that equals the last one: it causes no event, but shows that the car is full."""
+        slot = self._slot_in_use(point_id, meter.session_id) if self.by_point else None
+        if slot is None or slot.has_station or (session := slot.point.session) is None:
+            return
+        if meter.energy_wh == session.reading_wh and meter.driver_id in (None, session.driver_id):
+            self.by_point[point_id].on_reading(slot, Reading(self._clock.now_ms(), meter.energy_wh))
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Pass on what has happened at the points of sites."""
