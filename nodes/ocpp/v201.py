@@ -187,11 +187,11 @@ def _in_context(meter_values: list[Json], context: str | None) -> list[Json]:
 
 
 def _needs(evse: int, needs: Json) -> ChargingNeeds:
-    energy_wh = (needs.get("acChargingParameters") or needs.get("dcChargingParameters") or {}).get("energyAmount")
+    energy_wh = (needs.get("acChargingParameters") or needs.get("dcChargingParameters") or {}).get("energyAmount", 0)
     departure_ms = None
     with suppress(KeyError, UnreadableTime):
         departure_ms = read_time(needs["departureTime"], 0, is_past=False)
-    is_plausible = energy_wh is not None and 0 < energy_wh <= _BATTERY_MAX_WH
+    is_plausible = 0 < energy_wh <= _BATTERY_MAX_WH
     return ChargingNeeds(evse, None, partial(_offer, evse), departure_ms, int(energy_wh) if is_plausible else None)
 
 

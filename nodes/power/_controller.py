@@ -321,6 +321,9 @@ class SiteController:
             self._call(slot, partial(self._send_default, slot, lowered_w))
         elif slot.session is not None and (slot.has_station or slot.has_asked):
             self._grant(slot, slot.session, counts, now_ms)
+            if slot.has_station and slot.failures and not slot.is_busy:  # what was refused doesn't fit any more
+                slot.failures, slot.due_ms = 0, None
+                asyncio.get_running_loop().call_soon(self.wake)
         elif slot.has_station and slot.allotment.grants:  # of a session whose station hasn't reported its end
             self._call(slot, partial(self._clear_grant, slot))
         elif not slot.has_station and slot.session is None:

@@ -11,7 +11,7 @@ from nodes.domain.commands import Meter, PlugIn, StateNeeds, Stop
 from nodes.domain.site import GridLimit, MeterValue
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
-from nodes.power._safety import OVERLOAD_MS
+from nodes.power._safety import OVERLOAD_MS, Outcome
 from nodes.requests.request import FollowPower, ReadSession
 from sim.battery import linear_taper
 from sim.scenario.quirks import Quirk
@@ -105,6 +105,7 @@ def test_a_scheduled_limit_holds_without_the_node(tmp_path: Path, behind_s: int)
     play(tmp_path, story, points=1)
 
 
+@pytest.mark.long
 def test_power_that_depends_on_a_meter_is_renewed_while_it_reports(tmp_path: Path) -> None:
     async def story(garage: Garage) -> None:
         charger = await garage.add(Version.V2_0_1)
@@ -206,6 +207,7 @@ def test_a_station_that_has_lost_its_profiles_gets_them_again_and_is_trusted_aga
 
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("quirk", ["only-watts", "only-amperes", "stack-level-zero", "profile-times-out"])
+@pytest.mark.long
 def test_stations_with_limits_of_their_own_get_their_share(tmp_path: Path, version: Version, quirk: str) -> None:
     async def story(garage: Garage) -> None:
         charger = await garage.add(version, quirks=(Quirk(quirk),))
@@ -239,6 +241,7 @@ def test_what_a_car_does_not_take_goes_to_the_others(tmp_path: Path, vehicle: An
     play(tmp_path, story)
 
 
+@pytest.mark.long
 def test_a_car_that_took_nothing_is_offered_power_again(tmp_path: Path) -> None:
     async def story(garage: Garage) -> None:
         first, second = await garage.add(), await garage.add()
@@ -379,6 +382,7 @@ def test_a_car_that_stops_with_its_stated_energy_gives_way_before_the_next_readi
 
 
 @pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.long
 def test_a_car_on_one_phase_at_a_station_that_ignores_profiles_is_noticed_from_its_current(
     tmp_path: Path, version: Version
 ) -> None:
@@ -396,6 +400,7 @@ def test_a_car_on_one_phase_at_a_station_that_ignores_profiles_is_noticed_from_i
 
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("reaction_s", [10, 55])
+@pytest.mark.long
 def test_power_is_handed_on_when_the_meter_shows_the_cut(tmp_path: Path, version: Version, reaction_s: int) -> None:
     async def story(garage: Garage) -> None:
         first, second = await garage.add(version, reaction_s=reaction_s), await garage.add(version, reaction_s=0)
@@ -451,6 +456,7 @@ def test_a_car_that_asks_for_power_gets_its_share_and_states_its_needs(tmp_path:
     play(tmp_path, story)
 
 
+@pytest.mark.long
 def test_a_paused_car_that_does_not_resume_is_reported(tmp_path: Path) -> None:
     async def story(garage: Garage) -> None:
         charger = await garage.add(quirks=(Quirk.SLEEPING_CARS,))
@@ -474,3 +480,23 @@ def test_a_node_that_is_fenced_sends_nothing_more(tmp_path: Path) -> None:
         assert (first.calls, first.drawn_w, garage.node.power.controllers[SITE]._tasks) == ([], 6_900, {})
 
     play(tmp_path, story)
+
+
+def test_a_refused_grant_is_decided_anew_if_the_limit_has_fallen(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def story(garage: Garage) -> None:
+        async def refuse(*_: object) -> Outcome:
+            monkeypatch.undo()
+            garage.define(limit_w=MIN_W)
+            return Outcome.REFUSED
+
+        charger = await garage.add()
+        garage.define(limit_w=LIMIT_W)
+        await garage.wait(70)
+        monkeypatch.setattr(garage.node.stations.profiles, "set_grant", refuse)
+        await charger.arrive()
+        await garage.wait(30)
+        assert charger.drawn_w == MIN_W
+
+    play(tmp_path, story, points=1)
