@@ -79,7 +79,7 @@ def problem_of(slot: Slot) -> str | None:
         )
         return f"{slot.id} {what}, {counted}. {advice}"
     if slot.usage.is_not_resuming and slot.needed_wh != 0:
-        return f"the car at {slot.id} was paused and doesn't resume charging. Unplug it and plug it in again"
+        return f"the car at {slot.id} was paused and doesn't resume charging. Unless it is full, plug it in again"
     return None
 
 
