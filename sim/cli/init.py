@@ -41,7 +41,8 @@ def init(
             say(event="written", path=str(file), name=scenario_name)
             return
         quoted = shlex.quote(str(file))
-        commands = {f"recarga run {quoted}": "simulate it, and write a report"}
+        mode = " --mode model" if re.search(r"(?m)^ +power:", text) else ""  # with nodes, sharing power takes a minute
+        commands = {f"recarga run {quoted}{mode}": "simulate it, and write a report"}
         if re.search(r"(?m)^sweep:", text):
             commands[f"recarga sweep {quoted} --mode model"] = "compare the settings listed at its end"
         commands["recarga show --keys WORD"] = "search the keys that a scenario can have"
