@@ -44,6 +44,8 @@ class Draw(NamedTuple):
     """By the number of a fuse: its watts per watt of the vehicle."""
     reserved_w: float
     """What the vehicle may take without a grant."""
+    ampere_w: float
+    """Its power at one ampere."""
 
     def power_w(self, at_s: float) -> float:
         """Return the power at a time within it."""
@@ -144,7 +146,17 @@ class Site:
         for (from_s, until_s, first_w, last_w, _), stated in zip(charge["segments"], conducts, strict=True):
             conduct = "disobeys" if is_late and stated == "obeys" else stated
             if until_s > from_s and first_w > 0:
-                yield Draw(float(from_s), float(until_s), first_w, last_w, point, conduct, shares, reserved_w)
+                yield Draw(
+                    float(from_s),
+                    float(until_s),
+                    first_w,
+                    last_w,
+                    point,
+                    conduct,
+                    shares,
+                    reserved_w,
+                    pins * self.voltage_v,
+                )
 
     def _rating_w(self, entry: Json, phase: str | None, prefix: str = "") -> float:
         """Return the limit of an entry with ``limit_w`` or ``limit_a``, on one phase or on all."""

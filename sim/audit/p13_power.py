@@ -18,6 +18,8 @@ _ROUNDING_W = 1.0
 """Of each vehicle's power."""
 _ROUNDING_S = 0.005
 """Stations count whole milliseconds, each by its own clock."""
+_VOLTAGE_TOLERANCE = 1.1
+"""A station that keeps its limit in amperes takes that much more at the highest permitted voltage (EN 50160)."""
 _WITHHELD_S = 900.0
 _MIN_CURRENT_A = 6
 _USING_ALL_POWER = ("fair", "first_come", "earliest_deadline", "least_laxity", "equal_share")
@@ -132,7 +134,15 @@ def _kinds(draws: Sequence[Draw], fuse: int, limit_w: float, from_s: float, unti
     if is_avoidable and is_over([draw for draw in draws if draw.conduct != "disobeys"], from_s):
         yield "overload"
     if is_over(draws, until_s):
-        yield from ("any", "avoidable") if is_avoidable else ("any",)
+        yield "any"
+    if is_avoidable and sum(draw.shares[fuse] * _evident_w(draw, until_s) for draw in draws) > limit_w:
+        yield "avoidable"
+
+
+def _evident_w(draw: Draw, at_s: float) -> float:
+    """Return a vehicle's power, less what a station can take beyond its limit without its readings showing that."""
+    power_w = draw.power_w(at_s) - _ROUNDING_W
+    return max(0.0, power_w - draw.ampere_w) / _VOLTAGE_TOLERANCE if draw.conduct == "disobeys" else power_w
 
 
 def _report(site: Site, check: str, overload: _Overload, detail: str, findings: Findings) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -10,12 +10,25 @@ from sim.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from nodes.domain.allotment import Allotment, Grant
+    from nodes.domain.site import MeterValue
     from nodes.power._controller import SiteController
+    from nodes.power._limits import SiteLimits
+    from nodes.power._planning import Plan
     from nodes.power._safety import Count, Outcome
     from nodes.power._slot import Slot
+    from sim.history import Json
 
 _SAFETY = "nodes.power._safety"
 _CONTROLLER = "nodes.power._controller:SiteController"
+_LONG_OUTAGES: dict[str, Json] = {
+    "virtual": {"meter_values_per_hour": 30},
+    "random_faults": {
+        "crash": {"per_hour": 10, "for_s": {"uniform": [200, 700]}},
+        "clock_jump": {"per_hour": 0},
+        "clock_drift": {"per_hour": 0},
+    },
+}
+"""A node that runs lowers its grants in time anyway."""
 
 
 @planted_bug(f"{_SAFETY}:with_grant", "P13", budget_seeds=10, needs_stations=True)
@@ -26,7 +39,28 @@ def raised_before_lowering_is_acknowledged(
     return replace(original(allotment, grant), grants=(grant,))
 
 
-@planted_bug(f"{_SAFETY}:floor_w", "P13", budget_seeds=30, needs_stations=True)
+def _plan_without_idle_points(
+    original: Callable[..., None],
+    plan: Plan,
+    limits: SiteLimits,
+    meter: MeterValue | None,
+    now_ms: int,
+    slots: Sequence[Slot],
+    fixed: Sequence[Count],
+) -> None:
+    reserved_w = {point.reserved_w for point in limits.site.points}
+    original(
+        plan, limits, meter, now_ms, slots, [each for each in fixed if each.lent or each.lasting_w not in reserved_w]
+    )
+
+
+@planted_bug(
+    f"{_SAFETY}:floor_w",
+    "P13",
+    budget_seeds=30,
+    needs_stations=True,
+    also={"nodes.power._planning:Plan.__init__": _plan_without_idle_points},
+)
 def default_not_counted(original: Callable[..., int], allotment: Allotment, max_w: int) -> int:
     """A point's reserved share is given to others while no car is there. Reported as ``overload``."""
     is_managed = allotment.default_w is not None and not allotment.disobeys
@@ -50,7 +84,7 @@ def timeout_taken_as_not_applied(
     return original(allotment, grant, Outcome.NOT_SENT if outcome is Outcome.UNKNOWN else outcome)
 
 
-@planted_bug(f"{_SAFETY}:margin_ms", "P13", budget_seeds=100, needs_stations=True)
+@planted_bug(f"{_SAFETY}:margin_ms", "P13", budget_seeds=100, needs_stations=True, settings=_LONG_OUTAGES)
 def no_margin_for_clocks(original: Callable[..., int]) -> int:
     """Lent power ends in time only by the node's clock, not by that of a station that is behind. Reported as ``overload``."""
     from nodes.power._safety import CLOCK_ERROR_MS

@@ -3,6 +3,7 @@
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Coroutine, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from random import Random
@@ -27,6 +28,9 @@ from sim.worlds._station_meters import StationMeters
 
 _FAILURE_S = (1.0, 600.0)
 """How long a connector is out of order."""
+_AT_A_PROFILE_SHARE = 0.7
+"""Share of outages that begin when the station has just got a charging profile: its node can't know whether it has."""
+_PROFILE_WAIT_S = 300.0
 _WITHOUT_CARD = 3
 """Every third driver has no card."""
 _USED_WH = (26_000, 150_000)
@@ -238,10 +242,9 @@ class StationFleet(ABC):
                 case "break":
                     self._break_connection(station, rng)
                 case "offline":
-                    station.lose_network()
-                    await asyncio.sleep(settings.offline_s.draw(rng) / self._scale)
-                    if not station.has_network and not self._is_healed:  # after that, it has finished for good
-                        station.regain_network()
+                    if station.memory.profiles and rng.random() < _AT_A_PROFILE_SHARE:
+                        await self._until_next_profile(station)
+                    await self._stay_offline(station, settings.offline_s.draw(rng))
                 case "failure":
                     number = rng.choice(list(station.connectors))
                     station.fail(number)
@@ -249,6 +252,21 @@ class StationFleet(ABC):
                     station.repair(number)
                 case _:
                     station.restart(keeps_memory=rng.random() >= settings.forgets_share)
+
+    async def _stay_offline(self, station: Station, for_s: float) -> None:
+        if self._is_healed:
+            return
+        station.lose_network()
+        await asyncio.sleep(for_s / self._scale)
+        if not station.has_network and not self._is_healed:  # after that, it has finished for good
+            station.regain_network()
+
+    async def _until_next_profile(self, station: Station) -> None:
+        """Wait, for some minutes at most, until a station has taken a charging profile. Its response is then under way."""
+        last = station.memory.profiles[-1]
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_PROFILE_WAIT_S / self._scale):
+                await station.until(lambda: any(each is not last for each in station.memory.profiles[-1:]))
 
     def heal(self) -> None:
         """End everything that happens to stations: they have power and network from now on."""

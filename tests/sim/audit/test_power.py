@@ -96,6 +96,13 @@ def test_room_is_made_for_a_station_that_disobeys_within_five_minutes_of_contact
     assert broken(judge(charge("a", 0, 2_000, 22_000, "disobeys"), charge("b", 0, cut_s, 4_140), reachable)) == expected
 
 
+@pytest.mark.parametrize(("power_w", "expected"), [(8_200, []), (8_300, ["overload-lasts"])])
+def test_an_excess_of_a_tenth_and_an_ampere_need_not_be_noticed_but_is_named(judge, power_w, expected):
+    result = judge(charge("a", 0, 900, power_w, "disobeys"), charge("b", 0, 900, 4_140), ALWAYS)
+    assert broken(result) == expected
+    assert expected or "for at most 900 s" in result.note
+
+
 @pytest.mark.parametrize(("until_s", "expected"), [(600, []), (601, ["overload"])])
 def test_a_scheduled_limit_holds_from_its_first_second_in_local_time(judge, until_s, expected):
     assert broken(judge(charge("a", 0, until_s, 11_000), charge("a", 1_200, 2_000, 11_000), **SCHEDULE)) == expected
