@@ -20,7 +20,7 @@ from bench.machine import peak_memory_mb
 Outcome = dict[str, float]
 """``served``: number of vehicles that charged; ``waited_s``: their mean wait; ``energy_kwh`` and ``charging_share`` (of the points'
 time): both until the last arrival. What a simulator doesn't model is missing."""
-_PLAYING_S = 1.5
+_PLAYING_S = 1.0
 
 
 class Session(NamedTuple):

@@ -29,7 +29,6 @@ _GARAGE_CASES = (
     ("earliest_deadline", 15),
     ("first_come", 15),
     ("least_laxity", 15),
-    ("equal_share", 15),
 )
 """Scheduler, and step in minutes."""
 

@@ -19,7 +19,6 @@ _SCHEDULERS = {
     "first_come": lambda: algorithms.SortedSchedulingAlgo(algorithms.first_come_first_served),
     "earliest_deadline": lambda: algorithms.SortedSchedulingAlgo(algorithms.earliest_deadline_first),
     "least_laxity": lambda: algorithms.SortedSchedulingAlgo(algorithms.least_laxity_first),
-    "equal_share": lambda: algorithms.RoundRobin(algorithms.first_come_first_served),
 }
 
 
