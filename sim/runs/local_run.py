@@ -118,8 +118,16 @@ class LocalRun:
 
     @property
     def warnings(self) -> list[str]:
-        """What is probably a mistake in the scenario's points files."""
-        return self._fleet.city.warnings
+        """What is probably a mistake in the scenario or its points files."""
+        city, scale = self._fleet.city, self._scenario.time.scale
+        limited = {point for site in city.power_sites if site.definition is not None for point in site.points}
+        if scale <= 1 or limited.isdisjoint(point.id for point in city.station_points):
+            return city.warnings
+        slow = (
+            f"time.scale: a node gives a station one minute of real time to follow a limit, here {scale:g} minutes of the "
+            "scenario, so sites deliver too little. For their energy, set time.scale: 1, or run in virtual time"
+        )
+        return [*city.warnings, slow]
 
     @property
     def urls(self) -> dict[str, str]:

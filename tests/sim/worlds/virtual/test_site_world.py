@@ -9,6 +9,7 @@ from sim._power_log import read_power_log
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
 from sim.faults.swarm import swarm
+from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
@@ -55,3 +56,9 @@ def test_seeds_have_fixed_and_changing_limits() -> None:
         assert {key in each["network"]["power"] for each in drawn} == {True, False}
     for key in ("meter_values_per_hour", "grid_limits_per_hour"):
         assert {each["virtual"][key] > 0 for each in drawn} == {True, False}
+
+
+@pytest.mark.parametrize(("scale", "is_warned"), [(1, False), (30, True)])
+def test_a_fast_local_run_says_that_its_stations_get_too_little(tmp_path: Path, scale: int, is_warned: bool) -> None:
+    run = LocalRun(load_scenario(SCENARIO, [f"time.scale={scale}"]), RunFolder(tmp_path), "test", lambda _: None)
+    assert any("sites deliver too little" in each for each in run.warnings) is is_warned
