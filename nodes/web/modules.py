@@ -1,7 +1,8 @@
 """Joins ES modules into one, so that a browser loads them with one request instead of one for each.
 
 Every module becomes a function that returns what it exports. Supported are the forms that the web client uses: named
-imports from the same folder, and ``export`` before a declaration.
+imports from the same folder, and ``export`` before a declaration. Comments on lines of their own are left out, so no
+template literal may have a line that looks like one.
 """
 
 import re
@@ -10,6 +11,7 @@ from graphlib import CycleError, TopologicalSorter
 
 _IMPORT = re.compile(r'^import (?:\{([^}]*)\} from )?"\./([\w-]+)\.js";$', re.MULTILINE)
 _EXPORT = re.compile(r"^export (?=(?:async )?(?:function|class|const) ([\w$]+))", re.MULTILINE)
+_COMMENT = re.compile(r"^ *(?://.*|/\*\*(?:(?!\*/)[\s\S])*\*/)\n", re.MULTILINE)
 _OTHER_FORM = re.compile(r"^(?:import|export)\b(?! *\().*", re.MULTILINE)
 
 
@@ -34,6 +36,7 @@ def join_modules(modules: Mapping[str, str], entry: str) -> str:
 
 
 def _as_function(name: str, source: str, *, is_entry: bool) -> str:
+    source = _COMMENT.sub("", source)
     exported = [found[1] for found in _EXPORT.finditer(source)]
     body = _EXPORT.sub("", _IMPORT.sub(_as_constants, source))
     if other := _OTHER_FORM.search(body):

@@ -89,6 +89,12 @@ def test_all_scripts_and_styles_are_joined() -> None:
         assert f"const ${name.removesuffix('.js')} = " in files["js/joined.js"], name
 
 
+def test_joined_modules_lack_only_the_comments_on_lines_of_their_own() -> None:
+    code = '/** a */ let one = "// b"; // c\nlet two = 2; /** d */\n'
+    joined = join_modules({"a": f"// e\n{code}  /**\n   * f\n   */\n/** g */\n"}, "a")
+    assert joined == f"await (async () => {{\n{code}}})();\n"
+
+
 def test_joined_modules_see_what_they_import() -> None:
     """Forms that are not supported are rejected instead of giving a broken script."""
     a = "export const one = 1;\nexport async function two() {}\n"
