@@ -19,6 +19,18 @@ export function readPower(text) {
 /** Parse an energy: "7.204" kWh -> `{value: 7204}` in Wh, or `{flaw}`. */
 export const readEnergy = (text) => read(text, 3, { example: 7200 });
 
+/** Format an energy as it is typed: 30000 -> "30". */
+export const writeEnergy = (wh) => write(wh, 3, 0);
+
+/** Parse a site's `limit_a` ("63" -> `{value: 63}`) or `limit_w` ("43.5" kW -> `{value: 43500}`), or return `{flaw}`. */
+export function readLimit(text, name) {
+  const { value, flaw } = read(text, 2, { most: name === "limit_a" ? 10_000_000 : 100_000_000, example: 6300 });
+  return flaw === undefined ? { value: name === "limit_a" ? value / 100 : value * 10 } : { flaw };
+}
+
+/** Format a site's `limit_a` or `limit_w` as it is typed. */
+export const writeLimit = (value, name) => write(name === "limit_a" ? value * 100 : value / 10, 2, 0);
+
 /** Parse degrees from `-most` to `most`: "-12,97" -> `{value: -12.97}`, empty -> `{value: null}`, or `{flaw}`. */
 export function readDegrees(text, most) {
   const typed = text.trim();
@@ -42,7 +54,7 @@ function read(text, digits, { least = 0, most = Infinity, example }) {
   return { flaw: t("amount.range", { typed, least: write(least, digits), most: write(most, digits) }) };
 }
 
-function write(scaled, digits) {
-  const format = new Intl.NumberFormat(language(), { useGrouping: false, minimumFractionDigits: digits, maximumFractionDigits: digits });
+function write(scaled, digits, least = digits) {
+  const format = new Intl.NumberFormat(language(), { useGrouping: false, minimumFractionDigits: least, maximumFractionDigits: digits });
   return format.format(scaled / 10 ** digits);
 }

@@ -11,6 +11,7 @@ import { t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { driver, identity, setDriver } from "./identity.js";
 import { allowedLength, lengthSelect } from "./length_select.js";
+import { needsFields } from "./needs_fields.js";
 import { markReported, submit, unreported } from "./outbox.js";
 import { onPoints, points } from "./point_store.js";
 import { alternative, explain } from "./problems.js";
@@ -38,6 +39,8 @@ export function bookingForm(point, { onTrip }) {
   const start = timeInput({ type: "time", id: "start", day: () => localText(calendar.dayMs(), zone).slice(0, 10), onPick: typed });
   const length = lengthSelect({ id: "length", onchange: () => draft.startMs !== null && pick(draft.startMs, draft.startMs + length.ms()) });
   const name = h("input", { id: "driver", maxlength: 100, required: true, autocomplete: "name", value: driver(), onchange: () => setDriver(name.value) });
+  const needs = needsFields("booking");
+  needs.show({}, zone);
   const summary = h("p", { class: "summary" });
   const outcome = h("div", { class: "outcome", "aria-live": "polite" });
   const reserve = h("button", { class: "primary wide", type: "submit" }, t("booking.reserve"));
@@ -48,7 +51,7 @@ export function bookingForm(point, { onTrip }) {
     h("div", { class: "fields" }, h("label", {}, h("span", {}, t("booking.start")), start.input), h("label", {}, h("span", {}, t("booking.length")), length.select)),
     start.note,
     !identity.authentication && h("label", {}, h("span", {}, t("booking.driver")), name),
-    summary, outcome, reserve,
+    needs.element, summary, outcome, reserve,
     toTrip,
   );
   const form = h("form", { class: "stack", onsubmit: (event) => { event.preventDefault(); send(); } }, zoneNote, calendar.element, asOf, choice);
@@ -119,9 +122,10 @@ export function bookingForm(point, { onTrip }) {
   }
 
   async function send() {
-    if (draft.startMs === null) return;
+    const stated = needs.read();
+    if (draft.startMs === null || stated === null) return;
     if (!identity.authentication) setDriver(name.value);
-    const entry = submit({ kind: "reserve", method: "POST", path: "/v1/reservations", body: { point_id: point.id, driver_id: driver(), start_ms: draft.startMs, end_ms: draft.endMs } });
+    const entry = submit({ kind: "reserve", method: "POST", path: "/v1/reservations", body: { point_id: point.id, driver_id: driver(), start_ms: draft.startMs, end_ms: draft.endMs, ...stated } });
     await watch(entry);
   }
 
@@ -135,6 +139,7 @@ export function bookingForm(point, { onTrip }) {
       storeBooking("reservations", entry.answer);
       draft.startMs = draft.endMs = null;
       if (isOver) return;
+      needs.show({}, zone);
       show();
       setChildren(outcome, h("div", { class: "note good" }, icon("check"), h("p", {}, t("booking.done", { when: windowText(entry.answer.start_ms, entry.answer.end_ms, zone) }), " ", h("a", { href: "#/mine" }, t("booking.see")))));
     } else if (entry.state === "refused" && !isOver) refused(entry);

@@ -9,6 +9,7 @@ import { capital, day, energy, moment, money, rate } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { icon } from "./icons.js";
 import { driver, identity, onIdentity, promptForName } from "./identity.js";
+import { needsText } from "./needs_fields.js";
 import { whyOut } from "./out_of_service.js";
 import { onPoints, points } from "./point_store.js";
 import { requestButton } from "./request_button.js";
@@ -141,7 +142,7 @@ function fillReservation(element, item) {
   const [title, terms, window, line] = body.children;
   setText(title.firstChild, points.get(item.point_id)?.name ?? item.point_id);
   setProp(title.firstChild, "href", `#/point/${item.point_id}`);
-  setText(terms, [points.get(item.point_id)?.location.address, rate(item.price_per_kwh_minor, item.currency)].filter(Boolean).join(" · "));
+  setText(terms, [points.get(item.point_id)?.location.address, rate(item.price_per_kwh_minor, item.currency), needsText(item, zoneAt(item.point_id))].filter(Boolean).join(" · "));
   setText(window, capital(windowText(item.start_ms, item.end_ms, zoneAt(item.point_id))));
   element.tick = () => {
     setText(line, hint(item));

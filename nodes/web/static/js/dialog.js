@@ -1,6 +1,7 @@
 // Modal dialogs.
 
 import { h } from "./dom.js";
+import { t } from "./i18n.js";
 
 /**
  * Show a dialog until it closes, also when the browser's Back leaves the view behind it. Resolves to its return value.
@@ -35,4 +36,21 @@ export async function confirm(question, yes, no, content = null) {
   const accept = h("button", { type: "button", class: "primary", onclick: () => dialog.close("yes") }, yes);
   const dialog = h("dialog", { class: "dialog", "aria-labelledby": "question" }, h("div", { class: "stack" }, h("p", { id: "question" }, question), content, h("div", { class: "buttons" }, accept, refuse)));
   return (await openDialog(dialog)) === "yes";
+}
+
+/** Show a form until `send()` returns, or resolves to, something other than null. Resolves to that, or to null. */
+export async function askWithForm(title, content, yes, send, className = "") {
+  let sending = null;
+  async function submit(event) {
+    event.preventDefault();
+    if (sending !== null) return;
+    sending = Promise.resolve(send());
+    if ((await sending) === null) sending = null;
+    else dialog.close();
+  }
+  const close = h("button", { type: "button", onclick: () => dialog.close() }, t("cancel"));
+  const form = h("form", { class: "stack", novalidate: true, onsubmit: submit }, h("h2", { id: "form-title" }, title), content, h("div", { class: "buttons" }, h("button", { type: "submit", class: "primary" }, yes), close));
+  const dialog = h("dialog", { class: `dialog ${className}`, "aria-labelledby": "form-title" }, form);
+  await openDialog(dialog);
+  return sending;
 }

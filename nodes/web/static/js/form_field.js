@@ -3,7 +3,7 @@
 import { h, setChildren, setProp, setText } from "./dom.js";
 
 /**
- * Return `{element, input, offer, read, fill, refuse}`. `check(text)` returns `{value}` or `{flaw}`, an error text;
+ * Return `{element, input, offer, read, fill, refuse, reveal}`. `check(text)` returns `{value}` or `{flaw}`, an error text;
  * `read()` returns the same for the present input and shows the error. `options`: pairs of value and label for a
  * select.
  */
@@ -34,5 +34,11 @@ export function formField({ id, label, check = (value) => ({ value }), options, 
     refuse("");
   }
 
-  return { element, input, offer, read, fill, refuse };
+  /** Move the focus here, also into a closed `details`. */
+  function reveal() {
+    element.closest("details")?.setAttribute("open", "");
+    input.focus();
+  }
+
+  return { element, input, offer, read, fill, refuse, reveal };
 }

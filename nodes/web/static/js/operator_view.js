@@ -1,4 +1,4 @@
-// Page for operators: the nodes' state, charging stations and cards, the points' prices and maintenance, and new points.
+// Page for operators: the nodes' state, sites, charging stations and cards, the points' prices and maintenance, and new points.
 
 import { get } from "./api.js";
 import { cardList } from "./card_list.js";
@@ -14,6 +14,7 @@ import { fillRow, newRow } from "./operator_row.js";
 import { pointForm } from "./point_form.js";
 import { onPoints, points, storePoint } from "./point_store.js";
 import { now } from "./server_time.js";
+import { siteList } from "./site_list.js";
 import { stationList } from "./station_list.js";
 import { toast } from "./toast.js";
 
@@ -34,6 +35,7 @@ export function operatorView(place) {
   const form = pointForm({ nodes: () => nodes.map(({ id }) => id).filter(mayManage), onCreated: (point) => { storePoint(point); toast(t("operator.created", { name: point.name })); } });
   const cards = cardList({ present, down });
   const stations = stationList({ cards: cards.cards, down });
+  const sites = siteList({ down });
   setChildren(
     place,
     h(
@@ -41,6 +43,7 @@ export function operatorView(place) {
       { class: "page wide" },
       h("h1", { tabindex: -1 }, t("operator.title")),
       h("section", { "aria-labelledby": "op-nodes" }, h("h2", { id: "op-nodes" }, t("operator.nodes")), nodeList),
+      sites.element,
       stations.element,
       h("section", { "aria-labelledby": "op-points" }, h("div", { class: "split" }, h("h2", { id: "op-points" }, t("operator.points")), h("div", { class: "search" }, icon("search"), search)), h("div", { class: "scrolls", tabindex: 0, role: "group", "aria-label": t("operator.points") }, table), count),
       h("section", { "aria-labelledby": "op-new" }, h("h2", { id: "op-new" }, t("operator.new")), form.element),
@@ -80,6 +83,7 @@ export function operatorView(place) {
       readMs = now();
       form.offer();
       stations.read(present());
+      sites.read(present());
     } catch {
       // the connection's state is shown elsewhere
     }
@@ -102,6 +106,7 @@ export function operatorView(place) {
   drawRows();
   return () => {
     clearInterval(timer);
+    sites.end();
     unsubscribes.forEach((end) => end());
   };
 }

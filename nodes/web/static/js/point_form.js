@@ -127,6 +127,6 @@ export function pointForm({ nodes, onCreated }) {
 const shown = (name) => draft[name] ?? writePrice(189, EMPTY.currency);
 
 /** Derive an id from a name: "Praça da Sé 1" -> "praca-da-se-1". */
-function slug(name) {
+export function slug(name) {
   return name.normalize("NFD").replaceAll(/\p{M}/gu, "").toLowerCase().replaceAll(/[^a-z0-9]+/g, "-").replace(/^-+/, "").slice(0, 64).replace(/-+$/, "");
 }

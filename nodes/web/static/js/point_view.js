@@ -10,6 +10,7 @@ import { t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { driver, promptForName } from "./identity.js";
 import { allowedLength, lengthSelect } from "./length_select.js";
+import { needsFields } from "./needs_fields.js";
 import { outOfServiceNote } from "./out_of_service.js";
 import { submit } from "./outbox.js";
 import { availability } from "./point_list.js";
@@ -103,8 +104,9 @@ function plugIn() {
   const button = h("button", { type: "button", onclick: start }, icon("plug"), t("point.start_now"));
   const end = h("p", { class: "soft small" });
   const outcome = h("div", { class: "outcome", "aria-live": "polite" });
+  const needs = needsFields("charge");
   const plugged = h("p", {}, t("point.plugged"));
-  const element = h("div", { class: "plug-in", hidden: true }, plugged, h("div", { class: "fields" }, h("label", {}, h("span", {}, t("point.length")), length.select), button), end, outcome);
+  const element = h("div", { class: "plug-in", hidden: true }, plugged, h("div", { class: "fields" }, h("label", {}, h("span", {}, t("point.length")), length.select), button), end, needs.element, outcome);
 
   function showEnd() {
     const wishedMs = now() + length.ms();
@@ -113,10 +115,12 @@ function plugIn() {
   }
 
   async function start() {
+    const stated = needs.read();
+    if (stated === null) return;
     if (driver() === "") await promptForName(t("point.start_now"));
     if (driver() === "") return;
     button.disabled = true;
-    const entry = submit({ kind: "plug_in", method: "POST", path: `/v1/points/${point.id}/start`, body: { driver_id: driver(), duration_s: length.ms() / 1000 } });
+    const entry = submit({ kind: "plug_in", method: "POST", path: `/v1/points/${point.id}/start`, body: { driver_id: driver(), duration_s: length.ms() / 1000, ...stated } });
     setChildren(outcome, progress(entry));
     await entry.finished;
     button.disabled = false;
@@ -129,7 +133,10 @@ function plugIn() {
   return {
     element,
     draw(next) {
-      if (point === null) length.show(allowedLength(CHARGE_MS, next.terms), next.terms);
+      if (point === null) {
+        length.show(allowedLength(CHARGE_MS, next.terms), next.terms);
+        needs.show({}, zoneOf(next));
+      }
       point = next;
       plugged.hidden = point.status !== "BLOCKED";
       element.hidden = point.status !== "AVAILABLE" && plugged.hidden;

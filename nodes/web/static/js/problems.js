@@ -1,6 +1,7 @@
 // Texts for errors of the API.
 
 import { Problem } from "./api.js";
+import { setText } from "./dom.js";
 import { duration, moment, span } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { points } from "./point_store.js";
@@ -25,6 +26,23 @@ export function explain(error, zone) {
   const text = tOrNull(`problem.${kind}`, values) ?? error.message;
   const { no_show_ms: noShowMs } = body;
   return Number.isFinite(noShowMs) ? `${text} ${t("problem.unless_used", { when: moment(noShowMs, now(), zone) })}` : text;
+}
+
+/**
+ * Show a refusal's errors at the form fields that `byPath` has for their members, such as `points.2`, and all else in the
+ * element `rest`. Returns null.
+ */
+export function showRefusal(error, byPath, rest) {
+  for (const each of Object.values(byPath)) each.refuse("");
+  const fieldOf = (path) => byPath[path] ?? (path.includes(".") ? fieldOf(path.replace(/\.[^.]*$/, "")) : undefined);
+  const errors = error.body?.errors ?? [];
+  const placed = errors.filter(({ field }) => fieldOf(field) !== undefined);
+  for (const { field, message } of placed.toReversed()) {
+    fieldOf(field).refuse(message);
+    fieldOf(field).reveal();
+  }
+  setText(rest, errors.length === 0 ? explain(error) : errors.filter((each) => !placed.includes(each)).map(({ field, message }) => `${field}: ${message}`).join("; "));
+  return null;
 }
 
 /** Return why a request of the outbox has failed: it was refused, or it was abandoned and its outcome is unknown. */

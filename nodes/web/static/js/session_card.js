@@ -9,6 +9,7 @@ import { driver, identity } from "./identity.js";
 import { points } from "./point_store.js";
 import { requestButton } from "./request_button.js";
 import { now } from "./server_time.js";
+import { sessionPower } from "./session_power.js";
 import { zoneOf } from "./zones.js";
 
 const RING = 2 * Math.PI * 52;
@@ -22,6 +23,7 @@ export function sessionCard(first) {
   const big = h("strong", { class: "big" });
   const figures = h("dl", { class: "figures" }, ...["cost", "price", "left", "power"].map((name) => h("div", {}, h("dt", {}, t(`charge.${name}`)), h("dd", {}))));
   const metered = h("p", { class: "soft small" });
+  const share = sessionPower(first);
   const reportsItself = first.station_id !== null && first.station_id !== undefined; // nodes ignore other readings then
   const reading = h("input", { inputmode: "decimal", autocomplete: "off", spellcheck: "false", id: `reading-${first.id}` });
   const stop = requestButton(t("charge.stop"), () => (reading.value.trim() === "" ? request("stop", {}) : read("stop")), (answer) => storeBooking("sessions", answer), { className: "danger", question: () => [t("charge.stop_ask"), t("charge.stop"), t("charge.stop_no")] });
@@ -33,7 +35,7 @@ export function sessionCard(first) {
     "article",
     { class: "card charge" },
     h("div", { class: "dial" }, s("svg", { viewBox: "-60 -60 120 120", "aria-hidden": "true" }, s("circle", { r: 52, class: "ring-track" }), ring), h("div", {}, big, h("small", {}, "kWh"))),
-    h("div", { class: "body" }, title, figures, metered, identity.reportsEnergy && !reportsItself && h("details", {}, h("summary", {}, t("charge.no_meter")), h("form", { class: "reading", onsubmit: (event) => { event.preventDefault(); meter.button.click(); } }, h("label", {}, h("span", {}, t("charge.reading")), reading), meter.button), meter.outcome), h("div", { class: "buttons" }, stop.button), stop.outcome),
+    h("div", { class: "body" }, title, figures, metered, share.element, identity.reportsEnergy && !reportsItself && h("details", {}, h("summary", {}, t("charge.no_meter")), h("form", { class: "reading", onsubmit: (event) => { event.preventDefault(); meter.button.click(); } }, h("label", {}, h("span", {}, t("charge.reading")), reading), meter.button), meter.outcome), h("div", { class: "buttons" }, stop.button), stop.outcome),
   );
 
   const request = (act, more) => ({ kind: act, method: "POST", path: `/v1/sessions/${session.id}/${act}`, body: { driver_id: driver(), ...more } });
@@ -58,6 +60,7 @@ export function sessionCard(first) {
     setText(metered, session.implausible_wh ? `${last}. ${t("charge.implausible", { energy: energy(session.implausible_wh) })}` : last);
     const hours = ((session.metered_ms ?? 0) - session.started_ms) / 3_600_000;
     setText(mean, session.metered_ms === null || hours <= 0 ? `≤ ${power(session.max_power_w)}` : power(Math.round(session.energy_wh / hours / 100) * 100));
+    share.draw(session, zoneOf(point));
     const endMs = reservation?.end_ms ?? null;
     setText(left, endMs === null ? "–" : countdown(endMs - now()));
     const part = endMs === null ? 0 : Math.min(1, Math.max(0.01, (now() - session.started_ms) / Math.max(1, endMs - session.started_ms)));

@@ -1,6 +1,6 @@
 // Dialogs for charging stations: the points of its connectors, and the card for a remote start.
 
-import { openDialog } from "./dialog.js";
+import { askWithForm } from "./dialog.js";
 import { h, setChildren } from "./dom.js";
 import { formField } from "./form_field.js";
 import { t } from "./i18n.js";
@@ -40,7 +40,7 @@ export async function askForPoints(station, stations) {
   deviations.fill(station.lenient ? "lenient" : "");
   const title = t(station.registration === "ACCEPTED" ? "station.points_of" : "station.accept_ask", { id: station.id });
   const yes = t(station.registration === "ACCEPTED" ? "save" : "station.accept");
-  return ask(title, [fields, more, password.element, certificate.element, deviations.element, error], yes, () => {
+  return askWithForm(title, [fields, more, password.element, certificate.element, deviations.element, error], yes, () => {
     const connectors = Object.fromEntries(selects.map((select, at) => [at + 1, select.value]).filter(([, id]) => id !== ""));
     const ids = Object.values(connectors);
     const { value, flaw } = password.read();
@@ -57,20 +57,5 @@ export function askForCard(station, number, cards) {
   const field = formField({ id: "start-card", label: t("card.tag"), check: (text) => (CARD_TAG.test(text.trim()) ? { value: text.trim() } : { flaw: t("card.tag_rule") }), list: "start-cards", spellcheck: "false", autocapitalize: "characters" });
   if (usable.length > 0) field.fill(usable[0].id_tag);
   const list = h("datalist", { id: "start-cards" }, usable.map(({ id_tag: tag, driver_id: driver }) => h("option", { value: tag }, driver)));
-  return ask(t("station.start_ask", { id: station.id, number }), [field.element, list], t("station.start"), () => field.read().value ?? null);
-}
-
-/** Show a form until it is submitted with valid input. Resolves to what `read()` returns, or to null. */
-async function ask(title, content, yes, read) {
-  let result = null;
-  const submit = (event) => {
-    event.preventDefault();
-    result = read();
-    if (result !== null) dialog.close();
-  };
-  const close = h("button", { type: "button", onclick: () => dialog.close() }, t("cancel"));
-  const form = h("form", { class: "stack", novalidate: true, onsubmit: submit }, h("h2", { id: "station-question" }, title), content, h("div", { class: "buttons" }, h("button", { type: "submit", class: "primary" }, yes), close));
-  const dialog = h("dialog", { class: "dialog", "aria-labelledby": "station-question" }, form);
-  await openDialog(dialog);
-  return result;
+  return askWithForm(t("station.start_ask", { id: station.id, number }), [field.element, list], t("station.start"), () => field.read().value ?? null);
 }

@@ -1,4 +1,4 @@
-// Requests about charging stations (OCPP) and drivers' cards. Each belongs to a node; any node passes the request on.
+// Requests about charging stations (OCPP), sites and drivers' cards. Each belongs to a node; any node passes the request on.
 
 import { call, get, query } from "./api.js";
 
@@ -23,6 +23,12 @@ export async function readStations(nodes) {
   const found = await everywhere(nodes, (node) => get(`/v1/stations${query({ node })}`));
   const waits = ({ registration }) => Number(registration === "PENDING");
   return found.sort((a, b) => waits(b) - waits(a) || a.id.localeCompare(b.id, undefined, { numeric: true }));
+}
+
+/** Return the sites of these nodes, by name. */
+export async function readSites(nodes) {
+  const found = await everywhere(nodes, (node) => get(`/v1/sites${query({ node })}`));
+  return found.sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
 }
 
 // The following change a station. They return null, or why it has refused: in OCPP's words, or empty if it said nothing.

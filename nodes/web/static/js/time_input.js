@@ -17,7 +17,10 @@ export function timeInput({ type, day = null, onPick, ...props }) {
   let shownZone;
 
   function read() {
-    if (input.value === "") return;
+    if (input.value === "") {
+      refuse("");
+      return;
+    }
     const times = timesOf(day === null ? input.value : `${day()}T${input.value}`, shownZone);
     refuse(times.length === 0 ? t("time.missing", { time: input.value.slice(-5) }) : "");
     if (times.length > 0) pick(times[0], times);
