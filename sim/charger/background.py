@@ -30,6 +30,9 @@ _SHARE = 4
 _INTERVAL_S = 5
 """Between two meter values, so that energy and cost visibly rise."""
 _END_MAX_S = 3.0
+_SITE_ID = "demo"
+_RESERVED_W = 4_140
+"""6 A on three phases, so that vehicles charge in the minute until the node trusts a new station."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,18 +44,24 @@ class StationPlan:
     point_ids: tuple[str, ...]
     power_w: int
     drivers: tuple[str, ...]
+    site_limit_w: int | None = None
+    """Of a site that its points form. None: they form none."""
 
 
 def plan_stations(urls: Mapping[str, str], points: Mapping[str, Sequence[tuple[str, int]]]) -> list[StationPlan]:
-    """Return a station for each node that has enough points. ``points``: id and power of each node's points, in order."""
-    plans = []
+    """Return a station for each node that has enough points. ``points``: id and power of each node's points, in order.
+
+    The points of the first one share a grid connection that is as strong as one of them.
+    """
+    plans: list[StationPlan] = []
     for number, (node_id, url) in enumerate(urls.items()):
         count = min(_CONNECTORS, len(points[node_id]) // _SHARE)
         if count:
             chosen = points[node_id][-count:]
             names = [DRIVERS[(number * _DRIVERS + at) % len(DRIVERS)] for at in range(min(_DRIVERS, count))]
             ids, powers = zip(*chosen, strict=True)
-            plans.append(StationPlan(f"DEMO-{number + 1}", url, ids, min(powers), tuple(names)))
+            limit_w = None if plans else max(min(powers), count * _RESERVED_W)
+            plans.append(StationPlan(f"DEMO-{number + 1}", url, ids, min(powers), tuple(names), limit_w))
     return plans
 
 
@@ -145,3 +154,8 @@ async def _register(plan: StationPlan) -> None:
             await ask("PUT", f"/v1/cards/{name.upper()}", {"driver_id": name})
         connectors = {str(number): point_id for number, point_id in enumerate(plan.point_ids, 1)}
         await ask("PUT", f"/v1/stations/{plan.id}", {"registration": "ACCEPTED", "connectors": connectors})
+        # A site of an earlier start stays as the operator has left it.
+        if plan.site_limit_w is not None and not (await ask("GET", "/v1/sites"))["items"]:
+            points = [{"point_id": point_id, "reserved_w": _RESERVED_W} for point_id in plan.point_ids]
+            site = {"name": "Demo garage", "limit_w": plan.site_limit_w, "points": points}
+            await ask("PUT", f"/v1/sites/{_SITE_ID}", site)

@@ -103,4 +103,5 @@ def _say_where(urls: dict[str, str], *, json: bool, has_stations: bool) -> None:
     console().print(f"\nthe network is up; try: curl '{first}/v1/points?available=true&limit=3'")
     if has_stations:
         console().print(f"drivers begin to charge; see what ana pays: {first}/ui/#/mine (enter the name ana)")
+        console().print(f"see how a site shares its power: {first}/ui/#/operator")
     console().print("Ctrl-C stops everything")

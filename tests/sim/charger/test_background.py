@@ -14,7 +14,7 @@ def test_each_node_with_enough_points_gets_a_station_for_the_last_ones() -> None
         urls, {"server1": points("server1", 20), "server2": points("server2", 3), "server3": points("server3", 4)}
     )
     assert (first.node_url, first.point_ids) == ("http://a", ("server1.p17", "server1.p18", "server1.p19"))
-    assert first.power_w == 22_017
+    assert (first.power_w, first.site_limit_w, third.site_limit_w) == (22_017, 22_017, None)
     assert (third.node_url, third.point_ids, third.id) == ("http://c", ("server3.p3",), "DEMO-3")
     assert not set(first.drivers) & set(third.drivers)
     assert len(first.drivers) < len(first.point_ids)

@@ -72,7 +72,7 @@ def test_it_prints_where_the_nodes_are_and_ctrl_c_stops_everything(tmp_path: Pat
 
 @pytest.mark.long
 def test_drivers_charge_in_the_background_until_ctrl_c(tmp_path: Path) -> None:
-    """Energy rises at once. In the end their charges are over and billed, and the next start begins new ones."""
+    """Energy rises at once, under a site's limit. In the end the charges are billed, and the next start begins new ones."""
     port = free_ports(1)
     options = ["--nodes", "1", "--points-per-node", "8", "--port", str(port), "--data", "data"]
     sessions = f"http://127.0.0.1:{port}/v1/sessions?driver_id=ana"
@@ -86,10 +86,16 @@ def test_drivers_charge_in_the_background_until_ctrl_c(tmp_path: Path) -> None:
         seen.extend(active)
         return bool(active)
 
+    def shares() -> bool:
+        site = json.loads(get(f"http://127.0.0.1:{port}/v1/sites/demo/power")[1])
+        granted_w = [point["granted_w"] for point in site["points"]]
+        return len(granted_w) == 2 and min(granted_w) > 0 and sum(granted_w) <= site["limit_w"] == 22_000
+
     for _ in range(2):
         with command(tmp_path, "up", *options) as started:
             started.wait_for_line("Ctrl-C stops everything")
             wait_until(charges)
+            wait_until(shares)
             started.process.send_signal(signal.SIGINT)
             said = started.end()
         assert (said.code, said.err) == (0, "")
