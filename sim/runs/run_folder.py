@@ -15,13 +15,15 @@
 ====================  =======================================================
 """
 
+import atexit
 import platform
 import time
 from collections.abc import Generator
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from hashlib import sha256
-from itertools import chain, count
+from itertools import count
 from pathlib import Path
 from typing import Any, TextIO
 
@@ -55,10 +57,10 @@ class RunFolder:
 
     @classmethod
     def unused(cls, out: Path | None, name: str) -> "RunFolder":
-        """Return the folder without creating it; ``write_scenario`` will. Raises ``FileExistsError`` if it holds a
+        """Return the folder. ``out`` is not created; ``write_scenario`` will. Raises ``FileExistsError`` if it holds a
         run, or files of somebody else, which a run must not overwrite.
         """
-        path = out or _unused_path(Path("runs"), f"{name}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}")
+        path = out or _reserved_path(Path("runs"), f"{name}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}")
         folder = cls(path)
         if folder.history.exists() or any(folder.nodes.glob("*.db")):
             raise FileExistsError(f"{path} already contains a run")
@@ -158,10 +160,27 @@ def write_yaml(data: dict[str, Any], file: TextIO) -> None:
     yaml.dump(data, file)
 
 
-def _unused_path(folder: Path, name: str) -> Path:
-    """Return ``folder/name``, or ``folder/name-2`` and so on if that exists."""
-    names = chain([name], (f"{name}-{number}" for number in count(2)))
-    return next(path for path in map(folder.joinpath, names) if not path.exists())
+def _reserved_path(folder: Path, name: str) -> Path:
+    """Create ``folder/name``, or ``folder/name-2`` and so on if that exists, so that no other process takes it.
+
+    It is removed at exit if it is still empty.
+    """
+    path, numbers = folder / name, count(2)
+    while True:
+        try:
+            path.mkdir(parents=True)
+        except FileExistsError:
+            if not folder.is_dir():
+                raise
+            path = folder / f"{name}-{next(numbers)}"
+        else:
+            atexit.register(_remove_if_empty, path.absolute())
+            return path
+
+
+def _remove_if_empty(path: Path) -> None:
+    with suppress(OSError):
+        path.rmdir()
 
 
 _VERSIONS = {"recarga": VERSION, "python": platform.python_version(), "machine": platform.platform()}

@@ -58,3 +58,8 @@ def test_a_run_that_did_not_begin_may_be_repeated_in_its_folder(tmp_path: Path) 
 def test_an_existing_folder_without_a_run_can_be_used(tmp_path: Path) -> None:
     """Such as one that ``mktemp -d`` has created."""
     assert RunFolder.create(tmp_path, "smoke").nodes.is_dir()
+
+
+def test_runs_that_begin_in_the_same_second_get_a_folder_each(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    assert len({RunFolder.unused(None, "smoke") for _ in range(3)}) == 3
