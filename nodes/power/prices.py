@@ -4,16 +4,17 @@ import json
 import os
 import re
 from collections import Counter
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, tzinfo
 from itertools import pairwise
 from math import inf, isfinite
 from statistics import median
-from typing import NamedTuple
+from typing import NamedTuple, get_args
 
 from nodes.documents.columns import CURRENCY_SYMBOLS
 from nodes.documents.problems import DocumentError, found
-from nodes.documents.table_cells import date_order, is_total, number, time_zone, written_time
+from nodes.documents.table_cells import DateOrder, date_order, is_total, number, time_zone, written_time
 from nodes.documents.table_json import JsonTable, is_json, read_records
 from nodes.documents.tables import DecimalMark, Row, Table, read_content, simplified
 
@@ -148,7 +149,7 @@ def _entries(table: Table, columns: _Columns, zone: tzinfo, notes: list[str]) ->
     rows = [row for row in table.rows() if not any(map(is_total, row.cells[:2]))]
     if not rows:
         raise table.error(table.header_line, None, "the file has no prices")
-    order = date_order(row.cells[columns.start[0]] for row in rows)
+    order = _date_order(table, rows, columns.start[0])
     decimal = table.decimal_mark(columns.price)
     in_utc = any(re.search(r"(?<![a-z])(utc|gmt)(?![a-z+-])", table.header[i].lower()) for i in columns.start)
     local: Counter[datetime] = Counter()
@@ -196,6 +197,26 @@ def _entries(table: Table, columns: _Columns, zone: tzinfo, notes: list[str]) ->
         offset, line = next(iter(offsets.items()))
         notes.append(f"its times have the offset {offset} ({table.place(line)}), and are converted to {zone}")
     return sorted(by_time.values())
+
+
+def _date_order(table: Table, rows: list[Row], column: int) -> DateOrder | None:
+    """Return the order of day and month that a date shows, or else the only one in which the days are consecutive.
+
+    The first days of consecutive months would look like that too, so it takes several rows a day.
+    """
+    texts = [row.cells[column] for row in rows]
+    if all(map(_CLOCK.fullmatch, texts)):
+        message = f"expected a time such as 2026-03-02 08:00, found {found(texts[0])}; a day's prices are not repeated"
+        raise table.error(rows[0].line, column, message + ", so give each day its rows")
+    if shown := date_order(texts):
+        return shown
+    fitting = []
+    for order in get_args(DateOrder):
+        with suppress(ValueError):
+            days = {written_time(text.partition(" - ")[0], order).toordinal() for text in texts}
+            if max(days) - min(days) + 1 == len(days) and 1 < len(days) <= len(texts) / 3:
+                fitting.append(order)
+    return fitting[0] if len(fitting) == 1 else None
 
 
 def _price(table: Table, row: Row, column: int, decimal: DecimalMark | None) -> float:

@@ -132,3 +132,18 @@ def test_prices_that_begin_a_few_hours_late_point_to_the_time_zone(read):
     prices.check_covers(START + HOUR, START + 3 * HOUR)
     with pytest.raises(DocumentError, match=r"needed from 2026-03-02 00:00\+01:00 .* check the file's time zone"):
         prices.check_covers(START, START + 2 * HOUR)
+
+
+@pytest.mark.parametrize("date", ["0{}/03/2026", "3/{}/2026"])
+def test_consecutive_days_show_whether_the_day_or_the_month_is_first(read, date):
+    rows = [f"{date.format(day)} {hour}:00;0,4" for day in (2, 3) for hour in range(24)]
+    prices = read("\n".join(["Data;Preço (R$/kWh)", *rows]))
+    assert (prices.steps[0], prices.until_s) == ((START, 0.4), START + 48 * HOUR)
+    for unclear in (rows[:24], rows[::24]):
+        with pytest.raises(DocumentError, match="may begin with the day or the month"):
+            read("\n".join(["time;price", *unclear]))
+
+
+def test_a_tariff_by_the_clock_is_told_to_name_its_days(read):
+    with pytest.raises(DocumentError, match=r"csv:2:1: .*not repeated.*give each day its rows"):
+        read("time,price\n00:00,0.4\n17:00,1.2")

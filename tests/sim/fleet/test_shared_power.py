@@ -257,3 +257,11 @@ def test_the_sites_of_a_points_file_are_not_ignored_in_silence(tmp_path):
     (tmp_path / "points.json").write_text(json.dumps(points))
     city = Fleet(loaded(tmp_path, None, network={"nodes": 1, "points_files": {"server1": "points.json"}}).scenario).city
     assert any("its sites and their limits are not played" in warning for warning in city.warnings)
+
+
+def test_cheapest_fills_batteries_that_slow_down_at_a_full_connection(tmp_path):
+    (tmp_path / "prices.csv").write_text("time,price\n2026-05-04 00:00,0.9\n2026-05-04 08:00,0.2\n")
+    power = {"limit_w": 15_000, "scheduler": "cheapest", "prices": "prices.csv", "knows_departures": True}
+    site = site_of(tmp_path, power | {"period_s": 300})
+    intakes = share(site, [(0, 12 * HOUR, 40_000)] * 3, taper_from=0.9)
+    assert energies(intakes) == [40_000] * 3
