@@ -272,6 +272,11 @@ def _energy_wh(visit: Json) -> float:
     return fsum(segment[4] for segment in visit["segments"])
 
 
+def _billed(energy_wh: float) -> int:
+    """Return the whole watt-hours, as the vehicle's bill and its row in the tables have them."""
+    return int(energy_wh + 1e-6)
+
+
 def _classes(visits: Iterable[Json]) -> list[ClassEnergy]:
     """Return the figures of each class, the largest first."""
     by_class: defaultdict[str, list[tuple[bool, float, float]]] = defaultdict(list)
@@ -282,7 +287,7 @@ def _classes(visits: Iterable[Json]) -> list[ClassEnergy]:
             name=name,
             vehicles=len(rows),
             served=sum(is_served for is_served, _, _ in rows),
-            satisfied=sum(is_served and is_satisfied(round(got), round(wanted)) for is_served, got, wanted in rows),
+            satisfied=sum(is_served and is_satisfied(_billed(got), round(wanted)) for is_served, got, wanted in rows),
             energy_wh=round(fsum(got for _, got, _ in rows)),
             wanted_wh=round(fsum(wanted for _, _, wanted in rows)),
             vehicles_without_energy=sum(got < 1 <= wanted for _, got, wanted in rows),

@@ -111,3 +111,7 @@ def test_a_year_has_a_chart_by_week_and_one_of_the_day_of_its_peak() -> None:
 def test_a_site_to_which_nobody_came_has_zeros() -> None:
     found = measured(limits=[(0, 10_000)], options={"optimum": True, "charts": True})
     assert (found.peak_w, found.peak_at_ms, found.vehicles, found.optimum) == (0, None, 0, None)
+
+
+def test_a_vehicle_is_satisfied_by_its_billed_energy_as_in_the_tables() -> None:
+    assert [measured(visit(0, HOUR, got, 41_058)).satisfied for got in (41_016.95, 41_017)] == [0, 1]
