@@ -127,14 +127,14 @@ _TAIL_SIGMAS = 4.76
 """Standard deviations beyond which a normal distribution has ``_TAIL``."""
 
 
-def within(low: float, high: float) -> Callable[[Distribution], Distribution]:
+def within(low: float, high: float, hint: str = "") -> Callable[[Distribution], Distribution]:
     """Return a validator for a distribution's parameters. It finds values in a wrong unit, such as kW for W."""
 
     def check(distribution: Distribution) -> Distribution:
         for number in distribution.parameter_range():
             if not low <= number <= high:
                 wanted = f"{flow_text(low)} to {flow_text(high)}" if high < VALUE_MAX else f"{flow_text(low)} or more"
-                raise ValueError(f"expected numbers of {wanted}, found {flow_text(number)}")
+                raise ValueError(f"expected numbers of {wanted}, found {flow_text(number)}{hint}")
         return distribution
 
     return check
@@ -146,10 +146,12 @@ class Within:
 
     low: float
     high: float = VALUE_MAX
+    hint: str = ""
+    """What follows the message about a number outside."""
 
     def __get_pydantic_core_schema__(self, source: Any, handler: GetCoreSchemaHandler) -> CoreSchema:
         """Add the check."""
-        return no_info_after_validator_function(within(self.low, self.high), handler(source))
+        return no_info_after_validator_function(within(self.low, self.high, self.hint), handler(source))
 
     def __get_pydantic_json_schema__(self, core_schema: CoreSchema, handler: GetJsonSchemaHandler) -> JsonSchemaValue:
         """Add the range."""
@@ -163,9 +165,9 @@ DurationMs = Annotated[Distribution, Within(0, 86_400_000)]
 """Milliseconds, 0 to a day."""
 ShareDrawn = Annotated[Distribution, Within(0, 1)]
 """0 to 1."""
-WattHours = Annotated[Distribution, Within(1_000)]
+WattHours = Annotated[Distribution, Within(1_000, hint="; the unit is watt-hours, so 40 kWh are 40000")]
 """Battery capacity in Wh. The lower bound rejects values in kWh."""
 StopCount = Annotated[Distribution, Within(1, TRIP_STOPS_MAX)]
 """Number of a trip's stops, within the nodes' limit."""
-Watts = Annotated[Distribution, Within(1_000)]
+Watts = Annotated[Distribution, Within(1_000, hint="; the unit is watts, so 11 kW are 11000")]
 """Charging power in W. The lower bound rejects values in kW."""
