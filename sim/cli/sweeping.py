@@ -26,8 +26,6 @@ _OF_SITES = (
     "peak_w", "peak_15min_w", "longest_queue", "vehicles_without_energy", "energy_cost_minor", "demand_charge_minor",
     "optimum_share",
 )  # fmt: skip
-_WITH_RANGE = "served_share"
-"""Of this figure the lowest and the highest run are shown, too: how much days differ."""
 _EXIT_CODES = {
     "PASS": ExitCode.PASS,
     "INVALID": ExitCode.INVALID,
@@ -112,18 +110,20 @@ def _cut_short(report: SweepReport) -> Iterator[str]:
 
 def _table(report: SweepReport, shown: list[Measure]) -> Table:
     only = report.axes[0] if len(report.axes) == 1 else None
+    # Of one figure the lowest and the highest run are shown, too. With less power all still charge, but not in full.
+    with_range = "satisfied_share" if any(".power." in axis.path for axis in report.axes) else "served_share"
     table = Table(box=None)
     table.add_column(Text("" if only is None else only.title))
     table.add_column("runs")
     for measure in shown:
         table.add_column(measure.title)
-        if measure.name == _WITH_RANGE:
+        if measure.name == with_range:
             table.add_column("in single runs")
     for cell in report.cells:
         row = [cell.label if only is None else value_words(only.path, cell.settings[only.path]), str(len(cell.runs))]
         for measure in shown:
             row.append(format_estimate(measure, cell) if measure.name in cell.estimates else "")
-            if measure.name == _WITH_RANGE:
+            if measure.name == with_range:
                 row.append(format_range(measure, cell))
         table.add_row(*row)
     return table

@@ -100,7 +100,7 @@ def test_the_page_begins_with_the_answer_and_not_with_settings_that_are_not_enou
     report = replace(summed(tmp_path, play), mode="model")
     assert report.verdict == "FAIL"
     assert report.answer.startswith("From rate per h 20 on, at least 50 % of the drivers charge on average")
-    page = render(report)
+    page = render(report).replace("<span>", "").replace("</span>", "")
     assert page.index(typeset(report.answer)) < page.index('<p class="word">FAIL</p>')
     assert "The verdict covers all settings" in page
     assert ">rate per h</text>" in page, "the axis of the charts"
@@ -348,3 +348,8 @@ def test_a_sweep_says_that_its_latency_limit_was_not_tested(tmp_path: Path) -> N
     )
     (warning,) = _untested(schedule)
     assert warning.startswith("not tested in 2 of 3 settings")
+
+
+def test_only_the_first_sentence_of_the_answer_is_large(tmp_path: Path) -> None:
+    page = render(replace(summed(tmp_path, rising), answer="From 82.5 kW on. Or more. Or less."))
+    assert '"sweep-answer">From 82.5 kW on. <span>Or more. Or less.</span></p>' in page
