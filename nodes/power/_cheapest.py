@@ -14,8 +14,8 @@ _HORIZON_S = 2 * _DAY_S
 """A car that stays longer is planned as if it left then. Prices are seldom known further ahead."""
 _SPARE_S = 300.0
 """A plan ends at least this long before a departure, since cars are late to follow it, ..."""
-_LONG_STAY_S = 8 * _HOUR_S
-"""... and by half of the stay beyond this, since short stays have few cheap hours to give up, ..."""
+_LONG_CHARGE_S = 2 * _HOUR_S
+"""... and by what the whole charge takes at full power beyond this, since it then probably fills the battery, ..."""
 _SPARE_MAX_S = _HOUR_S
 """... up to this. Batteries slow down when nearly full, and on a full connection no car can make up for that."""
 _MANY_CARS = 60
@@ -86,7 +86,8 @@ def _cheaper_later_wh(situation: Situation, cars: list[Car], left_w: list[float]
     stays = []
     for car in cars:
         deadline_s = _deadline_s(car, now_s)
-        spare_s = min(max(_SPARE_S, (deadline_s - car.arrival_s - _LONG_STAY_S) / 2), _SPARE_MAX_S)
+        charge_s = (car.charged_wh + (car.needed_wh or 0.0)) * _HOUR_S / car.max_w
+        spare_s = min(max(_SPARE_S, charge_s - _LONG_CHARGE_S), _SPARE_MAX_S)
         if len(cars) > _MANY_CARS:
             spare_s += (deadline_s - spare_s) % (_HOUR_S / 2)
         spare_s = min(spare_s, max(0.0, latest_start_s(car) - now_s))
