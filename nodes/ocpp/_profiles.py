@@ -25,7 +25,7 @@ from nodes.power._slot import Slot
 PROFILE_ACTIONS = ("SetChargingProfile", "ClearChargingProfile")
 _BACKDATED_S = 86_400
 """A profile whose start is still to come by the station's clock doesn't limit anything. Clocks that show local time are
-wrong by hours."""
+wrong by hours. One that is known to be further behind gets an earlier start."""
 _UNITS = "ChargingScheduleAllowedChargingRateUnit", "SmartChargingCtrlr", "RateUnit"
 _MEASURANDS = "MeterValuesSampledData", "SampledDataCtrlr", "TxUpdatedMeasurands"
 _INTERVAL = "MeterValueSampleInterval", "SampledDataCtrlr", "TxUpdatedInterval"
@@ -104,7 +104,7 @@ class Profiles:
                 if await link.clear(criteria) in (Outcome.UNKNOWN, Outcome.NOT_SENT):
                     return Outcome.NOT_SENT
             known.has_default, slot.needs_clearing = True, False
-            outcome = await link.set(self._profile(link, slot, [(0, power_w)], self._start_s(), None))
+            outcome = await link.set(self._profile(link, slot, [(0, power_w)], self._start_s(link), None))
             if outcome is Outcome.REFUSED and not known.units:
                 known.guesses_watts = not known.guesses_watts
             if outcome is Outcome.ACCEPTED and known.sampling_since_ms != link.actor.ready_ms:
@@ -118,7 +118,7 @@ class Profiles:
             return Outcome.NOT_SENT
         # If a station's samples have another id than it was given, it may know either.
         own_id = link.actor.transactions.id_at_station(session) if slot.refusals % 2 == 0 else None
-        start_s, periods = self._start_s(), [(0, grant.power_w)]
+        start_s, periods = self._start_s(link), [(0, grant.power_w)]
         if grant.until_ms is not None:
             lag_ms = link.actor.lag_ms
             if lag_ms is None:  # it hasn't reported to this process yet
@@ -148,8 +148,9 @@ class Profiles:
             outcome = await link.clear(link.by_id(2 * connector))
             return await link.clear(link.by_id(2 * connector + 1)) if outcome is Outcome.ACCEPTED else outcome
 
-    def _start_s(self) -> int:
-        return self._clock.now_ms() // 1000 - _BACKDATED_S
+    def _start_s(self, link: "_Link") -> int:
+        lag_s = (link.actor.lag_ms or 0) // 1000
+        return max(0, self._clock.now_ms() // 1000 - _BACKDATED_S - (lag_s if lag_s > _BACKDATED_S // 2 else 0))
 
     def _link(self, station_id: str) -> "_Link | None":
         actor = self._actors.get(station_id)
