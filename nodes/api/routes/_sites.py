@@ -19,7 +19,7 @@ from nodes.documents import Finding
 from nodes.documents.problems import suggestion
 from nodes.domain.fields import members
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN, owner_of
-from nodes.domain.site import GridLimit, Site
+from nodes.domain.site import GridLimit, MeterValue, Site
 from nodes.node import Node
 from nodes.power._definition import NEEDS_AMPERES, scheduler_findings, site_from
 from nodes.responses.answer import Answer
@@ -28,6 +28,8 @@ from nodes.responses.problems import NOT_FOUND, problem
 
 _GRID_LIMITS_MAX = 200
 """Of one site, that aren't over: two days in quarters of an hour."""
+_SURPLUS_FACTOR = 10
+"""A connection may carry more than the limit that the site draws, but not that many times as much."""
 _SitePath = Annotated[
     str,
     Path(
@@ -198,9 +200,21 @@ def _push(node: Node, site: Site, body: SiteMeterBody) -> Answer:
     if site.meter is None:
         raise invalid("path", "id", f"{site.id} has no meter; add one with its firm limit to the site", site.id)
     now_ms = node.clock.now_ms()
-    value = node.sites.push(site.id, body.value(site.voltage_v, now_ms), now_ms)
+    value = body.value(site.voltage_v, now_ms)
+    _check_surplus(node, site, value)
+    value = node.sites.push(site.id, value, now_ms)
     limit_w = int(node.sites.limits(site.id).at(now_ms / 1000, value)[0])
     return Answer(200, orjson.dumps({"limit_w": limit_w, "stale_ms": value.at_ms + site.meter.max_age_s * 1000}))
+
+
+def _check_surplus(node: Node, site: Site, value: MeterValue) -> None:
+    """Refuse a surplus in the wrong unit, which would give every point its maximum."""
+    points = filter(None, (node.actor.point(each.point_id) for each in site.points))
+    size_w = max(node.sites.limits(site.id).rows[0].rated_w, sum(point.spec.max_power_w for point in points))
+    surplus_w = -min(value.power_w, 3 * site.voltage_v * min(value.currents_a or (0,)))
+    if surplus_w > _SURPLUS_FACTOR * size_w:
+        message = f"a surplus of {surplus_w / 1000:,.0f} kW is far more than this site can carry; check the unit"
+        raise invalid("body", "power_w" if value.currents_a is None else "currents_a", message, -surplus_w)
 
 
 def _limit(node: Node, site: Site, limit: GridLimit) -> Answer:

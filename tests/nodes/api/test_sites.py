@@ -84,6 +84,15 @@ async def test_an_old_meter_value_gives_no_power(client: Client) -> None:
     assert (await client.post(path, {"power_w": 0, "at_ms": now_ms - MINUTE})).body == fresh
 
 
+async def test_a_surplus_in_the_wrong_unit_gives_no_power(client: Client) -> None:
+    await put(client, meter={"firm_limit_a": 6})
+    path = "/v1/sites/depot/meter"
+    for body in ({"power_w": -15_000_000}, {"currents_a": [0, -6_000, 0]}):
+        assert "check the unit" in (await client.post(path, body)).body["detail"]
+    assert limit_w(client) == 4_140
+    assert (await client.post(path, {"power_w": -100_000})).body["limit_w"] == 63 * 690 + 100_000
+
+
 @pytest.fixture
 async def other(client: Client, tmp_path: Path):
     async with running_node(tmp_path, "server2", peers={"server1": client.url}) as other:
