@@ -42,6 +42,7 @@ class PointPower(ApiObject):
     point_id: str
     state: str
     granted_w: int
+    counted_w: int
     measured_w: int | None = None
     reason: str | None = None
 

@@ -369,6 +369,7 @@ TEXTS: dict[str, tuple[str, str]] = {
     "scheduler": ("scheduler", "escalonador"),
     "grid_limits": ("grid limits", "limites da rede"),
     "granted": ("granted", "liberado"),
+    "counted": ("counted", "contado"),
     "measured": ("measured", "medido"),
     "why_less": ("why less", "por que menos"),
     "site_deleted": ("deleted: {site}", "excluído: {site}"),
@@ -383,8 +384,8 @@ TEXTS: dict[str, tuple[str, str]] = {
         "'{typed}' não é o código de um local com seu servidor, como server1.depot",
     ),
     "bad.site_file": (
-        "{file}: expected one site, with keys such as limit_a and points, and without the key sites",
-        "{file}: deve conter um só local, com chaves como limit_a e points, sem a chave sites",
+        "{file}: expected exactly one site, with keys such as limit_a and points",
+        "{file}: deve conter um só local, com chaves como limit_a e points",
     ),
     "bad.site_unchanged": ("{site} was not changed", "{site} não foi alterado"),
     "bad.document": ("the file cannot be used: {reason}", "não é possível usar o arquivo: {reason}"),

@@ -143,6 +143,12 @@ class SiteState:
         problems = []
         if self._cause == "meter_stale":
             problems.append("The meter has no recent value, so the firm limit holds. Push its values more often.")
+        problems += (
+            f"{slot.id} has no limit yet, so it counts with its maximum of {slot.max_w:,} W. "
+            f"Connect its station {slot.wiring.station_id}."
+            for slot in slots
+            if slot.allotment.default_w is None and not slot.is_online
+        )
         # What can't be lowered now
         fixed = (
             self._counts[slot.id] if not slot.is_managed or not slot.is_online else Count(slot.loads, slot.floor_w)
@@ -177,7 +183,8 @@ class SiteState:
     def _reason(self, slot: Slot, power_w: int) -> Reason | None:
         if power_w >= slot.max_w:
             return None
-        if slot.session is None or (not power_w and (slot.wanted is None or slot.wanted.power_w)):
+        is_new = slot.allotment.default_w is None and not slot.failures
+        if slot.session is None or (not power_w and (is_new or slot.wanted is None or slot.wanted.power_w)):
             return Reason.STARTING
         if (
             slot.needed_wh == 0

@@ -64,13 +64,12 @@ async def _set(
     """Create or change a site. A file replaces its definition; without one, what isn't given stays."""
     api, document = _sites(context, site), None if file is None else _read(file)
     definition: dict[str, Any] = {}
+    place: tuple[str | int, ...] = ()
     if document is None:
         with suppress(NotFound):
             definition |= (await api.get(site)).raw
-    elif isinstance(document.data, dict) and "sites" not in document.data:
-        definition |= document.data
     else:
-        raise BadInput("bad.site_file", file=document.path)
+        place, definition = _site_in(document)
     changes = _limits(kw, amperes) | {"scheduler": scheduler}
     definition |= {name: value for name, value in changes.items() if value is not None}
     if points and isinstance(known := definition.setdefault("points", []), list):
@@ -83,7 +82,7 @@ async def _set(
             raise
         for each in error.body["errors"]:
             path = tuple(int(step) if step.isdecimal() else step for step in each["field"].split("."))
-            context.warn(plain(document.problem(path, each["message"])))
+            context.warn(plain(document.problem((*place, *path), each["message"])))
         raise BadInput("bad.site_unchanged", site=site) from error
 
 
@@ -142,12 +141,13 @@ async def _power(context: CommandContext, site: _Site) -> None:
     if context.json:
         context.print_line(json_line(state.raw))
         return
-    table = _table(localizer, "point", "status", "granted", "measured", "why_less")
+    table = _table(localizer, "point", "status", "granted", "counted", "measured", "why_less")
     for point in state.points:
-        measured = "–" if point.measured_w is None else localizer.power(round(point.measured_w, -1))
-        cells = (point.point_id, point.state, localizer.power(round(point.granted_w, -1)), measured, point.reason or "")
+        watts = (point.granted_w, point.counted_w, point.measured_w)
+        powers = ("–" if each is None else localizer.power(round(each, -1)) for each in watts)
+        cells = (point.point_id, point.state, *powers, point.reason or "")
         table.add_row(*(Text(plain(cell)) for cell in cells))
-    counted, limit = (localizer.power(round(watts, -1)) for watts in (state.counted_w, state.limit_w))
+    counted, limit = (localizer.power(round(each, -1)) for each in (state.counted_w, state.limit_w))
     context.print_tables(localizer("site_counted", counted=counted, limit=limit), table)
     for problem in state.problems:
         context.warn(plain(": ".join(filter(None, (problem.get("point_id"), problem.get("text"))))))
@@ -160,6 +160,16 @@ def _read(file: Path) -> "Document":
         return read_document(file)
     except DocumentError as error:
         raise BadInput("bad.document", reason=error) from error
+
+
+def _site_in(document: "Document") -> tuple[tuple[str | int, ...], dict[str, Any]]:
+    """Return where a file's only site is, and its definition."""
+    match document.data:
+        case {"sites": [dict(definition)]}:
+            return ("sites", 0), dict(definition)
+        case dict(definition) if "sites" not in definition:
+            return (), dict(definition)
+    raise BadInput("bad.site_file", file=document.path)
 
 
 def _limits(kw: str | None, amperes: str | None) -> dict[str, Any]:

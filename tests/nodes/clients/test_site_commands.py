@@ -23,11 +23,13 @@ def test_a_site_is_defined_limited_and_deleted(nodes: tuple[NodeProcess, NodePro
         "depot.yaml:4:5: points[1]: there is no point server2.nowhere"
         in site.run("set", SITE, str(file), code=2).stderr
     )
-    file.write_text("limit_a: 32\npoints: [a]\nmeter: {firm_limit_a: 6}\n")
+    file.write_text("sites:\n  - {limit_a: 32, points: [nowhere]}\n")
+    assert "depot.yaml:2:28: sites[0].points[0]: there is no" in site.run("set", SITE, str(file), code=2).stderr
+    file.write_text("sites:\n  - {id: depot, limit_a: 32, points: [a], meter: {firm_limit_a: 6}}\n")
     site.run("set", SITE, str(file))
     assert "peak: 10 kW" in site.run("limit", SITE, "peak", "--kw", "10", "--for", "2h").stdout
     assert site.one("meter", SITE, "--kw", "-2,5")["limit_w"] == 12_500
-    assert "server2.a  IDLE" in re.sub(" {2,}", "  ", site.run("power", SITE).stdout)
+    assert "server2.a  IDLE  0 kW  0 kW  –" in re.sub(" {2,}", "  ", site.run("power", SITE).stdout)
     assert site.one("lift", SITE, "peak")["grid_limits"] == []
     assert "3 × 32 A" in site.run("list").stdout
     site.run("delete", SITE)
