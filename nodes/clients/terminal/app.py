@@ -103,7 +103,8 @@ class ClientApp(BaseApp):
 
     def _read_stations(self) -> None:
         if self.is_running and self.pane == "stations":
-            self.run_worker(self.station_actions.read(), group="stations", exclusive=True)
+            # The function, not its coroutine: a worker that is cancelled before it starts would leave that unawaited.
+            self.run_worker(self.station_actions.read, group="stations", exclusive=True)
 
     # events of widgets
 
