@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Sites that share their power, with quirky stations, for recarga explore.
+# Shared power with quirky stations, for recarga explore.
 # Meant for many short runs: recarga explore power_exploration --seeds 1..100
 # Each seed draws its faults and the stations' quirks, and whether there is a building's meter or a grid operator.
 # It may leave out the schedule and the reserved shares (sim/faults/swarm.py).

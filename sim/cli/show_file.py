@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
 import typer
 
+from sim._wording import numeral
 from sim.cli.terminal import console, say
 
 if TYPE_CHECKING:
@@ -140,8 +141,8 @@ def _show_points(path: Path, *, json: bool) -> None:
     console().print(f"format: {file.format}")
     for entry in file.sites:
         site = entry.site
-        amperes = "" if site.limit_a is None else f"{site.limit_a:g} A per phase at {site.voltage_v} V, "
-        watts = "" if site.limit_w is None else f"{site.limit_w / 1000:g} kW, "
+        amperes = "" if site.limit_a is None else f"{numeral(site.limit_a)} A per phase at {site.voltage_v} V, "
+        watts = "" if site.limit_w is None else f"{numeral(site.limit_w / 1000)} kW, "
         console().print(f"site {entry.slug}: {amperes}{watts}{count(len(site.points), 'charging point')}")
     for meaning, column in file.columns.items():
         console().print(f"{meaning}: column {column}")

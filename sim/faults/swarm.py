@@ -161,9 +161,9 @@ def swarm(data: Json, seed: int) -> Json:
     rates = _rates(randomness, dict(data.get("random_faults") or {}))
     drawn = data | {"seed": seed, "virtual": virtual, "random_faults": rates, "client": _client(randomness, data)}
     if (network := data.get("network") or {}).get("stations"):
-        drawn["network"] = network | {"stations": _stations(randomness, network["stations"])}
-        if network.get("power"):
-            drawn["network"] |= _shared_power(randomness, network, virtual)
+        stations = {"stations": _stations(randomness, network["stations"])}
+        power = _shared_power(randomness, network, virtual) if network.get("power") else {}
+        drawn["network"] = network | stations | power
     scenario = Scenario.model_validate_json(json.dumps(drawn))
     for name, value in _world(randomness, scenario.network.node_ids).items():
         virtual.setdefault(name, value)

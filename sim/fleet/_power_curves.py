@@ -8,6 +8,7 @@ from math import ceil, floor, inf
 from nodes.documents.table_cells import date_order, moment, number
 from nodes.documents.tables import Table, read_table
 from nodes.domain.site import Weekday
+from sim._wording import numeral
 from sim.history import Json
 from sim.scenario.schema import Time
 from sim.scenario.week import DAY_MIN, WEEK_MIN, Step, steps_by_time
@@ -40,7 +41,7 @@ def read_curve(path: str, time: Time) -> list[Step]:
     peak_w = max((watts for _, watts in steps), default=0)
     if 0 < peak_w < _LEAST_PEAK_W and _WATTS[name] == 1:
         raise table.error(
-            table.header_line, powers, f"the peak is {peak_w:g} W; for kilowatts name the column power_kw"
+            table.header_line, powers, f"the peak is {numeral(peak_w)} W; for kilowatts name the column power_kw"
         )
     if len(steps) < 2 or steps[0][0] > 0 or 2 * steps[-1][0] - steps[-2][0] < time.duration_s:
         first, last = (_local(time, at_s) for at_s in (0, time.duration_s))
@@ -68,7 +69,9 @@ def _rows(table: Table, times: int, powers: int, time: Time) -> Iterator[tuple[i
         if at_s <= last_s:
             raise table.error(line, times, "expected a later time than in the row before")
         if watts < 0:
-            raise table.error(line, powers, f"expected 0 or more, found {watts:g}; what is generated goes into solar")
+            raise table.error(
+                line, powers, f"expected 0 or more, found {numeral(watts)}; what is generated goes into solar"
+            )
         last_s = at_s
         yield line, (at_s - time.start.timestamp(), watts)
 

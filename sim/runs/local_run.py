@@ -15,6 +15,7 @@ from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
 from nodes.util.process import allow_open_files
 from sim._power_log import PowerLog
+from sim._wording import numeral
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.fleet._pooled_client import PooledClient
@@ -124,7 +125,7 @@ class LocalRun:
         if scale <= 1 or limited.isdisjoint(point.id for point in city.station_points):
             return city.warnings
         slow = (
-            f"time.scale: a node gives a station one minute of real time to follow a limit, here {scale:g} minutes of the "
+            f"time.scale: a node gives a station one minute of real time to follow a limit, here {numeral(scale)} minutes of the "
             "scenario, so sites deliver too little. For their energy, set time.scale: 1, or run in virtual time"
         )
         return [*city.warnings, slow]

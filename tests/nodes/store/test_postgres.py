@@ -223,7 +223,12 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
         store_at(url, "server2").open(NOW)
 
 
-AS_SCHEMA_6 = """
+AS_SCHEMA_7 = """
+    drop table site, allotment;
+    alter table reservation drop departure_ms, drop wanted_wh;
+    alter table session drop departure_ms, drop wanted_wh;
+    update node set schema_version = 7;"""
+AS_SCHEMA_6 = f"""{AS_SCHEMA_7}
     alter table station drop unassigned, drop app_tags;
     alter table session drop start_key;
     alter table charging_point drop station_state;
@@ -238,7 +243,7 @@ AS_SCHEMA_4 = f"""{AS_SCHEMA_5}
     update node set schema_version = 4;"""
 
 
-@pytest.mark.parametrize("as_older", [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6], ids=["4", "5", "6"])
+@pytest.mark.parametrize("as_older", [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6, AS_SCHEMA_7], ids=["4", "5", "6", "7"])
 async def test_stations_and_cards_of_older_schemas_stay_as_they_are(
     postgres_server: Postgres, url: URL, as_older: str
 ) -> None:

@@ -61,7 +61,8 @@ def test_a_scale_maps_its_ends_to_its_ends() -> None:
 
 
 @pytest.mark.parametrize(
-    ("span_s", "step_s"), [(0.5, 0.1), (60, 10), (10_800, 1_800), (86_400, 14_400), (10**9, 2_592_000)]
+    ("span_s", "step_s"),
+    [(0.5, 0.1), (60, 10), (10_800, 1_800), (86_400, 14_400), (10**7, 2_592_000), (10**9, 31_536_000)],
 )
 def test_steps_of_time_are_those_of_a_clock(span_s: float, step_s: float) -> None:
     assert time_step_s(span_s, 6) in {step_s, 21_600}

@@ -57,7 +57,8 @@ def test_no_shipped_scenario_has_a_warning() -> None:
     ("text", "message"),
     [
         ("vehicles: 40", "vehicles: unknown key 'vehicles'; did you mean fleet.vehicles?"),
-        ("fleet: {stay_s: 900}", "fleet.stay_s: unknown key 'stay_s'; did you mean fleet.classes[].stay_s?"),
+        ("fleet: {lead_s: 900}", "fleet.lead_s: unknown key 'lead_s'; did you mean fleet.classes[].lead_s?"),
+        ("fleet: {stay_s: 900}", "did you mean network.stations.stay_s or fleet.classes[].stay_s?"),
         ("fleet: {vehicels: 9}", "fleet.vehicels: unknown key 'vehicels'; did you mean 'vehicles'?"),
         ("fleet: {zork: 9}", "fleet.zork: unknown key 'zork'; known keys: vehicles, "),
     ],
