@@ -20,7 +20,7 @@ from nodes.clients.http_client import HttpClient
 from nodes.clients.times import now_ms
 from tests.nodes.clients.processes import NodeProcess
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.long]
 Nodes = tuple[NodeProcess, NodeProcess]
 _WAIT_S = 120
 

@@ -22,7 +22,7 @@ from tests.nodes.clients.processes import START_S, NodeProcess, get
 from tests.nodes.clients.protected_node import ProtectedNode
 from tests.nodes.web.network import ask
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.long]
 Nodes = tuple[NodeProcess, NodeProcess]
 
 

@@ -12,6 +12,7 @@ from sim.runs.run_folder import RunFolder
 from tests.sim.cli.commands import LONG, QUICK, Command, command, recarga, running, wait_until, words_of
 
 pytestmark = [
+    pytest.mark.long,
     pytest.mark.system,
     pytest.mark.skipif(not Path("/proc/self/stat").exists(), reason="the processes are looked up in /proc"),
 ]

@@ -15,6 +15,7 @@ import pytest
 from tests.sim.cli.commands import command, events_of, free_ports, running, wait_until
 
 pytestmark = [
+    pytest.mark.long,
     pytest.mark.system,
     pytest.mark.skipif(not Path("/proc/self/stat").exists(), reason="the processes are looked up in /proc"),
 ]
@@ -70,7 +71,6 @@ def test_it_prints_where_the_nodes_are_and_ctrl_c_stops_everything(tmp_path: Pat
     assert not (tmp_path / "data" / "server2.db-wal").exists()
 
 
-@pytest.mark.long
 def test_drivers_charge_in_the_background_until_ctrl_c(tmp_path: Path) -> None:
     """Energy rises at once, under a site's limit. In the end the charges are billed, and the next start begins new ones."""
     port = free_ports(1)

@@ -72,6 +72,8 @@ _INTERRUPTED = """
 import os, signal
 from tests.sim.experiments.test_local_engine import LocalEngine, stop_within_the_result, task_that_calls
 
+pytestmark = pytest.mark.long
+
 engine = LocalEngine(1)
 try:
     future = engine.submit(task_that_calls(stop_within_the_result, os.getpid(), signal.SIGINT))

@@ -14,7 +14,7 @@ from sim.explore.workers import Interpreter, Worker, Workers
 from tests.sim.cli.commands import running, wait_until
 from tests.sim.explore.scenarios import FAULTS, TINY
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.long]
 
 
 def tasks(count: int) -> list[Task]:
@@ -114,7 +114,6 @@ def test_a_worker_whose_parent_is_gone_ends_by_itself() -> None:
         worker.end()
 
 
-@pytest.mark.long
 def test_results_of_abandoned_tasks_are_discarded() -> None:
     """The shrinker abandons tasks as soon as it knows which candidate fails."""
     with Workers(2) as workers:
@@ -135,7 +134,7 @@ def test_a_worker_killed_from_another_thread_raises_worker_died() -> None:
             list(workers.play(tasks(1)))
 
 
-@pytest.mark.parametrize("workers", [1, pytest.param(3, marks=pytest.mark.long)])
+@pytest.mark.parametrize("workers", [1, 3])
 def test_the_lowest_failing_seed_is_always_yielded(workers: int) -> None:
     """For any number of workers. Outcomes of higher seeds may be missing."""
     plan = Plan(TINY, range(1, 40))
@@ -146,7 +145,6 @@ def test_the_lowest_failing_seed_is_always_yielded(workers: int) -> None:
     assert failed == 1
 
 
-@pytest.mark.long
 def test_with_keep_going_all_seeds_are_yielded() -> None:
     """Failed or not."""
     with Workers(2, Interpreter(planted="cost-off-by-one")) as pool:
@@ -155,7 +153,6 @@ def test_with_keep_going_all_seeds_are_yielded() -> None:
     assert any(outcome.failed for outcome in outcomes)
 
 
-@pytest.mark.long
 def test_the_share_of_seeds_through_the_api_can_be_set() -> None:
     """A run through the API has another trace hash, unless no request ever waits there."""
     with Workers(2) as pool:

@@ -13,7 +13,7 @@ from tests.nodes.clients.processes import NodeProcess, get
 from tests.nodes.clients.protected_node import ProtectedNode
 from tests.nodes.clients.terminal.running_app import Terminal, running_app
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.long]
 Nodes = tuple[NodeProcess, NodeProcess]
 
 
@@ -129,7 +129,6 @@ async def test_the_nodes_pane_shows_the_selected_nodes_details(nodes: Nodes) -> 
 
 
 @pytest.mark.parametrize(("role", "is_operator"), [(Role.OPERATOR, True), (Role.DRIVER, False), (Role.READER, False)])
-@pytest.mark.long_for("reader")
 async def test_the_operators_pane_needs_an_operators_token(
     protected: ProtectedNode, role: Role, is_operator: bool
 ) -> None:

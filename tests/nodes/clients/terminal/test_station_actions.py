@@ -12,7 +12,7 @@ from tests.nodes.clients.processes import NodeProcess, get
 from tests.nodes.clients.terminal.running_app import Terminal, running_app
 from tests.nodes.web.network import ask
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.system, pytest.mark.long]
 Nodes = tuple[NodeProcess, NodeProcess]
 
 

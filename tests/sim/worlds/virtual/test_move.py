@@ -25,6 +25,8 @@ from sim.worlds.virtual.machines import FencedOffHost
 from tests.nodes.contracts.playing import until
 from tests.sim.worlds.virtual.small_world import SmallWorld
 
+pytestmark = pytest.mark.long
+
 HOUR_MS = 3_600_000
 MOVER, A, B, C = "server1", "server2", "server3", "server4"
 OLD_S = 40

@@ -13,6 +13,8 @@ from nodes.store.sqlite.file import FLEETING
 from sim.worlds.virtual.disk import tear
 from tests.nodes.contracts.author import created
 
+pytestmark = pytest.mark.long
+
 NOW_MS = 1_800_000_000_000
 SPEC = PointSpec("Centro", Location(None, None, None), 22_000, None, 139, "BRL", Terms())
 
