@@ -4,6 +4,8 @@ from collections import Counter
 from pathlib import Path
 from random import Random
 
+import pytest
+
 from nodes.domain.point import Location, PointSpec, Terms
 from nodes.domain.station import Card
 from nodes.ports import Batch
