@@ -3,6 +3,7 @@
 from functools import partial
 
 from textual.widgets import DataTable, Input, TabbedContent
+from textual.worker import Worker
 
 from nodes.clients.api import Network
 from nodes.clients.errors import ClientError
@@ -104,7 +105,7 @@ class ClientApp(BaseApp):
     def _read_stations(self) -> None:
         if self.is_running and self.pane == "stations":
             # The function, not its coroutine: a worker that is cancelled before it starts would leave that unawaited.
-            self.run_worker(self.station_actions.read, group="stations", exclusive=True)
+            _: Worker[None] = self.run_worker(self.station_actions.read, group="stations", exclusive=True)
 
     # events of widgets
 
