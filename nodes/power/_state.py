@@ -155,8 +155,11 @@ class SiteState:
             for slot in slots
             if slot.failures or not slot.is_online or slot.allotment.default_w is not None
         )
+        in_total = set()  # circuits that are overloaded as a whole: their phases would only repeat that
         for row, left_w in zip(self._limits.rows, _safety.left(self._limits_w, fixed, self._now_ms), strict=True):
-            if left_w < -1:
+            if left_w < -1 and row.circuit not in in_total:
+                if row.phase is None:
+                    in_total.add(row.circuit)
                 where = ("The grid connection" if row.circuit is None else f"Circuit {row.circuit}") + (
                     "" if row.phase is None else f" ({row.phase})"
                 )

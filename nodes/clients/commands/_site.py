@@ -116,7 +116,12 @@ async def _limit(
 
 async def _lift(context: CommandContext, site: _Site, name: _Name) -> None:
     """Delete a grid limit before its end."""
-    _print(context, await _sites(context, site).lift(site, name))
+    try:
+        _print(context, await _sites(context, site).lift(site, name))
+    except NotFound as error:
+        if error.kind == "not-found" and not context.json:  # its usual text doesn't say what is missing
+            context.warn(plain(str(error.body.get("detail"))))
+        raise
 
 
 async def _meter(
@@ -150,7 +155,7 @@ async def _power(context: CommandContext, site: _Site) -> None:
     counted, limit = (localizer.power(round(each, -1)) for each in (state.counted_w, state.limit_w))
     context.print_tables(localizer("site_counted", counted=counted, limit=limit), table)
     for problem in state.problems:
-        context.warn(plain(": ".join(filter(None, (problem.get("point_id"), problem.get("text"))))))
+        context.warn(plain(str(problem.get("text"))))
 
 
 def _read(file: Path) -> "Document":

@@ -30,6 +30,7 @@ def test_a_site_is_defined_limited_and_deleted(nodes: tuple[NodeProcess, NodePro
     assert "peak: 10 kW" in site.run("limit", SITE, "peak", "--kw", "10", "--for", "2h").stdout
     assert site.one("meter", SITE, "--kw", "-2,5")["limit_w"] == 12_500
     assert "server2.a  IDLE  0 kW  0 kW  –" in re.sub(" {2,}", "  ", site.run("power", SITE).stdout)
+    assert "no grid limit peek; did you mean 'peak'?" in site.run("lift", SITE, "peek", code=5).stderr
     assert site.one("lift", SITE, "peak")["grid_limits"] == []
     assert "3 × 32 A" in site.run("list").stdout
     site.run("delete", SITE)

@@ -25,9 +25,10 @@ def test_a_station_that_has_never_connected_is_a_problem(tmp_path: Path) -> None
     async def story(garage: Garage) -> None:
         charger = await garage.add()
         charger.disconnect()
-        garage.define(limit_w=MAX_W)
+        garage.define(limit_a=10)
         await garage.wait(5)
-        (problem,) = garage.state()["problems"]
+        problem, overload = garage.state()["problems"]
+        assert overload["text"].startswith(f"The grid connection may be overloaded by {MAX_W - 6_900:,} W")
         assert problem["text"].endswith(f"maximum of {MAX_W:,} W. Connect its station CP1.")
         charger.connect()
         await garage.wait(15)
