@@ -17,6 +17,8 @@ from nodes.documents import DocumentError
 from sim.experiments.engines import LocalEngine
 from sim.experiments.replication import Task
 
+pytestmark = pytest.mark.long
+
 PATIENCE_S = 60
 
 
@@ -71,8 +73,6 @@ def test_a_worker_that_is_killed_within_its_result_fails_all_tasks_until_a_resta
 _INTERRUPTED = """
 import os, signal
 from tests.sim.experiments.test_local_engine import LocalEngine, stop_within_the_result, task_that_calls
-
-pytestmark = pytest.mark.long
 
 engine = LocalEngine(1)
 try:
