@@ -28,7 +28,7 @@ BENCHMARKS = {
     "network": "capacity of 3, 10 and 50 nodes in virtual time (10 min)",
     "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",
-    "profiles": "energy and charging profiles of a site through OCPP, compared with the optimum (5 min)",
+    "profiles": "energy and charging profiles of a site through OCPP, compared with the optimum (15 min)",
     "trip": "a trip of three stops on three nodes, compared with a single reservation (2 min)",
     "rough": "bookings while the broker, nodes and links of a real network fail (3 min)",
     "gossip": "gossip traffic by size of the network and rate of requests (5 min)",
