@@ -36,5 +36,7 @@ class Allotment:
     """Oldest first."""
     wiring: str | None = None
     """Station, connector, phases and voltage, on which the meaning of the limits depends. None: it has left its site."""
+    is_cleared: bool = False
+    """Whether the node's default has replaced the station's foreign profiles. Clearing again would give full power for a moment."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""

@@ -214,7 +214,12 @@ class PowerControl:
                 is_idle = station_id is None and point.session is None
                 default_w = wired.reserved_w if is_idle else None
                 allotment = replace(
-                    allotment, station_id=station_id, wiring=wiring.text, default_w=default_w, disobeys=False
+                    allotment,
+                    station_id=station_id,
+                    wiring=wiring.text,
+                    default_w=default_w,
+                    disobeys=False,
+                    is_cleared=False,
                 )
                 self._node_actor.journal.register(allotment)
             slot = Slot(

@@ -82,7 +82,7 @@ class SiteController:
     def add(self, slot: Slot) -> None:
         """Take a point in. What it may be drawing is in its allotment."""
         self.slots[slot.id] = slot
-        slot.needs_clearing = slot.allotment.default_w is None
+        slot.needs_clearing = not slot.allotment.is_cleared
         self.on_link(slot)
         if not slot.has_station:
             self._forget_later(slot)
@@ -393,8 +393,10 @@ class SiteController:
         slot.accepted_w = power_w if outcome is Outcome.ACCEPTED else 0
         if outcome is not Outcome.ACCEPTED:
             slot.needs_default = True
+        else:
+            self._change(slot, replace(slot.allotment, is_cleared=True))
         if outcome is Outcome.REFUSED:
-            self._must_decide |= self._change(slot, replace(slot.allotment, default_w=None))
+            self._must_decide |= self._change(slot, replace(slot.allotment, default_w=None, is_cleared=False))
         elif outcome is Outcome.ACCEPTED and slot.allotment.default_w != power_w:
             await self._clock.sleep_s(_safety.REACTION_MS / 1000)
             self._must_decide |= self._change(slot, replace(slot.allotment, default_w=power_w))

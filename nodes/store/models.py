@@ -274,6 +274,7 @@ class AllotmentRow(Row, table=True):
     number: int = Field(sa_type=BigInteger)
     grants: str = Field(sa_type=_JSON)
     wiring: str | None = Field(default=None, sa_type=_STRING)
+    is_cleared: bool
 
 
 OF_SETTINGS = text("type in ('point.created', 'point.changed')")

@@ -41,5 +41,6 @@ def upgrade(op: Operations) -> None:
         Column("number", BigInteger, nullable=False),
         Column("grants", JSON_TEXT, nullable=False),
         Column("wiring", STRING),
+        Column("is_cleared", Boolean, nullable=False),
         sqlite_with_rowid=False,
     )

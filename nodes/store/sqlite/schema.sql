@@ -6,6 +6,7 @@ CREATE TABLE allotment (
   number BIGINT NOT NULL,
   grants TEXT NOT NULL,
   wiring VARCHAR,
+  is_cleared BOOLEAN NOT NULL,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

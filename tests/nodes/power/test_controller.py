@@ -56,6 +56,25 @@ def test_cars_share_the_limit_and_one_is_lowered_before_the_other_starts(tmp_pat
     play(tmp_path, story)
 
 
+def test_a_restart_before_a_station_is_trusted_does_not_clear_its_default(tmp_path: Path) -> None:
+    """The station would give its full power until the next default arrives."""
+
+    async def story(garage: Garage) -> None:
+        charger = await garage.add()
+        garage.define(limit_w=LIMIT_W)
+        await garage.wait(20)
+        assert "ClearChargingProfile" in dict(charger.calls)
+        await garage.stop()
+        await garage.start()
+        charger.calls.clear()
+        charger.connect()
+        await garage.wait(100)
+        assert len(charger.profiles) == 1
+        assert "ClearChargingProfile" not in dict(charger.calls)
+
+    play(tmp_path, story)
+
+
 @pytest.mark.parametrize("is_connected", [False, True])
 def test_a_station_that_cannot_be_reached_keeps_its_share_also_after_a_restart(
     tmp_path: Path, is_connected: bool
