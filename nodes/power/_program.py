@@ -93,7 +93,7 @@ def solve(
     program.col_cost_, program.col_lower_, program.col_upper_ = objective, [0.0] * len(upper), upper
     program.row_lower_, program.row_upper_ = [-inf] * len(row_upper), row_upper
     program.a_matrix_.start_, program.a_matrix_.index_, program.a_matrix_.value_ = starts, rows, values
-    solver = highspy.Highs()  # type: ignore[no-untyped-call]
+    solver = highspy.Highs()  # type: ignore[no-untyped-call] # highspy has no annotations here
     solver.setOptionValue("output_flag", False)
     solver.setOptionValue("threads", 1)
     solver.setOptionValue("presolve", "off")  # it takes longer than it saves
