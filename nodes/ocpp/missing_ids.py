@@ -73,7 +73,10 @@ def ended_by(
     if session is None:
         known = [*running, *over]
         weighed = [(each, _evidence(connectors, stop, each, sample_ids or {}, known)) for each in running]
-        session = _best(stop, [each for each in weighed if _suffices(connectors, stop, *each, over)])
+        doubtful = [each for each, evidence in weighed if _may_be_repeated(stop, each, evidence, over)]
+        if not any(0 < (each.meter_stop_wh or 0) == _register_of(stop) for each in doubtful):  # else it is that meter's
+            others = (each for each in weighed if each[0] not in doubtful)
+            session = _best(stop, [each for each in others if _suffices(connectors, stop, *each, over)])
     if session is None:  # the same register at another time: a repetition by a station whose clock is ahead
         session = next((each for each in over if each.meter_stop_wh == _register_of(stop)), None)
     return (None, None) if session is None else (session, points[session.point_id])
@@ -144,6 +147,15 @@ def _is_due(connectors: Connectors, session: Session) -> bool:
     return connectors.status_of(session.point_id) not in (None, *IN_USE)
 
 
+def _may_be_repeated(stop: TransactionReport, session: Session, evidence: _Evidence, closed: Sequence[Session]) -> bool:
+    """Whether a stop in a charge's first minute may as well repeat that of a closed one. Closing the charge in error would lose
+    its energy; leaving it open loses none.
+    """
+    has_just_begun = session.reason is None and stop.at_ms < session.started_ms + _CLOCK_MS
+    is_known = any(each.meter_stop_wh == (_register_of(stop) or 0) and _card(stop, each) >= 0 for each in closed)
+    return is_known and has_just_begun and not evidence.end_is_due
+
+
 def _suffices(
     connectors: Connectors, stop: TransactionReport, session: Session, evidence: _Evidence, closed: Sequence[Session]
 ) -> bool:
@@ -154,10 +166,6 @@ def _suffices(
         return False  # it is older than the charge
     if not (evidence.is_latest or evidence.has_its_start or evidence.register_is_equal):
         return False
-    may_be_repeated = any(each.meter_stop_wh == register_wh and _card(stop, each) >= 0 for each in closed)
-    has_just_begun = session.reason is None and stop.at_ms < session.started_ms + _CLOCK_MS
-    if may_be_repeated and has_just_begun and not evidence.end_is_due:
-        return False  # closing it in error would lose its energy; leaving it open loses none
     is_only = session.reason is None and connectors.point(None) is not None
     is_of_refused_card = stop.reason == _REFUSED and session.reason != NOT_RESERVED
     if is_of_refused_card and not (is_only or evidence.has_its_start or evidence.end_is_due):

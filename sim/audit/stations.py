@@ -32,7 +32,9 @@ class Transaction(NamedTuple):
     is_start_zero: bool = False
     """Whether the firmware reported 0 in place of ``start_wh``."""
     stop: str = "sent"
-    """``withheld``: the firmware never sent it. ``uncertain``: it hung up after it, and a fault may have lost it."""
+    """``withheld``: the firmware never sent it. ``uncertain``: it hung up after it, and a fault may have lost it; or only
+    a later reading without a transaction shows the end.
+    """
     sampled_wh: int = 0
     """In both cases, the energy that its other messages show."""
     free_at: Witness | None = None

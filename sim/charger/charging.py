@@ -317,6 +317,8 @@ class Charging:
         if connector.transaction is not None:
             self._firmware.report(connector.transaction, reading, trigger, self._uplink.store)
         else:
+            if last := next((each for each in reversed(self.charges) if each.connector_id == connector.id), None):
+                last.is_end_shown = True
             self._uplink.notify(*self._dialect.idle(connector, reading))
 
     def _store(self, transaction: Transaction, call: Call | None) -> None:

@@ -37,6 +37,8 @@ class Charge:
     first_sample_wh: int | None = None
     """The register at the first reading that was reported while it ran."""
     last_sample_wh: int | None = None
+    is_end_shown: bool = False
+    """Whether a reading without a transaction has reported the register of its end."""
     stop_requests: int = 0
     """How often the central system has asked to stop it while it ran."""
     is_confirmed: bool = False

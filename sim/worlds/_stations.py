@@ -317,7 +317,8 @@ class StationFleet(ABC):
         has_start = Quirk.START_FROM_ZERO not in station.model.quirks  # else only the samples have the same scale
         first_wh = charge.start_wh if has_start else charge.first_sample_wh
         sampled_wh = 0 if charge.last_sample_wh is None or first_wh is None else charge.last_sample_wh - first_wh
-        return {"stop": "withheld" if charge.has_no_stop else "uncertain", "sampled_wh": sampled_wh}
+        is_withheld = charge.has_no_stop and not charge.is_end_shown
+        return {"stop": "withheld" if is_withheld else "uncertain", "sampled_wh": sampled_wh}
 
 
 def _transaction(charge: Charge, point_id: str, visitor: str | None) -> Json:

@@ -676,3 +676,18 @@ async def test_an_id_is_used_again_while_the_clock_stands_still(garage):
             await box._event("Started", "Authorized", start_wh, 0, **more)
             await box.end(stop_wh)
     assert (await garage.bills(), garage.unassigned()) == ([("ana", 7_000), ("bia", 3_000)], [])
+
+
+@story
+async def test_a_stop_in_doubt_is_not_billed_to_the_forgotten_charge_of_another_connector(garage):
+    """One id for all charges. Connector 2 takes nothing twice, so that its second stop looks like a repetition of the first."""
+    await garage.start("ANA1", 10_007, connector=2)
+    await garage.stop(2**63 - 1, 10_007, idTag="ANA1")
+    await garage.start("ANA1", 1_191)
+    await garage.later()
+    await garage.box.shows("Available", 1)
+    await garage.start("ANA1", 10_007, connector=2)
+    await asyncio.sleep(50)
+    stop = {"meterStop": 10_007, "idTag": "ANA1", "timestamp": time_text(garage.place.clock.now_ms())}
+    await garage.box.call("StopTransaction", transactionId=2**63 - 1, **stop)
+    assert await garage.bills() == []
