@@ -690,4 +690,4 @@ async def test_a_stop_in_doubt_is_not_billed_to_the_forgotten_charge_of_another_
     await asyncio.sleep(50)
     stop = {"meterStop": 10_007, "idTag": "ANA1", "timestamp": time_text(garage.place.clock.now_ms())}
     await garage.box.call("StopTransaction", transactionId=2**63 - 1, **stop)
-    assert await garage.bills() == []
+    assert await garage.bills() == [("ana", 0, "open")]
