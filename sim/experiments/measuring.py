@@ -10,12 +10,13 @@ from nodes.domain.tariff import NO_CURRENCY
 from sim.experiments._power_measures import power_figures
 from sim.history import Json, select_history
 from sim.measure._power import sites_power
+from sim.measure._revenue import sales_of, share_within
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.intervals import Interval, clipped
 from sim.measure.points import use_by_point
 from sim.measure.recording import Recording
-from sim.measure.vehicle_outcomes import SERVED
+from sim.measure.vehicle_outcomes import SERVED, TOO_EXPENSIVE
 from sim.report.run_files import RunFiles, read_run_files
 from sim.scenario._visits import follows_the_clock
 from sim.scenario.schema import Scenario
@@ -155,6 +156,7 @@ class VehicleRecord:
     """From the wished start to plugging in; None: it did not charge."""
     wanted_wh: int = 0
     energy_wh: int = 0
+    is_too_expensive: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -199,7 +201,8 @@ def _vehicles_of(outcomes: Iterable[Json], recording: Recording) -> list[Vehicle
         decided_s = (value.get("decided_ms", line["civil_ms"]) - start_ms) / 1000
         waited_s = value.get("waited_s") if value["fate"] == SERVED else None
         wanted_wh, energy_wh = value.get("wanted_wh", 0), value.get("energy_wh", 0)
-        vehicles.append(VehicleRecord(decided_s, ended_s, waited_s, wanted_wh, energy_wh))
+        is_too_expensive = value["fate"] == TOO_EXPENSIVE
+        vehicles.append(VehicleRecord(decided_s, ended_s, waited_s, wanted_wh, energy_wh, is_too_expensive))
     return vehicles
 
 
@@ -268,7 +271,7 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
     wanted_wh = sum(vehicle.wanted_wh for vehicle in vehicles)
     span = measured_span(records, from_s)
     busy, charging, idle = _point_use(records, span)
-    energy_wh, revenue_minor = _sold(records, span)
+    revenue_minor = sum(sale.gross_minor * share_within(sale, span) for sale in sales_of(records.databases))
     currency = _only_currency(records.databases)
     waiting = Histogram(waits)
     figures: dict[str, float | None] = {
@@ -287,7 +290,7 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         "busy_share": busy,
         "charging_share": charging,
         "idle_share": idle,
-        "energy_kwh_per_h": energy_wh / 1_000 / hours,
+        "energy_kwh_per_h": _delivered_wh(records, span) / 1_000 / hours,
         REVENUE: None if currency is None else revenue_minor / hours,
     }
     of_sites, currency = power_figures(sites_power(records.scenario, records.power, from_s), currency)
@@ -352,29 +355,25 @@ def _point_use(records: Records, span: Interval) -> Sequence[float | None]:
     ]
 
 
-def _sold(records: Records, span: Interval) -> tuple[float, float]:
-    """Return the energy delivered in Wh, and what it cost in minor units, whatever their currency. A session that is only
-    partly within the time counts in proportion.
-    """
-    energy_wh = cost_minor = 0.0
+def _delivered_wh(records: Records, span: Interval) -> float:
+    """Return the energy delivered. A session that is only partly within the time counts in proportion."""
+    energy_wh = 0.0
     for database in records.databases:
         for session in database.sessions:
             ended_ms = span[1] if session.ended_ms is None else session.ended_ms
             if span[0] <= session.started_ms < ended_ms <= span[1]:
                 energy_wh += session.energy_wh
-                cost_minor += session.cost_minor
                 continue
             length_ms = ended_ms - session.started_ms
             for begin, end in clipped([(session.started_ms, ended_ms)], span):
                 energy_wh += session.energy_wh * (end - begin) / length_ms
-                cost_minor += session.cost_minor * (end - begin) / length_ms
-    return energy_wh, cost_minor
+    return energy_wh
 
 
 def _later_energy_share(records: Records, until_ms: int) -> float:
     """Return the share of all energy that was delivered after that time."""
     whole_wh = sum(session.energy_wh for database in records.databases for session in database.sessions)
-    earlier_wh, _ = _sold(records, (records.start_ms, until_ms))
+    earlier_wh = _delivered_wh(records, (records.start_ms, until_ms))
     return max(0.0, 1 - earlier_wh / whole_wh) if whole_wh else 0.0
 
 

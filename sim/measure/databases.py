@@ -2,7 +2,7 @@
 
 import sqlite3
 from array import array
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -41,6 +41,22 @@ class SessionRecord(NamedTuple):
     cost_minor: int
     currency: str
     is_ended_by_fault: bool = False
+    is_billed: bool = False
+    """Whether ``NodeDatabase.bills`` has what it cost."""
+
+
+class Sale(NamedTuple):
+    """A bill for a session or a reservation, in the currency's minor unit. A credit has negative amounts."""
+
+    point_id: str
+    from_ms: int
+    until_ms: int | None
+    """None: the session still runs."""
+    currency: str
+    net_minor: int
+    gross_minor: int
+    kinds: Mapping[str, tuple[int, int]]
+    """Net and gross by what was paid for (``sim.measure._revenue.KINDS``). They add up to the totals."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +85,8 @@ class NodeDatabase:
     """Size of its files."""
     windows_of_others: list[WindowRecord] = field(default_factory=list)
     """Remote runs: reservations of other clients and earlier runs. They are not in ``windows``."""
+    bills: list[Sale] = field(default_factory=list)
+    """Bills and credits. Revenue is ``sim.measure._revenue.sales_of``, which adds the sessions that have none."""
 
 
 def read_databases(

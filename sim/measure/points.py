@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import astuple, dataclass, field
 
 from nodes.domain.tariff import NO_CURRENCY
+from sim.measure._revenue import sales_of
 from sim.measure.columns import ELSEWHERE, Operations, Tally
 from sim.measure.databases import NodeDatabase, PointRecord
 from sim.measure.intervals import Interval, clipped, covering_grid, length, on_grid, overlaps, union
@@ -168,7 +169,8 @@ def point_figures(
         for session in database.sessions:
             sessions[session.point_id] += 1
             energy_wh[session.point_id] += session.energy_wh
-            revenue_minor.setdefault(session.point_id, Counter())[session.currency] += session.cost_minor
+        for sale in sales_of([database]):
+            revenue_minor.setdefault(sale.point_id, Counter())[sale.currency] += sale.gross_minor
         for point in database.points:
             found[point.id] = PointFigures(
                 id=point.id,

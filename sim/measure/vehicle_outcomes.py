@@ -14,9 +14,10 @@ from sim.statistics.samples import percentile
 SERVED = "served"
 GAVE_UP = "gave_up"
 NO_SHOW = "no_show"
-FATES = (SERVED, GAVE_UP, "canceled", NO_SHOW, "refused_at_start", "left", "lost", "not_allowed")
+TOO_EXPENSIVE = "too_expensive"
+FATES = (SERVED, GAVE_UP, "canceled", NO_SHOW, "refused_at_start", "left", "lost", "not_allowed", TOO_EXPENSIVE)
 """All outcomes: charged; found no point; cancelled; didn't come; was refused at the point; was sent away when the run
-ended; got no clear response; was refused by the points' terms."""
+ended; got no clear response; was refused by the points' terms; found no price acceptable."""
 GOT_ONE = (SERVED, "canceled", NO_SHOW)
 _RULES = frozenset(
     {
@@ -29,6 +30,7 @@ _RULES = frozenset(
         "connectors",
         "look_radius_m",
         "client",
+        "accepted_price_per_kwh",
     }
 )
 """Keys that keep a vehicle from charging although chargers may be free."""
@@ -112,6 +114,8 @@ class VehicleTimes(NamedTuple):
     """Whether it left with the energy that it wanted."""
     is_barred: bool = False
     """Whether a rule, the servers or the end of the run kept it from charging, so that it says nothing about scarcity."""
+    is_too_expensive: bool = False
+    """Whether the driver stayed away because of the price."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,6 +195,7 @@ class VehicleOutcomes:
         """Number of each site, by name."""
         self._satisfied = array("b")
         self._barred = array("b")
+        self._too_expensive = array("b")
         self.limited_by: defaultdict[str, Counter[str]] = defaultdict(Counter)
         """For each key that limited visits: the number of vehicles by class."""
         self.full_ms: dict[tuple[str, int], int] = {}
@@ -209,6 +214,7 @@ class VehicleOutcomes:
             self.full_ms[point, started_ms] = full_ms
         if "decided_ms" in value:
             self._satisfied.append(satisfied)
+            self._too_expensive.append(value["fate"] == TOO_EXPENSIVE)
             self._barred.append(
                 value["fate"] == "lost" or (value["fate"] not in GOT_ONE and not _RULES.isdisjoint(keys))
             )
@@ -245,7 +251,7 @@ class VehicleOutcomes:
         """Return the times of every vehicle."""
         unserved, names = map(bool, self._unserved), list(self._sites)
         sites = (names[site] for site in self._site)
-        flags = map(bool, self._satisfied), map(bool, self._barred)
+        flags = map(bool, self._satisfied), map(bool, self._barred), map(bool, self._too_expensive)
         columns = zip(self._decided_ms, self._ended_ms, self._waited_s, unserved, sites, *flags, strict=True)
         return [VehicleTimes(*row) for row in columns]
 

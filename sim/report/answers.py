@@ -33,6 +33,7 @@ OUTCOMES: Mapping[str, str] = {
     "gave_up": "found no charger in time",
     "refused_at_start": "had a reservation and could not plug in",
     "not_allowed": "were refused by the points' terms",
+    "too_expensive": "found the price too high",
     "lost": "got no clear response from a server",
     "canceled": "reserved and cancelled",
     "no_show": "reserved and did not come",

@@ -20,7 +20,7 @@ from sim.measure.limits import LimitVerdict
 from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
-from sim.measure.vehicle_outcomes import ClassOutcomes
+from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
 from sim.report import _key_figures, _power, _stations, answers, captions, wording
 from sim.report._first_charts import first_charts
 from sim.report.captions import WAY_PARTS
@@ -33,8 +33,6 @@ from sim.report.wording import GLOSSARY, meaning_of
 
 CONTENDED_MAX = 12
 """Rows in the table of the most contended points."""
-_FATES = frozenset({"served", "gave_up", "refused_at_start", "lost", "canceled", "no_show", "left", "not_allowed"})
-"""Outcomes with a colour of their own."""
 
 
 def page_facts(report: Report) -> Mapping[str, object]:
@@ -44,7 +42,7 @@ def page_facts(report: Report) -> Mapping[str, object]:
 
 def fate_class(name: str) -> str:
     """Return the CSS class of a vehicle outcome."""
-    return name if name in _FATES else "other"
+    return name if name in FATES else "other"
 
 
 def _contention(report: Report) -> Mapping[str, object]:
