@@ -11,6 +11,7 @@ from enum import StrEnum
 from typing import Any, Protocol, runtime_checkable
 
 from nodes.domain.allotment import Allotment
+from nodes.domain.catalog import GroupVersion, TariffVersion
 from nodes.domain.events import Event
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.point import Point
@@ -84,7 +85,7 @@ class Buggify(Protocol):
 
 DriverBooking = Reservation | Session | Trip
 """A driver's booking."""
-Registered = Station | Card | Site | Allotment
+Registered = Station | Card | Site | Allotment | TariffVersion | GroupVersion
 """A record that is written without an event."""
 Snapshot = tuple[type, tuple[Any, ...]]
 """A record at one moment: its class, and the values of its columns, the id first."""

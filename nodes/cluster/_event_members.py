@@ -57,7 +57,7 @@ _TRANSACTION = ("station_id", "transaction_id")
 
 RESTRICTED: dict[type, tuple[str, ...]] = {
     SessionStarted: (*_TRANSACTION, "max_energy_wh"),
-    SessionAttached: _TRANSACTION,
+    SessionAttached: (*_TRANSACTION, "price_per_kwh_minor"),
     SessionRecorded: _TRANSACTION,
     SessionMetered: ("meter_peak_wh",),
     SessionStopped: ("meter_peak_wh", "stop_reason"),

@@ -122,6 +122,8 @@ def _hold(
         epoch=point.epoch,
         seq=point.seq,
         idempotency_key=key,
+        tariff_id=event.tariff_id,
+        time_zone=event.time_zone,
     )
     point.reservations[reservation.id] = reservation
     point.calendar.add(reservation.start_ms, reservation.end_ms, reservation.id)
@@ -185,6 +187,8 @@ def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]
         start_key=event.start_key,
         departure_ms=event.departure_ms,
         wanted_wh=event.wanted_wh,
+        tariff_id=event.tariff_id,
+        time_zone=event.time_zone,
     )
     if (
         reservation.driver_id == event.driver_id
@@ -212,6 +216,8 @@ def _attached(point: Point, event: SessionAttached) -> Session:
     if session.driver_id != event.driver_id:
         session.departure_ms = session.wanted_wh = None
     session.driver_id, session.start_key = event.driver_id, event.start_key
+    if event.tariff_id is not None and event.price_per_kwh_minor is not None:
+        session.tariff_id, session.price_per_kwh_minor = event.tariff_id, event.price_per_kwh_minor
     session.epoch, session.seq = point.epoch, point.seq
     return session
 
@@ -237,6 +243,8 @@ def _recorded(point: Point, event: SessionRecorded) -> Session:
         meter_start_wh=event.meter_start_wh,
         meter_stop_wh=event.meter_start_wh,
         start_key=event.start_key,
+        tariff_id=event.tariff_id,
+        time_zone=event.time_zone,
     )
     point.open_sessions[session.id] = session
     return session

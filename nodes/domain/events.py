@@ -52,6 +52,9 @@ class ReservationReserved:
     """Whether the window is extended as long as the car charges."""
     departure_ms: int | None = None
     wanted_wh: int | None = None
+    tariff_id: str | None = None
+    """With ``time_zone``, here and in other events: what the booking is priced by, if more than the price per kWh."""
+    time_zone: str | None = None
 
 
 @statically_frozen
@@ -70,6 +73,8 @@ class ReservationPrepared:
     trip_stop: int
     trip_points: tuple[str, ...]
     """Points of the trip's other stops."""
+    tariff_id: str | None = None
+    time_zone: str | None = None
 
 
 @statically_frozen
@@ -126,6 +131,8 @@ class SessionStarted:
     departure_ms: int | None = None
     wanted_wh: int | None = None
     """This and the departure: as stated with the start. None: as its driver stated with the reservation."""
+    tariff_id: str | None = None
+    time_zone: str | None = None
 
 
 @statically_frozen
@@ -153,6 +160,9 @@ class SessionAttached:
     started_ms: int
     driver_id: str
     start_key: str | None = None
+    tariff_id: str | None = None
+    """With the price: set if the session's tariff changes, because its driver has become known."""
+    price_per_kwh_minor: int | None = None
 
 
 @statically_frozen
@@ -177,6 +187,8 @@ class SessionRecorded:
     meter_start_wh: int | None
     reason: str
     start_key: str | None = None
+    tariff_id: str | None = None
+    time_zone: str | None = None
 
 
 @statically_frozen

@@ -16,6 +16,7 @@ from nodes.domain.ids import (
     POINT_ID_PATTERN,
     RESERVATION_ID_PATTERN,
     SESSION_ID_PATTERN,
+    SLUG_PATTERN,
     TRIP_ID_PATTERN,
 )
 from nodes.domain.tariff import CURRENCY_PATTERN
@@ -111,6 +112,8 @@ NodeId = Annotated[str, Value(example="server1", pattern=NODE_ID_PATTERN)]
 PointId = Annotated[str, Value(example="server1.centro-01", pattern=POINT_ID_PATTERN)]
 ReservationId = Annotated[str, Value(example="server1.centro-01.r2-17", pattern=RESERVATION_ID_PATTERN)]
 SessionId = Annotated[str, Value(example="server1.centro-01.s2-18", pattern=SESSION_ID_PATTERN)]
+TariffName = Annotated[str, Value("a tariff's name", "standard", pattern=SLUG_PATTERN)]
+TariffId = Annotated[str, Value("a version of a tariff", "server1.standard.v3")]
 TripId = Annotated[str, Value(example="server1.trip.t2-5", pattern=TRIP_ID_PATTERN)]
 
 

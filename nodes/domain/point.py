@@ -19,6 +19,8 @@ from nodes.domain.fields import (
     PointId,
     PowerW,
     PriceMinor,
+    TariffId,
+    TariffName,
     TimeZone,
     Value,
     check_ranges,
@@ -139,6 +141,7 @@ class PointSpec:
     connector: Connector | None
     """None if the operator's name for it (``connector_label``) is no known standard."""
     price_per_kwh_minor: PriceMinor
+    """Under a tariff: what a kWh costs at present, with taxes."""
     currency: Currency = "BRL"
     terms: Terms = field(default_factory=Terms)
     connector_label: Annotated[str | None, Layout(after="connector")] = None
@@ -147,6 +150,12 @@ class PointSpec:
     """Digest of the points file's entry, so that reading an unchanged file changes nothing."""
     time_zone: Annotated[TimeZone | None, Layout(after="location", since=3)] = None
     """The time zone of its place, for clients that show local times."""
+    tariff: Annotated[TariffName | None, Layout(since=9)] = None
+    """The tariff that its operator gave it. None: that of its site, if any. ``none``: not even that."""
+    tariff_id: Annotated[TariffId | None, Layout(since=9)] = None
+    """The version in force, which the node sets. None: the price per kWh is all that a charge costs."""
+    own_price_minor: Annotated[int | None, Layout(is_public=False, since=9)] = None
+    """While a tariff is in force: the price per kWh that it has again without one."""
 
     def __post_init__(self) -> None:
         check_ranges(self)

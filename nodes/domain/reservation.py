@@ -4,7 +4,18 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Annotated
 
-from nodes.domain.fields import INTERNAL, Counter, Currency, Layout, Millis, PointId, PriceMinor, ReservationId
+from nodes.domain.fields import (
+    INTERNAL,
+    Counter,
+    Currency,
+    Layout,
+    Millis,
+    PointId,
+    PriceMinor,
+    ReservationId,
+    TariffId,
+    TimeZone,
+)
 
 
 class ReservationStatus(StrEnum):
@@ -60,3 +71,7 @@ class Reservation:
     """When the driver means to leave. JSON has this and the following only if they were stated."""
     wanted_wh: Annotated[int | None, Layout(is_public=False, since=8)] = None
     """The energy that the driver wants of the whole session."""
+    tariff_id: Annotated[TariffId | None, Layout(since=9)] = None
+    """The version that it is priced by. None: by ``price_per_kwh_minor`` alone."""
+    time_zone: Annotated[TimeZone | None, Layout(since=9)] = None
+    """That of the tariff's local times."""

@@ -15,6 +15,8 @@ from nodes.domain.fields import (
     PriceMinor,
     ReservationId,
     SessionId,
+    TariffId,
+    TimeZone,
     Value,
 )
 
@@ -80,6 +82,10 @@ class Session:
     """When the driver means to leave. JSON has this and the following only if they were stated."""
     wanted_wh: Annotated[int | None, Layout(is_public=False, since=8)] = None
     """The energy that the driver wants of the whole session."""
+    tariff_id: Annotated[TariffId | None, Layout(since=9)] = None
+    """The version that it is priced by. None: by ``price_per_kwh_minor`` alone."""
+    time_zone: Annotated[TimeZone | None, Layout(since=9)] = None
+    """That of the tariff's local times."""
 
     @property
     def reading_wh(self) -> int:

@@ -4,7 +4,18 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Annotated
 
-from nodes.domain.fields import IN_MEMORY, INTERNAL, MAX_POWER_W, Millis, Name, PointId, TimeZone, Value
+from nodes.domain.fields import (
+    IN_MEMORY,
+    INTERNAL,
+    MAX_POWER_W,
+    Layout,
+    Millis,
+    Name,
+    PointId,
+    TariffName,
+    TimeZone,
+    Value,
+)
 from nodes.domain.ids import POINT_ID_PATTERN
 
 MIN_CURRENT_A = 6
@@ -146,6 +157,8 @@ class Site:
     """Not part of the definition: they stay when that is replaced."""
     file_digest: Annotated[str | None, INTERNAL] = None
     """Of the entry of the points file that it was last imported from."""
+    tariff: Annotated[TariffName | None, Layout(since=9)] = None
+    """That of its points which have none of their own."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

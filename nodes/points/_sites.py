@@ -9,6 +9,7 @@ import orjson
 
 from nodes.documents import Document, DocumentError, Finding, Path, Plain, Problem
 from nodes.documents.problems import found, suggestion
+from nodes.domain.fields import without_later
 from nodes.domain.ids import is_slug, point_id
 from nodes.domain.site import Site
 from nodes.power._definition import scheduler_findings, site_from
@@ -55,7 +56,7 @@ def read_sites(document: Document, given: Plain, slugs: Collection[str], warning
         if isinstance(site, list):
             problems += _problems(document, at, site)
         else:
-            digest = hashlib.sha256(orjson.dumps(site)).hexdigest()[:16]
+            digest = hashlib.sha256(orjson.dumps(without_later(site))).hexdigest()[:16]
             entries[slug] = SiteEntry(slug, replace(site, file_digest=digest), document, at)
     if problems:
         raise DocumentError(problems)

@@ -103,7 +103,11 @@ def connector_hint(name: Plain) -> str:
 
 
 DEFAULTS_KEY = "defaults"
-SAME_NAMES = tuple(member.name for member in members(PointSpec) if member.layout.is_public and member.layout.since > 1)
+SAME_NAMES = tuple(
+    member.name
+    for member in members(PointSpec)
+    if member.layout.is_public and member.layout.since > 1 and member.name not in ("tariff", "tariff_id")
+)
 """Fields with the same name in all formats: a GeoJSON property, or a member beside OCPI's own."""
 NO_DEFAULTS = ("id", "name", "location")  # what makes a point this point
 

@@ -55,12 +55,12 @@ class _Entry(_Strict):
 
 
 def _entry_field(member: Member) -> tuple[Any, Any] | None:
-    """Field rule of an entry: the file names a known connector, so no label is needed."""
-    if member.name == "connector_label":
+    """Field rule of an entry: the file names a known connector, so no label is needed. The node sets the version."""
+    if member.name in ("connector_label", "tariff_id"):
         return None
     value = member.value
     lengths = Field(min_length=value.min_chars, max_length=value.max_chars)
-    kind = Annotated[str, lengths] if member.type is str else described(member)
+    kind = Annotated[str, lengths] if value.max_chars else described(member)
     return or_none(member, kind), ... if member.default is MISSING else member.default
 
 

@@ -11,7 +11,6 @@ from typing import Any, Protocol
 from sqlalchemy import BigInteger, Table
 from sqlalchemy.types import TypeEngine
 
-from nodes.domain.station import Card
 from nodes.domain.trip import TRIP_EVENTS
 from nodes.ports import Batch, JournalEvent, Snapshot
 from nodes.responses.answer import CachedResponse
@@ -123,7 +122,7 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     rows: Rows = defaultdict(list)
     states = _last_states(batch.events)
     for record in batch.registered.values():
-        if record.is_deleted and not isinstance(record, Card):  # which keeps its row
+        if type(record) in _DELETE and getattr(record, "is_deleted", False):  # a deleted card keeps its row
             rows[_DELETE[type(record)]].append((record.id,))
         else:
             states.append(snapshot(record))

@@ -13,6 +13,7 @@ from sqlalchemy import BigInteger, Index, Integer, MetaData, String, Table, Text
 from sqlmodel import Field, SQLModel
 
 from nodes.domain.allotment import Allotment
+from nodes.domain.catalog import GroupVersion, TariffVersion
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
@@ -80,6 +81,9 @@ class PointRow(Row, table=True):
     seq: int = Field(sa_type=BigInteger)
     time_zone: str | None = Field(default=None, sa_type=_STRING)
     station_state: str | None = Field(default=None, sa_type=_STRING)
+    tariff: str | None = Field(default=None, sa_type=_STRING)
+    tariff_id: str | None = Field(default=None, sa_type=_STRING)
+    own_price_minor: int | None = None
 
 
 class ReservationRow(Row, table=True):
@@ -114,6 +118,8 @@ class ReservationRow(Row, table=True):
     open_ended: bool | None = None
     departure_ms: int | None = Field(default=None, sa_type=BigInteger)
     wanted_wh: int | None = Field(default=None, sa_type=BigInteger)
+    tariff_id: str | None = Field(default=None, sa_type=_STRING)
+    time_zone: str | None = Field(default=None, sa_type=_STRING)
 
 
 _AT_STATION = column("station_id").is_not(None)
@@ -158,6 +164,8 @@ class SessionRow(Row, table=True):
     start_key: str | None = Field(default=None, sa_type=_STRING)
     departure_ms: int | None = Field(default=None, sa_type=BigInteger)
     wanted_wh: int | None = Field(default=None, sa_type=BigInteger)
+    tariff_id: str | None = Field(default=None, sa_type=_STRING)
+    time_zone: str | None = Field(default=None, sa_type=_STRING)
 
 
 class TripRow(Row, table=True):
@@ -258,6 +266,7 @@ class SiteRow(Row, table=True):
     prices: str = Field(sa_type=_JSON)
     grid_limits: str = Field(sa_type=_JSON)
     file_digest: str | None = Field(default=None, sa_type=_STRING)
+    tariff: str | None = Field(default=None, sa_type=_STRING)
 
 
 class AllotmentRow(Row, table=True):
@@ -275,6 +284,39 @@ class AllotmentRow(Row, table=True):
     grants: str = Field(sa_type=_JSON)
     wiring: str | None = Field(default=None, sa_type=_STRING)
     is_cleared: bool
+
+
+class TariffRow(Row, table=True):
+    """A version of a tariff. It is never changed or deleted."""
+
+    record = TariffVersion
+    __tablename__ = "tariff"
+    __table_args__ = (Index("tariff_version", "name", "version"),)
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    name: str = Field(sa_type=_STRING)
+    version: int
+    definition: str | None = Field(default=None, sa_type=_JSON)
+    groups: str = Field(sa_type=_JSON)
+    created_ms: int = Field(sa_type=BigInteger)
+    created_by: str | None = Field(default=None, sa_type=_STRING)
+    file_digest: str | None = Field(default=None, sa_type=_STRING)
+
+
+class GroupRow(Row, table=True):
+    """A version of a group of drivers. It is never changed or deleted."""
+
+    record = GroupVersion
+    __tablename__ = "driver_group"
+    __table_args__ = (Index("driver_group_version", "name", "version"),)
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    name: str = Field(sa_type=_STRING)
+    version: int
+    drivers: str | None = Field(default=None, sa_type=_JSON)
+    created_ms: int = Field(sa_type=BigInteger)
+    created_by: str | None = Field(default=None, sa_type=_STRING)
+    file_digest: str | None = Field(default=None, sa_type=_STRING)
 
 
 OF_SETTINGS = text("type in ('point.created', 'point.changed')")

@@ -86,7 +86,12 @@ class _NewPoint(Body):
     ]
 
 
-class PointBody(ModelOf[_NewPoint, PointSpec, request_field]):
+def _point_field(member: Member) -> tuple[Any, Any] | None:
+    """Field rule of a new point: the node sets the version of its tariff."""
+    return None if member.name == "tariff_id" else request_field(member)
+
+
+class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
     """A new charging point."""
 
     name: Name

@@ -45,8 +45,24 @@ CREATE TABLE charging_point (
   seq BIGINT NOT NULL,
   time_zone VARCHAR,
   station_state VARCHAR,
+  tariff VARCHAR,
+  tariff_id VARCHAR,
+  own_price_minor INTEGER,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
+
+CREATE TABLE driver_group (
+  id VARCHAR NOT NULL,
+  name VARCHAR NOT NULL,
+  version INTEGER NOT NULL,
+  drivers TEXT,
+  created_ms BIGINT NOT NULL,
+  created_by VARCHAR,
+  file_digest VARCHAR,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX driver_group_version ON driver_group (name, version);
 
 CREATE TABLE idempotency_key (
   id INTEGER NOT NULL,
@@ -109,6 +125,8 @@ CREATE TABLE reservation (
   open_ended BOOLEAN,
   departure_ms BIGINT,
   wanted_wh BIGINT,
+  tariff_id VARCHAR,
+  time_zone VARCHAR,
   PRIMARY KEY (id)
 );
 
@@ -145,6 +163,8 @@ CREATE TABLE session (
   start_key VARCHAR,
   departure_ms BIGINT,
   wanted_wh BIGINT,
+  tariff_id VARCHAR,
+  time_zone VARCHAR,
   PRIMARY KEY (id)
 );
 
@@ -173,6 +193,7 @@ CREATE TABLE site (
   prices TEXT NOT NULL,
   grid_limits TEXT NOT NULL,
   file_digest VARCHAR,
+  tariff VARCHAR,
   PRIMARY KEY (id)
 );
 
@@ -197,6 +218,20 @@ CREATE TABLE station (
   app_tags TEXT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
+
+CREATE TABLE tariff (
+  id VARCHAR NOT NULL,
+  name VARCHAR NOT NULL,
+  version INTEGER NOT NULL,
+  definition TEXT,
+  groups TEXT NOT NULL,
+  created_ms BIGINT NOT NULL,
+  created_by VARCHAR,
+  file_digest VARCHAR,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX tariff_version ON tariff (name, version);
 
 CREATE TABLE trip (
   id VARCHAR NOT NULL,

@@ -28,6 +28,8 @@ HIDDEN = {
     "start_key",
     "departure_ms",
     "wanted_wh",
+    "tariff_id",
+    "time_zone",
 }
 """Fields that no reader gets."""
 HIDDEN_TYPES: set[str] = set()

@@ -223,7 +223,14 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
         store_at(url, "server2").open(NOW)
 
 
-AS_SCHEMA_7 = """
+AS_SCHEMA_8 = """
+    drop table tariff, driver_group;
+    alter table charging_point drop tariff, drop tariff_id, drop own_price_minor;
+    alter table site drop tariff;
+    alter table reservation drop tariff_id, drop time_zone;
+    alter table session drop tariff_id, drop time_zone;
+    update node set schema_version = 8;"""
+AS_SCHEMA_7 = f"""{AS_SCHEMA_8}
     drop table site, allotment;
     alter table reservation drop departure_ms, drop wanted_wh;
     alter table session drop departure_ms, drop wanted_wh;
@@ -243,7 +250,9 @@ AS_SCHEMA_4 = f"""{AS_SCHEMA_5}
     update node set schema_version = 4;"""
 
 
-@pytest.mark.parametrize("as_older", [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6, AS_SCHEMA_7], ids=["4", "5", "6", "7"])
+@pytest.mark.parametrize(
+    "as_older", [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6, AS_SCHEMA_7, AS_SCHEMA_8], ids=list("45678")
+)
 async def test_stations_and_cards_of_older_schemas_stay_as_they_are(
     postgres_server: Postgres, url: URL, as_older: str
 ) -> None:

@@ -1,0 +1,38 @@
+"""Tariffs, groups of drivers, and the tariff that a point has and a booking is priced by."""
+
+from alembic.operations import Operations
+from sqlalchemy import BigInteger, Column, Integer
+
+from nodes.store.migrations._types import JSON_TEXT, STRING
+
+
+def upgrade(op: Operations) -> None:
+    """Upgrade schema 8 to 9."""
+    _add_tariffs(op)
+
+
+def _add_tariffs(op: Operations) -> None:
+    """Existing points and bookings get no tariff: they keep their price per kWh."""
+    op.add_column("charging_point", Column("tariff", STRING))
+    op.add_column("charging_point", Column("tariff_id", STRING))
+    op.add_column("charging_point", Column("own_price_minor", Integer))
+    op.add_column("site", Column("tariff", STRING))
+    for table in ("reservation", "session"):
+        op.add_column(table, Column("tariff_id", STRING))
+        op.add_column(table, Column("time_zone", STRING))
+    contents = {
+        "tariff": [Column("definition", JSON_TEXT), Column("groups", JSON_TEXT, nullable=False)],
+        "driver_group": [Column("drivers", JSON_TEXT)],
+    }
+    for table, content in contents.items():
+        op.create_table(
+            table,
+            Column("id", STRING, primary_key=True),
+            Column("name", STRING, nullable=False),
+            Column("version", Integer, nullable=False),
+            *content,
+            Column("created_ms", BigInteger, nullable=False),
+            Column("created_by", STRING),
+            Column("file_digest", STRING),
+        )
+        op.create_index(f"{table}_version", table, ["name", "version"])
