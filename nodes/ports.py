@@ -10,6 +10,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Protocol, runtime_checkable
 
+from nodes.domain._ocmf import SignedValue
+from nodes.domain._readings import Reading
 from nodes.domain.allotment import Allotment
 from nodes.domain.catalog import GroupVersion, TariffVersion
 from nodes.domain.events import Event
@@ -116,9 +118,14 @@ class Batch:
     answers: list[CachedResponse] = field(default_factory=list)
     registered: dict[tuple[type, str], Registered] = field(default_factory=dict)
     """Records in their new state, by type and id. One that changes often is written once."""
+    readings: list[tuple[str, Reading]] = field(default_factory=list)
+    """This and the following: each with its session's id."""
+    signed_values: list[tuple[str, SignedValue]] = field(default_factory=list)
 
     def __len__(self) -> int:
-        return len(self.events) + len(self.answers) + len(self.registered)
+        return (
+            len(self.events) + len(self.answers) + len(self.registered) + len(self.readings) + len(self.signed_values)
+        )
 
     def register(self, record: Registered) -> None:
         """Add a record, in place of its former state."""
@@ -179,6 +186,12 @@ class Store(Protocol):
 
     async def find_price(self, point_id: str, at_ms: int) -> tuple[int, str] | None:
         """Return what a point cost per kWh at a time, in the minor unit of the currency; None: there was no point."""
+
+    async def find_readings(self, session_id: str) -> list[Reading]:
+        """Return a session's durable readings, oldest first."""
+
+    async def find_signed_values(self, session_id: str) -> list[SignedValue]:
+        """Return a session's durable signed values, oldest first."""
 
     async def find_trip(self, trip_id: str) -> Trip | None:
         """Return the durable state of a trip that this node coordinates."""

@@ -4,6 +4,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Annotated
 
+from nodes.domain._ocmf import SignedValue
 from nodes.domain.fields import IN_MEMORY, INTERNAL, Layout, Millis, PointId, Value
 
 STATION_ID_PATTERN = r"^[!-.0-~À-ɏ]([ -.0-~À-ɏ]{0,46}[!-.0-~À-ɏ])?$"
@@ -64,6 +65,7 @@ class PendingTransaction:
     """The first event after the start that is missing; None: the start is."""
     ended_ms: int | None = None
     reason: str | None = None
+    signed: tuple[SignedValue, ...] = ()
 
 
 class UnassignedCause(StrEnum):
@@ -150,6 +152,8 @@ class Station:
     """Oldest first."""
     app_tags: Annotated[tuple[AppTag, ...], Layout(is_public=False, since=7)] = ()
     """Those of each point oldest first."""
+    meter_keys: Annotated[tuple[str, ...], Layout(is_public=False, is_nullable=True, since=9)] = ()
+    """Public keys of its meters, as the operator has set them: DER in hexadecimal."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

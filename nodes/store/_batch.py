@@ -5,18 +5,31 @@ The domain has applied the events, and each brings the records that it changed. 
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import astuple, dataclass
+from hashlib import sha256
 from typing import Any, Protocol
 
 from sqlalchemy import BigInteger, Table
 from sqlalchemy.types import TypeEngine
 
+from nodes.domain._readings import Reading
 from nodes.domain.trip import TRIP_EVENTS
 from nodes.ports import Batch, JournalEvent, Snapshot
 from nodes.responses.answer import CachedResponse
 from nodes.store._rows import row_format, snapshot
 from nodes.store.codec import encode_event
-from nodes.store.models import AllotmentRow, AnswerRow, JournalRow, NodeRow, PointRow, Row, SiteRow, StationRow
+from nodes.store.models import (
+    AllotmentRow,
+    AnswerRow,
+    JournalRow,
+    NodeRow,
+    PointRow,
+    ReadingRow,
+    Row,
+    SignedValueRow,
+    SiteRow,
+    StationRow,
+)
 
 _PRUNE_FACTOR = 2
 """Expired responses to check per response written: deletes them in bounded steps."""
@@ -104,6 +117,12 @@ _SAVE_ANSWER = _upsert(
     AnswerRow.__table__, ("key", "fingerprint", "status", "body", "location", "epoch", "seq", "created_ms")
 )
 _PRUNE_ANSWERS = _prune(AnswerRow.__table__)
+_MEASURED = ", ".join(f"{name} = coalesce(excluded.{name}, reading.{name})" for name in Reading._fields[1:])
+_ADD_READING = _insert(
+    ReadingRow.__table__, ("session_id", *Reading._fields), f"on conflict (session_id, at_ms) do update set {_MEASURED}"
+)
+"""Stations repeat readings at the end of a transaction, often with fewer values."""
+_ADD_SIGNED_VALUE = _insert(SignedValueRow.__table__, SignedValueRow.__table__.c.keys(), "on conflict do nothing")
 
 STATEMENTS = (
     _ADD_EVENT,
@@ -111,6 +130,8 @@ STATEMENTS = (
     _SET_POINT_VERSION,  # after the point's row, which may be from an earlier event of the batch
     _SET_NODE_VERSION,
     *_DELETE.values(),
+    _ADD_READING,
+    _ADD_SIGNED_VALUE,
     _SAVE_ANSWER,
     _PRUNE_ANSWERS,
 )
@@ -133,6 +154,10 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
         rows[_ADD_EVENT] = [_journal_row(each, node_id) for each in batch.events]
         rows[_SET_POINT_VERSION] = _point_versions(batch.events)
         rows[_SET_NODE_VERSION] = [(batch.events[-1].ver, node_id)]
+    if batch.readings:
+        rows[_ADD_READING] = _reading_rows(batch.readings)
+    for session_id, value in batch.signed_values:
+        rows[_ADD_SIGNED_VALUE].append((session_id, sha256(value.data.encode()).hexdigest()[:32], *astuple(value)))
     if batch.answers:
         last_of_keys = {cached.key: cached for cached in batch.answers}
         expired_ms = batch.answers[-1].created_ms - answer_retention_ms
@@ -151,6 +176,15 @@ def _point_versions(events: Iterable[JournalEvent]) -> list[Sequence[Any]]:
     """Return the version of each point, which is that of its last event. Most events change nothing else in its row."""
     last = {each.point_id: each for each in events if not isinstance(each.event, TRIP_EVENTS)}
     return [(each.epoch, each.point_seq, each.at_ms, point_id) for point_id, each in last.items()]
+
+
+def _reading_rows(readings: Iterable[tuple[str, Reading]]) -> list[Sequence[Any]]:
+    """Return one row for each moment of a session: a statement of PostgreSQL can't change a row twice."""
+    merged: dict[tuple[str, int], Reading] = {}
+    for session_id, reading in readings:
+        earlier = merged.get(key := (session_id, reading.at_ms))
+        merged[key] = reading if earlier is None else reading.over(earlier)
+    return [(session_id, *reading) for (session_id, _), reading in merged.items()]
 
 
 def _journal_row(entry: JournalEvent, node_id: str) -> Sequence[Any]:

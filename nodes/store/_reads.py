@@ -4,6 +4,8 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable
 from typing import TypeVar, TypeVarTuple
 
+from nodes.domain._ocmf import SignedValue
+from nodes.domain._readings import Reading
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip
@@ -48,6 +50,14 @@ class DatabaseReads(ABC):
     async def find_price(self, point_id: str, at_ms: int) -> tuple[int, str] | None:
         """See ``Store.find_price``."""
         return await self._read(self._database.find_price, point_id, at_ms)
+
+    async def find_readings(self, session_id: str) -> list[Reading]:
+        """See ``Store.find_readings``."""
+        return await self._read(self._database.find_readings, session_id)
+
+    async def find_signed_values(self, session_id: str) -> list[SignedValue]:
+        """See ``Store.find_signed_values``."""
+        return await self._read(self._database.find_signed_values, session_id)
 
     async def find_trip(self, trip_id: str) -> Trip | None:
         """See ``Store.find_trip``."""

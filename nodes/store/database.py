@@ -12,6 +12,8 @@ from typing import Any, TypeVar
 from sqlalchemy import Connection, Executable
 from sqlmodel import col, func, insert, select, update
 
+from nodes.domain._ocmf import SignedValue
+from nodes.domain._readings import Reading
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip
@@ -23,7 +25,17 @@ from nodes.store import queries
 from nodes.store._batch import BatchWriter, rows_of
 from nodes.store.export import ExportedTable, export_lines
 from nodes.store.medium import Medium
-from nodes.store.models import AnswerRow, JournalRow, NodeRow, ReservationRow, Row, SessionRow, TripRow
+from nodes.store.models import (
+    AnswerRow,
+    JournalRow,
+    NodeRow,
+    ReadingRow,
+    ReservationRow,
+    Row,
+    SessionRow,
+    SignedValueRow,
+    TripRow,
+)
 from nodes.store.schema_version import MIGRATIONS, SCHEMA_VERSION
 from nodes.store.sqlite.file import DURABLE, SqliteFile
 from nodes.store.sqlite.writer_process import WriterProcess
@@ -124,6 +136,17 @@ class Database:
     def find_price(self, point_id: str, at_ms: int) -> tuple[int, str] | None:
         """See ``Store.find_price``."""
         return self._read(lambda connection: queries.price_at(connection, point_id, at_ms))
+
+    def find_readings(self, session_id: str) -> list[Reading]:
+        """See ``Store.find_readings``."""
+        query = select(ReadingRow).where(ReadingRow.session_id == session_id).order_by(col(ReadingRow.at_ms))
+        return self._read(lambda connection: [Reading(*row[1:]) for row in connection.execute(query)])
+
+    def find_signed_values(self, session_id: str) -> list[SignedValue]:
+        """See ``Store.find_signed_values``."""
+        query = select(SignedValueRow).where(SignedValueRow.session_id == session_id)
+        query = query.order_by(col(SignedValueRow.at_ms), col(SignedValueRow.digest))
+        return self._read(lambda connection: [SignedValue(*row[2:]) for row in connection.execute(query)])
 
     def find_trip(self, trip_id: str) -> Trip | None:
         """See ``Store.find_trip``."""

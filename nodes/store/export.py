@@ -8,7 +8,7 @@ from collections.abc import Generator, Iterator, Sequence
 from enum import StrEnum
 
 import orjson
-from sqlalchemy import Connection
+from sqlalchemy import Connection, tuple_
 from sqlmodel import select
 
 from nodes.store.models import NodeRow, Row
@@ -24,6 +24,8 @@ class ExportedTable(StrEnum):
     CHARGING_POINT = "charging_point"
     RESERVATION = "reservation"
     SESSION = "session"
+    READING = "reading"
+    SIGNED_VALUE = "signed_value"
     TRIP = "trip"
     JOURNAL = "journal"
     IDEMPOTENCY_KEY = "idempotency_key"
@@ -52,18 +54,18 @@ def export_lines(connection: Connection, wanted: ExportedTable, now_ms: int) -> 
 def _pages(connection: Connection, name: str) -> Iterator[list[dict[str, object]]]:
     """Yield a table's rows in order of its key, page by page, so that memory use is bounded."""
     source = Row.metadata.tables[name]
-    (key,) = source.primary_key.columns
+    key = list(source.primary_key.columns)
     names = [str(column.name) for column in source.columns]  # SQLAlchemy's own type of text can't be a key in JSON
-    query = source.select().order_by(key).limit(_ROWS_AT_ONCE)
+    query = source.select().order_by(*key).limit(_ROWS_AT_ONCE)
     after = None
     while True:
-        page = query if after is None else query.where(key > after)
+        page = query if after is None else query.where(tuple_(*key) > after)
         rows = [dict(zip(names, row, strict=True)) for row in connection.execute(page)]
         if rows:
             yield rows
         if len(rows) < _ROWS_AT_ONCE:
             return
-        after = rows[-1][key.name]
+        after = tuple(rows[-1][column.name] for column in key)
 
 
 def _lines(objects: Sequence[dict[str, object]]) -> bytes:

@@ -11,7 +11,10 @@ A reply names the segment that holds the last change it reports, and is sent whe
 import asyncio
 from collections.abc import Callable, Sequence
 
+from nodes.domain._ocmf import SignedValue
+from nodes.domain._readings import Reading, Series
 from nodes.domain.events import Event
+from nodes.domain.session import Session
 from nodes.domain.trip import TripEvent
 from nodes.errors import StoreError, StoreFailed
 from nodes.ports import Batch, Buggify, JournalEvent, Registered, Store
@@ -65,6 +68,8 @@ class Journal:
         self._writing: _Segment | None = None
         self._writer: asyncio.Task[None] | None = None
         self._waiting_for_room: list[Callable[[], None]] = []
+        self._series: dict[str, Series] = {}
+        """By point: of the session that was read last."""
 
     @property
     def has_room(self) -> bool:
@@ -84,6 +89,8 @@ class Journal:
     def when_room(self, callback: Callable[[], None]) -> None:
         """Call back once, when the open segment takes records again."""
         self._waiting_for_room.append(callback)
+        if self.failure is None:
+            self._wake()  # readings alone may have filled it
 
     def append(
         self,
@@ -134,6 +141,25 @@ class Journal:
             self._wake()
         return self._open.number
 
+    def add_readings(
+        self, session: Session, readings: Sequence[Reading], signed: Sequence[SignedValue] = (), *, is_end: bool = False
+    ) -> int:
+        """Add a session's readings, in order; return the number of the segment that holds them, or 0 if none is kept.
+
+        They begin no commit, so that they share that of the event which follows. Without one, ``flushed`` begins it.
+        """
+        series = self._series.get(session.point_id)
+        if series is None or series.session_id != session.id:
+            series = self._series[session.point_id] = Series(session)
+        segment, size = self._open, self._open.size
+        for reading in series.kept(readings, is_end=is_end):
+            segment.batch.readings.append((session.id, reading))
+            segment.size += 1
+        for value in series.kept_signed(signed) if signed else ():
+            segment.batch.signed_values.append((session.id, value))
+            segment.size += 1
+        return segment.number if segment.size > size else 0
+
     def is_durable(self, segment: int) -> bool:
         """Whether everything up to that segment is on disk."""
         oldest = self._writing or self._open
@@ -151,6 +177,7 @@ class Journal:
         else:
             assert segment == self._open.number, f"segment {segment} is still to come"
             self._open.replies.append((reply, answer))
+            self._wake()
         return None
 
     async def flushed(self, segment: int | None = None) -> None:

@@ -168,6 +168,37 @@ class SessionRow(Row, table=True):
     time_zone: str | None = Field(default=None, sa_type=_STRING)
 
 
+class ReadingRow(Row, table=True):
+    """What was measured at one moment of a session (``Reading``). The row of the session has its first register."""
+
+    __tablename__ = "reading"
+    __table_args__ = (
+        _IN_ORDER_OF_IDS  # although it grows: an index by session would change as many pages, and double its size
+    )
+
+    session_id: str = Field(sa_type=_STRING, primary_key=True)
+    at_ms: int = Field(sa_type=BigInteger, primary_key=True)
+    register_wh: int | None = Field(default=None, sa_type=BigInteger)
+    power_w: int | None = None
+    current_ma: int | None = None
+    soc: int | None = None
+
+
+class SignedValueRow(Row, table=True):
+    """A value that a session's meter has signed (``SignedValue``). It never changes."""
+
+    __tablename__ = "signed_value"
+
+    session_id: str = Field(sa_type=_STRING, primary_key=True)
+    digest: str = Field(sa_type=_STRING, primary_key=True)
+    """Of ``data``, because stations repeat it."""
+    at_ms: int = Field(sa_type=BigInteger)
+    context: str | None = Field(default=None, sa_type=_STRING)
+    data: str = Field(sa_type=_STRING)
+    station_key: str | None = Field(default=None, sa_type=_STRING)
+    operator_keys: str | None = Field(default=None, sa_type=_STRING)
+
+
 class TripRow(Row, table=True):
     """A trip that this node coordinates."""
 
@@ -221,6 +252,7 @@ class StationRow(Row, table=True):
     lenient: bool | None = None
     unassigned: str | None = Field(default=None, sa_type=_JSON)
     app_tags: str | None = Field(default=None, sa_type=_JSON)
+    meter_keys: str | None = Field(default=None, sa_type=_JSON)
 
 
 class CardRow(Row, table=True):

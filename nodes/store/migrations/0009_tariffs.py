@@ -9,6 +9,7 @@ from nodes.store.migrations._types import JSON_TEXT, STRING
 def upgrade(op: Operations) -> None:
     """Upgrade schema 8 to 9."""
     _add_tariffs(op)
+    _add_readings(op)
 
 
 def _add_tariffs(op: Operations) -> None:
@@ -36,3 +37,28 @@ def _add_tariffs(op: Operations) -> None:
             Column("file_digest", STRING),
         )
         op.create_index(f"{table}_version", table, ["name", "version"])
+
+
+def _add_readings(op: Operations) -> None:
+    """Existing sessions get no readings."""
+    op.add_column("station", Column("meter_keys", JSON_TEXT))
+    op.create_table(
+        "reading",
+        Column("session_id", STRING, primary_key=True),
+        Column("at_ms", BigInteger, primary_key=True),
+        Column("register_wh", BigInteger),
+        Column("power_w", Integer),
+        Column("current_ma", Integer),
+        Column("soc", Integer),
+        sqlite_with_rowid=False,
+    )
+    op.create_table(
+        "signed_value",
+        Column("session_id", STRING, primary_key=True),
+        Column("digest", STRING, primary_key=True),
+        Column("at_ms", BigInteger, nullable=False),
+        Column("context", STRING),
+        Column("data", STRING, nullable=False),
+        Column("station_key", STRING),
+        Column("operator_keys", STRING),
+    )

@@ -103,6 +103,16 @@ CREATE TABLE node (
   PRIMARY KEY (id)
 );
 
+CREATE TABLE reading (
+  session_id VARCHAR NOT NULL,
+  at_ms BIGINT NOT NULL,
+  register_wh BIGINT,
+  power_w INTEGER,
+  current_ma INTEGER,
+  soc INTEGER,
+  PRIMARY KEY (session_id, at_ms)
+) WITHOUT ROWID;
+
 CREATE TABLE reservation (
   id VARCHAR NOT NULL,
   point_id VARCHAR NOT NULL,
@@ -174,6 +184,17 @@ CREATE INDEX session_open ON session (point_id) WHERE station_id IS NOT NULL AND
 
 CREATE INDEX session_transaction ON session (station_id, transaction_id) WHERE station_id IS NOT NULL;
 
+CREATE TABLE signed_value (
+  session_id VARCHAR NOT NULL,
+  digest VARCHAR NOT NULL,
+  at_ms BIGINT NOT NULL,
+  context VARCHAR,
+  data VARCHAR NOT NULL,
+  station_key VARCHAR,
+  operator_keys VARCHAR,
+  PRIMARY KEY (session_id, digest)
+);
+
 CREATE TABLE site (
   id VARCHAR NOT NULL,
   name VARCHAR NOT NULL,
@@ -216,6 +237,7 @@ CREATE TABLE station (
   lenient BOOLEAN,
   unassigned TEXT,
   app_tags TEXT,
+  meter_keys TEXT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

@@ -267,5 +267,7 @@ class VirtualDisk:
         self._durable.events += batch.events
         self._durable.answers += batch.answers
         self._durable.registered |= batch.registered
+        self._durable.readings += batch.readings
+        self._durable.signed_values += batch.signed_values
         if len(self._durable) >= _FLUSH_RECORDS:
             self.flush()
