@@ -46,6 +46,10 @@ class Transaction(NamedTuple):
     connector: int | None = None
     is_confirmed: bool | None = None
     """Whether the node answered the message about its end. None: the file doesn't say."""
+    full_ms: int | None = None
+    """Since when the vehicle asked for nothing, by the station's clock. None: it wanted power until the end."""
+    told_cost: float | None = None
+    """The last cost that a station of 2.0.1 was told, in the currency's major unit."""
 
     @property
     def energy_wh(self) -> int:

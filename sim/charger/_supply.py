@@ -34,6 +34,8 @@ class Supply:
         now_ms, profiles, vehicle = self._clock.now_ms(), self._memory.profiles, connector.vehicle
         if vehicle is None:
             return
+        if transaction.charge.full_ms is None and not vehicle.wanted_w():
+            transaction.charge.full_ms = now_ms
         times = [next_change_ms(profiles, limited, now_ms)]
         is_early = Quirk.EARLY_CURRENT in self._quirks and now_ms < limited.start_ms + _EARLY_CURRENT_MS
         if is_early:

@@ -43,6 +43,10 @@ class Charge:
     """How often the central system has asked to stop it while it ran."""
     is_confirmed: bool = False
     """Whether the central system has answered the message about its end, and not with an error."""
+    full_ms: int | None = None
+    """Since when the vehicle has asked for nothing, because it is full."""
+    told_cost: float | None = None
+    """The last cost that the central system has named (2.0.1)."""
 
 
 @dataclass(frozen=True, slots=True)

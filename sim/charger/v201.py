@@ -130,6 +130,8 @@ class Dialect201(Dialect):
 
     def on_stored_response(self, message: StoredMessage, response: Json | None) -> None:
         """See ``Dialect.on_stored_response``."""
+        if message.transaction is not None and response is not None and "totalCost" in response:
+            self.answers.show_cost(message.transaction.charge, response["totalCost"])
         found = self.authorization(response or {})
         if message.transaction is None or found is None:
             return

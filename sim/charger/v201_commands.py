@@ -7,7 +7,7 @@ from sim.charger.commands import Commands, is_chosen
 from sim.charger.configuration import Access, Setting
 from sim.charger.dialect import Call
 from sim.charger.limits import PURPOSES, Profile, Purpose, read_profile
-from sim.charger.memory import Authorization, Json, Reservation
+from sim.charger.memory import Authorization, Charge, Json, Reservation
 from sim.charger.station import Station
 from sim.charger.times import to_ms, to_text
 
@@ -55,7 +55,7 @@ class Answers:
             "SendLocalList": self._send_list,
             "ReserveNow": self._reserve,
             "CancelReservation": self._cancel_reservation,
-            "CostUpdated": lambda _: {},
+            "CostUpdated": self._cost_updated,
             "DataTransfer": lambda _: {"status": "UnknownVendorId"},
         }
 
@@ -65,6 +65,18 @@ class Answers:
         if answer is None:
             raise CallFailed(ErrorCode.NOT_SUPPORTED, f"the simulated charger has no {action}")
         return answer(payload)
+
+    def show_cost(self, charge: Charge, cost: float) -> None:
+        """Show what a charge costs so far, or in the end (I02, I03)."""
+        if cost != charge.told_cost:
+            charge.told_cost = cost
+            self._station.tell(f"connector {charge.connector_id}: the charge costs {cost}")
+
+    def _cost_updated(self, payload: Json) -> Json:
+        for transaction in self._station.memory.transactions.values():
+            if transaction.key == payload["transactionId"]:
+                self.show_cost(transaction.charge, payload["totalCost"])
+        return {}
 
     def _reset(self, payload: Json) -> Json:
         if "evseId" in payload:

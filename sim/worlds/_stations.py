@@ -335,4 +335,6 @@ def _transaction(charge: Charge, point_id: str, visitor: str | None) -> Json:
         "is_forgotten": charge.is_forgotten,
         "connector": charge.connector_id,
         "is_confirmed": charge.is_confirmed,
+        "full_ms": charge.full_ms,
+        "told_cost": charge.told_cost,
     }
