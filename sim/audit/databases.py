@@ -94,6 +94,7 @@ MEMBERS: dict[str, dict[str, tuple[type, ...]]] = {
         **_PRICE,
     },
     "session.needs_stated": {"session_id": _TEXT, "departure_ms": _WHOLE_OR_NONE, "wanted_wh": _WHOLE_OR_NONE},
+    "session.state": {"session_id": _TEXT, "state": _TEXT, "at_ms": _WHOLE, "cost_minor": _WHOLE},
     "session.metered": {"session_id": _TEXT, "energy_wh": _WHOLE, "metered_ms": _WHOLE},
     "session.stopped": {
         "session_id": _TEXT,

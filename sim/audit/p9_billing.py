@@ -9,6 +9,7 @@ from sim._wording import count
 from sim.audit.audit_input import AuditInput
 from sim.audit.p5_explanations import SETTLED
 from sim.audit.point_model import PointLog
+from sim.audit.point_prices import price_of
 from sim.audit.requests import reading_wh
 from sim.audit.rows import Event, SessionRow
 from sim.audit.verdicts import Findings
@@ -52,7 +53,8 @@ def _wrong_with(row: SessionRow) -> Iterator[tuple[str, str]]:
     if until_ms is None:
         until_ms = row.started_ms
     due = 0 if row.status == "INVALID" else cost_minor(energy_wh, row.price_per_kwh_minor)
-    if row.cost_minor != due and (row.status != "ACTIVE" or row.cost_minor):  # 0 in journals without running costs
+    has_cost = row.status != "ACTIVE" or row.cost_minor  # 0 in journals without running costs
+    if row.cost_minor != due and has_cost and (row.tariff_id is None or row.status == "INVALID"):
         yield "cost", f"session {row.id} ({row.status}, {energy_wh} Wh) costs {row.cost_minor} instead of {due}"
     if row.station_id is not None:
         return  # what a station has measured is billed, whatever the point's description says
@@ -75,7 +77,7 @@ def _tolerated(nominal: int) -> int:
 def _check_price(audit_input: AuditInput, row: SessionRow, findings: Findings) -> None:
     """Check that a session has the price of its reservation."""
     held = audit_input.reservations.get(row.reservation_id)
-    if held is None or (held.price_per_kwh_minor, held.currency) == (row.price_per_kwh_minor, row.currency):
+    if held is None or price_of(held) == price_of(row) or (held.tariff_id and row.tariff_id):  # see ``_p9_tariffs``
         return
     message = (
         f"session {row.id} is billed at {row.price_per_kwh_minor} minor units of {row.currency} per kWh, "
@@ -131,7 +133,7 @@ def _wrong_reading(
     if read_wh < last_wh and not session.last.data.get("implausible_wh"):
         yield "meter-back", f"had a reading of {last_wh} Wh, which fell to {read_wh} Wh"
     due = cost_minor(energy_wh, begun["price_per_kwh_minor"])
-    if event.type == "session.metered" and event.data.get("cost_minor", due) != due:
+    if event.type == "session.metered" and not begun.get("tariff_id") and event.data.get("cost_minor", due) != due:
         yield "cost", f"costs {event.data['cost_minor']} so far instead of {due}"
     if energy_wh > limit_wh:
         yield "energy", f"has {energy_wh} Wh, impossible with {begun['max_power_w']} W in {length_ms} ms"

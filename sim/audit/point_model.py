@@ -8,7 +8,7 @@ from itertools import islice
 
 from sim._wording import count
 from sim.audit.databases import MEMBERS
-from sim.audit.point_prices import wrong_prices
+from sim.audit.point_prices import price_of, wrong_prices
 from sim.audit.rows import (
     BLOCKING,
     Event,
@@ -317,7 +317,7 @@ def _activate(state: PointState, event: Event, session: SessionRow) -> list[Anom
         found += _anomaly(
             event, "over", f"session {session.id} of {session.driver_id} starts under {name} of {held.driver_id}", name
         )
-    if (held.price_per_kwh_minor, held.currency) != (session.price_per_kwh_minor, session.currency):
+    if price_of(held) != price_of(session):
         found += _anomaly(event, "price", f"session {session.id} has another price than its reservation {name}", name)
     start_ms = min(held.start_ms, event.data["start_ms"])
     found += _clashes(state, event, start_ms, held.end_ms, name)
@@ -334,6 +334,8 @@ def _attached(state: PointState, event: Event) -> list[Anomaly]:
     names = ("station_id", "transaction_id", "id_tag", "meter_start_wh", "started_ms", "driver_id")
     changed = {each: event.data[each] for each in names}
     changed["start_key"] = event.data.get("start_key")
+    if event.data.get("tariff_id") is not None:
+        changed |= {each: event.data.get(each) for each in ("tariff_id", "price_per_kwh_minor")}
     if session.meter_stop_wh is None:
         changed["meter_stop_wh"] = event.data["meter_start_wh"]
     state.sessions[name] = session._replace(**changed, epoch=event.epoch, seq=event.seq)
@@ -359,6 +361,15 @@ def _needs_stated(state: PointState, event: Event) -> list[Anomaly]:
     if name not in state.running:
         return _anomaly(event, "over", f"needs are stated for session {name}, which isn't active", name)
     state.sessions[name] = state.sessions[name]._replace(epoch=event.epoch, seq=event.seq)
+    return []
+
+
+def _state_changed(state: PointState, event: Event) -> list[Anomaly]:
+    name = event.data["session_id"]
+    session = state.sessions.get(name)
+    if session is None:
+        return _anomaly(event, "unknown", f"session {name} changes its state, but was never started", name)
+    state.sessions[name] = session._replace(cost_minor=event.data["cost_minor"], epoch=event.epoch, seq=event.seq)
     return []
 
 
@@ -468,6 +479,7 @@ _APPLY: dict[str, Callable[[PointState, Event], list[Anomaly]]] = {
     "session.attached": _attached,
     "session.recorded": _recorded,
     "session.needs_stated": _needs_stated,
+    "session.state": _state_changed,
     "session.metered": _metered,
     "session.stopped": _stopped,
     "session.settled": _settled,

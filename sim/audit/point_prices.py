@@ -3,18 +3,23 @@
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from sim.audit.rows import Event
+from sim.audit.rows import Event, ReservationRow, SessionRow
 
 _RESERVED = {"reservation.reserved", "reservation.prepared"}
 Price = tuple[int, str]
 """Per kWh in the currency's minor unit, and the currency."""
 
 
+def price_of(row: ReservationRow | SessionRow) -> tuple[str | int, str]:
+    """Return what a booking pays by, its tariff or else its price per kWh, and the currency."""
+    return row.tariff_id or row.price_per_kwh_minor, row.currency
+
+
 def wrong_prices(events: Sequence[Event]) -> Iterator[tuple[Event, str, tuple[str, ...]]]:
     """Yield the events of a point with a price that isn't the point's, a text, and the reservations concerned.
 
     A reservation has the price of the time when it was made. A charge that a station reports later has that of its beginning,
-    and so has the reservation that was made with it.
+    and so has the reservation that was made with it. Bookings with a tariff are left to ``_p9_tariffs``.
     """
     prices: list[tuple[int, Price]] = []
     for number, event in enumerate(events):
@@ -23,7 +28,7 @@ def wrong_prices(events: Sequence[Event]) -> Iterator[tuple[Event, str, tuple[st
         elif prices and (event.type in _RESERVED or event.type == "session.recorded"):
             began_ms = _began_ms(event, events[number + 1] if number + 1 < len(events) else None)
             due, found = _price_at(prices, began_ms), _price_in(event.data)
-            if found != due:
+            if found != due and event.data.get("tariff_id") is None:
                 name = event.data["reservation_id"]
                 yield event, f"{name} costs {_text(found)}, but the point's price is {_text(due)}", (name,)
 

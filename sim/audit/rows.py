@@ -54,6 +54,7 @@ class PointRow(NamedTuple):
     time_zone: str | None = None
     station_state: str | None = None
     """Not of the ``spec``: it has an event of its own."""
+    tariff_id: str | None = None
 
 
 class ReservationRow(NamedTuple):
@@ -77,6 +78,9 @@ class ReservationRow(NamedTuple):
     seq: int
     open_ended: bool | None = None
     """None in the journal: an older version made it, or it is a trip's stop."""
+    tariff_id: str | None = None
+    """None: the price per kWh is all that it costs."""
+    time_zone: str | None = None
 
     @property
     def used_until_ms(self) -> int:
@@ -115,6 +119,8 @@ class SessionRow(NamedTuple):
     meter_stop_wh: int | None = None
     meter_peak_wh: int | None = None
     start_key: str | None = None
+    tariff_id: str | None = None
+    time_zone: str | None = None
 
     @property
     def reading_wh(self) -> int:
@@ -262,6 +268,8 @@ def reservation_row(event: Event) -> ReservationRow:
         epoch=event.epoch,
         seq=event.seq,
         open_ended=data.get("open_ended"),
+        tariff_id=data.get("tariff_id"),
+        time_zone=data.get("time_zone"),
     )
 
 
@@ -293,4 +301,6 @@ def session_row(event: Event) -> SessionRow:
         meter_start_wh=data.get("meter_start_wh"),
         meter_stop_wh=data.get("meter_start_wh"),
         start_key=data.get("start_key"),
+        tariff_id=data.get("tariff_id"),
+        time_zone=data.get("time_zone"),
     )
