@@ -184,6 +184,17 @@ class Run:
         """
         return self.table("load_profile")
 
+    @cached_property
+    def economics(self) -> Any:
+        """A row per site with the key ``economics``: revenue, costs and margin of a year (minor unit), and the years to
+        pay back. ``notes`` has the assumptions.
+
+        ::
+
+            run.economics[["margin_per_year_minor", "payback_years"]]
+        """
+        return self.table("economics")
+
     @property
     def tables(self) -> list[str]:
         """The names that ``table`` takes. A table without rows isn't there.

@@ -75,7 +75,8 @@ class Sweep:
         """A row per combination of settings: the means over all seeds, with units in their names.
 
         ``…_low`` and ``…_high`` are the ends of the 95 % confidence interval. ``docs/experiments.md`` explains the figures.
-        ``revenue_minor_per_h`` is in the minor unit of ``currency``, such as cents.
+        ``revenue_minor_per_h`` is in the minor unit of ``currency``, such as cents. ``payback_years`` is infinite
+        where a setting never pays back.
 
         ::
 
@@ -230,6 +231,8 @@ def _display(line: ProgressLine) -> Any:
 
 
 def _estimates(cell: "CellRow", measures: Sequence[str]) -> dict[str, Any]:
+    from sim.experiments._payback import payback_columns
+
     found: dict[str, Any] = {"runs": len(cell.runs)}
     for name in measures:
         each = cell.estimates.get(name)
@@ -238,4 +241,8 @@ def _estimates(cell: "CellRow", measures: Sequence[str]) -> dict[str, Any]:
             f"{name}_low": None if each is None else each.low,
             f"{name}_high": None if each is None else each.high,
         }
+    if cell.payback is not None:
+        found |= zip(
+            ("payback_years", "payback_years_low", "payback_years_high"), payback_columns(cell.payback), strict=True
+        )
     return found | {"currency": cell.currency}

@@ -10,6 +10,7 @@ from rich.text import Text
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
 from sim.experiments._connection import value_words
+from sim.experiments._payback import Ranking, ranking
 from sim.experiments.figures import format_estimate, format_range
 from sim.experiments.measuring import OF_BOOKINGS, REVENUE, Measure
 from sim.experiments.model import SweepReport
@@ -82,6 +83,8 @@ class Sweeping(SweepPlan):
         for names in (_OF_DRIVERS, _OF_SITES, OF_BOOKINGS):
             if shown := report.measured(names):
                 console().print(_table(report, shown))
+        if (ranked := ranking(report.cells)) is not None:
+            console().print(_ranking_table(report, ranked))
         if report.assumptions:
             lines = ["Defaults and terms that shaped these figures:", *(f"  {text}." for text in report.assumptions)]
             console().print(Text("\n".join(lines)))
@@ -106,6 +109,18 @@ def _cut_short(report: SweepReport) -> Iterator[str]:
         yield f"no steady state in some runs of {unsteady}: their figures depend on time.duration_s"
     if imprecise := listed(cell.label for cell in report.cells if cell.precise is False):
         yield f"intervals of {imprecise} are wider than requested: --replications-max is {report.replications_max}"
+
+
+def _ranking_table(report: SweepReport, ranked: Ranking) -> Table:
+    table = Table(box=None)
+    table.add_column(Text(", ".join(axis.title for axis in report.axes)))
+    for title in (*ranked.titles, "limits"):
+        table.add_column(title, justify="right")
+    for cell, figures, keeps_limits in ranked.rows:
+        label = ", ".join(value_words(axis.path, cell.settings[axis.path]) for axis in report.axes)
+        limits = "missed" if not keeps_limits else "kept" if cell.margins else ""
+        table.add_row(Text(label), *("\n".join(filter(None, each)) for each in figures), limits)
+    return table
 
 
 def _table(report: SweepReport, shown: list[Measure]) -> Table:

@@ -6,16 +6,18 @@ A sweep's answer is made of them, so it agrees with the sweep's table.
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
-from sim.experiments.measuring import Records, measured_span
+from sim.experiments.measuring import _INVESTMENT, _MARGIN, Records, measured_span
 from sim.history import Json
+from sim.measure._economics import sites_economics
 from sim.measure._power import sites_power
 from sim.measure.intervals import Interval
 from sim.measure.limits import LimitVerdict, Measured, judge_limit
 from sim.measure.points import demand_by_point, point_figures, use_by_point
 from sim.measure.vehicle_outcomes import VehicleOutcomes
 from sim.report.run_files import RunFiles
+from sim.scenario._economics import OF_ECONOMICS
 from sim.scenario._site_limits import OF_POWER
-from sim.scenario.limits import OF_STATIONS
+from sim.scenario.limits import OF_STATIONS, Limit
 
 _WITHOUT_WARM_UP = ("staleness_ms", *OF_STATIONS)
 """Figures that are of the whole run."""
@@ -50,10 +52,19 @@ def margins_of(
     margins = {
         limit.limit: verdict.margin
         if any(figure.name in _WITHOUT_WARM_UP for figure in limit.comparison.figures)
-        else judge_limit(limit, measured).margin
+        else _margin(limit, measured)
         for limit, verdict in judged
     }
     return {limit: margin for limit, margin in margins.items() if files.recording.begin.has_nodes or margin is not None}
+
+
+def _margin(limit: Limit, measured: Measured) -> float | None:
+    """Return the distance to the bound. For a payback, which has no mean, it is the yearly margin above the one needed."""
+    if (payback := limit.comparison.payback) is None:
+        return judge_limit(limit, measured).margin
+    figure, years = payback
+    margin, investment = (measured.value(replace(figure, name=name)) for name in (_MARGIN, _INVESTMENT))
+    return None if margin is None or investment is None else margin - investment / years
 
 
 def limits_of(files: RunFiles) -> list[LimitVerdict]:
@@ -74,8 +85,10 @@ def _measured(files: RunFiles, span: Interval, from_s: float, outcomes: Iterable
         points = point_figures(files.databases, demand_by_point(recording.operations), use, span)
     is_of_sites = any(figure.site is not None or figure.name in OF_POWER for figure in figures)
     power = sites_power(files.scenario, files.power, from_s) if is_of_sites else []
+    is_of_money = any(figure.name in OF_ECONOMICS for figure in figures)
+    economics = sites_economics(files.scenario, recording, files.databases, files.power, from_s) if is_of_money else []
     if not from_s:
-        return Measured(recording, points, power=power)
+        return Measured(recording, points, power=power, economics=economics)
     vehicle_outcomes = VehicleOutcomes()
     for line in outcomes:
         if line["value"]["decided_ms"] >= span[0]:
@@ -84,5 +97,6 @@ def _measured(files: RunFiles, span: Interval, from_s: float, outcomes: Iterable
         replace(recording, vehicle_outcomes=vehicle_outcomes),
         points,
         power=power,
+        economics=economics,
         from_ns=from_s / recording.begin.scale * 1e9,
     )

@@ -6,6 +6,7 @@ solid with the smallest marker, and each later one is drawn over it, dashed, wit
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from math import ceil, floor
 
 from markupsafe import Markup
 
@@ -13,6 +14,7 @@ from nodes.domain.tariff import minor_digits
 from sim._wording import count, numeral, percent
 from sim.experiments._connection import is_scheduler, value_words
 from sim.experiments.measuring import (
+    _ESTIMATED_MINOR,
     _WATTS,
     KWH_PER_HOUR,
     MILLISECONDS,
@@ -100,7 +102,7 @@ def _amounts(measure: Measure, *values: float) -> str:
 def _money(measure: Measure, *amounts_minor: float) -> str:
     """Return ``EUR 12.30 per h``; with a second amount, ``EUR 12.30 ± 0.45 per h``."""
     size, currency = _major_unit(measure)
-    digits = len(str(size)) - 1
+    digits = 0 if measure.unit == _ESTIMATED_MINOR else len(str(size)) - 1
     per = " per h" if measure.unit == MINOR_PER_HOUR else ""
     return f"{currency} {' ± '.join(f'{each / size:,.{digits}f}' for each in amounts_minor)}{per}"
 
@@ -167,16 +169,20 @@ def _time_unit(seconds: float) -> tuple[float, str]:
 def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: str, title: str = "") -> Markup:
     """Draw one chart. ``axis`` is the path of the first setting that varies, ``title`` its readable name."""
     places = _axis_places(axis, series)
-    y_top = max(
-        _top(each.estimates[measure.name]) for one in series for each in one.cells if measure.name in each.estimates
-    )
-    size, unit = _unit(measure, y_top)
-    ticks = [size * tick for tick in round_ticks((min(y_top, 1.0) if measure.unit == SHARE else y_top) / size, 4)]
-    if is_scheduler(axis):
+    intervals = [each.estimates[measure.name] for one in series for each in one.cells if measure.name in each.estimates]
+    y_top = max(0, *map(_top, intervals))
+    y_bottom = min(0, *(each.value for each in intervals)) if measure.is_money else 0  # a margin may be a loss
+    size, unit = _unit(measure, y_top - y_bottom)
+    ticks = [
+        size * tick for tick in round_ticks((min(y_top, 1.0) if measure.unit == SHARE else y_top - y_bottom) / size, 4)
+    ]
+    if y_bottom:
+        ticks = [ticks[1] * step for step in range(floor(y_bottom / ticks[1]), ceil(y_top / ticks[1]) + 1)]
+    elif is_scheduler(axis):
         return _rows_figure(measure, axis, series, label, ticks[-1])
     low, high = min(places.values()), max(places.values())
     x = Scale(low, high if high > low else low + 1, _LEFT, PANEL.width - _RIGHT)
-    y = Scale(0, ticks[-1], _HEIGHT - _FOOT, _TOP)
+    y = Scale(ticks[0], ticks[-1], _HEIGHT - _FOOT, _TOP)
     parts = [
         text(unit, _LEFT - 6, 12, "axis-name", "end"),
         _axes(title or axis, places, x, y, [(tick, _tick(measure, tick / size)) for tick in ticks]),
@@ -261,6 +267,8 @@ def _unit(measure: Measure, highest: float) -> tuple[float, str]:
         return _time_unit(highest)
     if measure.is_money:
         size, currency = _major_unit(measure)
+        if measure.unit == _ESTIMATED_MINOR and highest >= 10_000 * size:
+            return 1000 * size, f"k{currency}"
         return size, f"{currency}/h" if measure.unit == MINOR_PER_HOUR else currency
     if measure.unit == _WATTS:
         return 1000.0, "kW"

@@ -9,6 +9,7 @@ from nodes.domain.frozen import statically_frozen
 from nodes.domain.tariff import NO_CURRENCY
 from sim.experiments._power_measures import power_figures
 from sim.history import Json, select_history
+from sim.measure._economics import arrivals_end_s, sites_economics, total_of
 from sim.measure._power import sites_power
 from sim.measure._revenue import sales_of, share_within
 from sim.measure.columns import BOOKINGS, Outcome
@@ -28,6 +29,13 @@ MINOR_PER_HOUR = "minor_per_h"
 """Money per hour, in the minor unit of a currency, such as cents."""
 REVENUE = "revenue_minor_per_h"
 _WATTS, _NUMBER, _MINOR = "w", "number", "minor"
+_ESTIMATED_MINOR = "estimated_minor"
+"""Money that is shown in whole units."""
+_YEARLY_REVENUE, _MARGIN, _INVESTMENT = _OF_A_YEAR = (
+    "revenue_per_year_minor",
+    "margin_per_year_minor",
+    "investment_minor",
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +60,7 @@ class Measure:
     @property
     def is_money(self) -> bool:
         """Whether its values can be combined only within one currency."""
-        return self.unit in (MINOR_PER_HOUR, _MINOR)
+        return self.unit in (MINOR_PER_HOUR, _MINOR, _ESTIMATED_MINOR)
 
 
 WAITING, LATENCY = "waiting_s", "reserve_ms"
@@ -133,6 +141,9 @@ _ALL = (
     Measure("energy_cost_minor", "cost of energy", _MINOR, 0, "What the sites paid for the energy of a run."),
     Measure("demand_charge_minor", "demand charge", _MINOR, 0, "What the sites paid for their peaks of 15 minutes."),
     Measure("optimum_share", "share of optimum", SHARE, 1, "Delivered energy, of the most that any schedule could."),
+    Measure(_YEARLY_REVENUE, "revenue per year", _ESTIMATED_MINOR, 0, "Without tax, of the sites with economics."),
+    Measure(_MARGIN, "margin per year", _ESTIMATED_MINOR, 0, "Revenue, less energy, demand charge and yearly costs."),
+    Measure(_INVESTMENT, "investment", _ESTIMATED_MINOR, 0, "What sites, chargers and connections cost once."),
 )
 MEASURES = {measure.name: measure for measure in _ALL}
 
@@ -252,14 +263,16 @@ def is_terminating(scenario: Scenario) -> bool:
 
 def measured_span(records: Records, from_s: float) -> Interval:
     """Return the civil time from the end of the warm-up to the end of arrivals."""
-    return records.start_ms + round(from_s * 1000), records.start_ms + round(_until_s(records) * 1000)
+    return records.start_ms + round(from_s * 1000), records.start_ms + round(
+        arrivals_end_s(records.scenario, records.recording) * 1000
+    )
 
 
 def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
     """Measure a run: vehicles that decided to charge, and requests that were due, between the end of the warm-up and
     the end of arrivals.
     """
-    until_s = _until_s(records)
+    until_s = arrivals_end_s(records.scenario, records.recording)
     cut_s = _warm_up_s(records.vehicles, until_s, warm_up)
     from_s = 0.0 if cut_s is None else min(cut_s, until_s)
     hours = max(until_s - from_s, 1e-9) / 3_600
@@ -295,15 +308,12 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
     }
     of_sites, currency = power_figures(sites_power(records.scenario, records.power, from_s), currency)
     figures |= of_sites
+    years = sites_economics(records.scenario, records.recording, records.databases, records.power, from_s)
+    if years and currency in (None, years[0].currency):
+        figures |= {name: total_of(name, years) for name in _OF_A_YEAR}
+        currency = years[0].currency
     histograms = {WAITING: waiting, LATENCY: latency}
     return Measured(from_s, cut_s is not None, figures, histograms, currency, _later_energy_share(records, span[1]))
-
-
-def _until_s(records: Records) -> float:
-    """Return when vehicles stop arriving: in a run that was aborted, its end."""
-    end, until_s = records.recording.end, records.scenario.time.duration_s
-    was_cut = end is None or end.aborted_by is not None
-    return min(until_s, records.recording.civil_duration_s) if was_cut else until_s
 
 
 def vehicles_present(vehicles: Sequence[VehicleRecord], until_s: float) -> list[float]:

@@ -24,6 +24,17 @@ class Interval:
 
 
 @dataclass(frozen=True, slots=True)
+class Payback:
+    """Years to pay back, at the mean margin and at the ends of its interval. None: never."""
+
+    years: float | None
+    low: float | None
+    high: float | None
+    has_interval: bool
+    """False: there are too few replications, and ``low`` and ``high`` mean nothing."""
+
+
+@dataclass(frozen=True, slots=True)
 class RunRow:
     """One replication."""
 
@@ -75,6 +86,8 @@ class CellRow:
     that aren't strict are left out if there are others."""
     currency: str | None = None
     """Currency of its revenue; None: it has no such figure."""
+    payback: Payback | None = None
+    """Of the sites with ``economics`` together; None: no investment is given."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,7 +131,7 @@ class SweepReport:
     mode: str = VIRTUAL
     """``virtual``, ``local``, or ``model``: without nodes."""
     answer: str = ""
-    """From which value on the limits hold, where one numeric setting varies; else empty."""
+    """Which setting pays back first; from which value on the limits hold, where one numeric setting varies. May be empty."""
     warnings: list[str] = field(default_factory=list)
     """What to know before reading the figures, such as that a setting has no effect."""
     assumptions: list[str] = field(default_factory=list)

@@ -19,6 +19,7 @@ from pydantic import TypeAdapter
 from sim._wording import flow_text, percent
 from sim.errors import ExperimentError
 from sim.experiments._connection import is_scheduler, value_words
+from sim.experiments._payback import payback_columns, ranking
 from sim.experiments.figures import (
     Series,
     format_difference,
@@ -29,13 +30,25 @@ from sim.experiments.figures import (
     sweep_figure,
 )
 from sim.experiments.grid import yaml_text
-from sim.experiments.measuring import MEASURES, MILLISECONDS, OF_BOOKINGS, OF_NODES, REVENUE, SECONDS, Measure
+from sim.experiments.measuring import (
+    _MARGIN,
+    _OF_A_YEAR,
+    _YEARLY_REVENUE,
+    MEASURES,
+    MILLISECONDS,
+    OF_BOOKINGS,
+    OF_NODES,
+    REVENUE,
+    SECONDS,
+    Measure,
+)
 from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
 from sim.measure.run_metadata import PASS, VIRTUAL
 from sim.report import wording
 from sim.report.tables import write_csv
+from sim.scenario._economics import PAYBACK
 from sim.scenario._site_limits import OF_POWER
 from sim.scenario.limits import parse_limit
 
@@ -101,8 +114,10 @@ def _context(report: SweepReport) -> Mapping[str, object]:
     main = next(iter(report.measured(_by_interest(report))), None)
     verdicts = sum((Counter(cell.verdicts) for cell in report.cells), Counter[str]())
     without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
+    without |= set() if report.measured(_OF_A_YEAR) else set(_OF_A_YEAR)
     return {
         "report": report,
+        "ranking": ranking(report.cells),
         "style": style_of_pages(),
         "script": _text(_STYLE_OF_RUNS / "report.js"),
         "first": panels[:_FIRST_MAX],
@@ -144,7 +159,10 @@ def _by_interest(report: SweepReport) -> list[str]:
         names = [*_OF_SHARING, *names]
     asked = {figure.name for limit in limits for figure in limit.figures}
     asked |= {REVENUE} if any("price" in axis.path for axis in report.axes) else set()
-    return sorted(dict.fromkeys([*names, *OF_POWER, *_OF_POINTS]), key=lambda name: name not in asked)
+    return sorted(
+        dict.fromkeys([_MARGIN, _YEARLY_REVENUE, *names, *OF_POWER, *_OF_POINTS]),
+        key=lambda name: name not in {_MARGIN, *asked},
+    )
 
 
 def _key_figure(report: SweepReport, measure: Measure) -> str:
@@ -257,6 +275,18 @@ def _table(report: SweepReport) -> str:
         for name, each in cell.estimates.items():
             figures = [each.value, each.low, each.high, each.half_width, each.count]
             rows.append([cell.number, *settings, name, *figures, cell.currency if MEASURES[name].is_money else None])
+        if cell.payback is not None:
+            rows.append(
+                [
+                    cell.number,
+                    *settings,
+                    PAYBACK,
+                    *payback_columns(cell.payback),
+                    None,
+                    cell.estimates[_MARGIN].count,
+                    None,
+                ]
+            )
     text = io.StringIO(newline=None)  # lines end with LF
     write_csv(text, header, rows)
     return text.getvalue()

@@ -11,6 +11,7 @@ from typing import Any
 
 from nodes.version import VERSION
 from sim._wording import flow_text, listed, share
+from sim.experiments._payback import payback_answer, payback_of
 from sim.experiments.grid import Axis
 from sim.experiments.limits_answer import axis_title, limits_answer, setting_name
 from sim.experiments.measuring import REVENUE, UNDECIDED, UNDECIDED_MAX, Measure
@@ -86,7 +87,7 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         explanation=explanation,
         cpu_s=round(sum(result.cpu_s for result in results), 1),
         cells=rows,
-        answer=limits_answer(axes, rows, first.scenario),
+        answer=f"{payback_answer(axes, rows)} {limits_answer(axes, rows, first.scenario)}".strip(),
         mode="local" if options.is_local else VIRTUAL if options.has_nodes else MODEL,
         warnings=[
             *_notes(schedule, is_warning=True),
@@ -197,6 +198,7 @@ def _row(
 ) -> CellRow:
     cell, results = state.cell, state.in_order
     before = _previous_cell(schedule, state, varied)
+    estimates = {name: interval_of(each) for name, each in estimates_of(results).items()}
     return CellRow(
         number=cell.number,
         settings=dict(cell.settings),
@@ -206,12 +208,13 @@ def _row(
         settled=sum(result.settled for result in results),
         precise=schedule.is_precise(state),
         lost=[f"replication {number}: {why}" for number, why in sorted(state.lost.items())],
-        estimates={name: interval_of(each) for name, each in estimates_of(results).items()},
+        estimates=estimates,
         against=None if before is None else before.cell.number,
         differences={} if before is None else differences(before.in_order, results),
         runs=[_run(result, options.command_of(state, result.seed), report_of(result)) for result in results],
         margins=_margins(results),
         currency=currency_of(results),
+        payback=payback_of(estimates),
     )
 
 

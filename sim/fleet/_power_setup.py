@@ -43,18 +43,42 @@ def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate
     for path, site in _sites_of(city, scenario, locate):
         city.power_sites.append(site)
         city.power_site_of |= dict.fromkeys(site.points, site)
+        is_costed = path[1] == "sites" and _check_economics(city, site, scenario, path[:-1], locate)
         if site.power is None:
             continue
         for key, file_name in site.power.files():
             if not os.path.isfile(file_name):  # noqa: PTH113 - unlike Path.is_file it raises nothing
                 raise DocumentError([locate((*path, key), f"there is no file {file_name}")])
         if site.power.prices is not None:
-            city.warnings += _read_prices(site, site.power.prices, scenario, end_s)
+            city.warnings += _read_prices(
+                site, site.power.prices, scenario, end_s, partial(locate, (*path, "prices")) if is_costed else None
+            )
         if site.power.has_limit:
             assert site.node_id is not None
             _define(site, _name_of(site.power.scheduler, names), scenario.time, end_s, partial(_within, locate, path))
             file = city.files[site.node_id]
             file["sites"] = [*file.get("sites", ()), site.definition]
+
+
+def _check_economics(city: City, site: PowerSite, scenario: Scenario, path: Path, locate: Locate) -> bool:
+    """Return whether the site has ``economics``. Raises ``DocumentError`` if they don't fit its points."""
+    economics = next(each.economics for each in scenario.network.sites if each.name == site.name)
+    if economics is None or site.node_id is None:
+        return False
+    path, currency = (*path, "economics"), scenario.network.currency
+    for entry in city.files[site.node_id]["points"]:
+        found = entry.get("currency", "BRL")
+        if point_id(site.node_id, entry["id"]) in site.points and found != currency:
+            raise DocumentError([locate(path, f"the point {entry['id']} bills in {found}{_not_converted(currency)}")])
+    try:
+        economics.check_covers(site.points.values())
+    except ValueError as error:
+        raise DocumentError([locate(path, str(error).removeprefix("economics."))]) from error
+    return True
+
+
+def _not_converted(currency: str | None) -> str:
+    return f", but network.currency is {currency}; economics needs all amounts in one currency"
 
 
 def _name_of(scheduler: str, names: dict[str, str]) -> str:
@@ -110,8 +134,10 @@ def _sites_of(city: City, scenario: Scenario, locate: Locate) -> Iterator[tuple[
         yield path, PowerSite(slug, slug, next(iter(left)) if len(left) == 1 else None, points, power, start_s)
 
 
-def _read_prices(site: PowerSite, path: str, scenario: Scenario, end_s: float) -> list[str]:
-    """Give the site the prices of the run; return warnings about their file."""
+def _read_prices(
+    site: PowerSite, path: str, scenario: Scenario, end_s: float, refusal: Callable[[str], Problem] | None
+) -> list[str]:
+    """Give the site the prices of the run; return warnings about their file. With ``refusal``, another currency is an error."""
     from nodes.power.prices import read_prices
 
     time, currency = scenario.time, scenario.network.currency or "BRL"
@@ -123,6 +149,8 @@ def _read_prices(site: PowerSite, path: str, scenario: Scenario, end_s: float) -
         site.ends_s["prices"] = prices.until_s - site.start_s
     if prices.currency in (None, currency):
         return list(prices.notes)
+    if refusal is not None:
+        raise DocumentError([refusal(f"its prices are in {prices.currency}{_not_converted(currency)}")])
     return [*prices.notes, f"{path}: its prices are in {prices.currency}, but network.currency is {currency}"]
 
 

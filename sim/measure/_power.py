@@ -10,7 +10,7 @@ from typing import Self
 
 from nodes.domain.tariff import minor_digits
 from sim._power_log import Json, by_site
-from sim.measure._load import Segment, clock_edges, energies_wh, levels, peaks_w
+from sim.measure._load import Segment, Steps, clock_edges, energies_wh, levels, peaks_w
 from sim.measure.vehicle_outcomes import ClassOutcomes
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
@@ -242,7 +242,7 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
         peak_15min_w=peak_15min_w,
         energy_wh=sum(each.energy_wh for each in classes),
         wanted_wh=sum(each.wanted_wh for each in classes),
-        energy_cost_minor=log.minor(_cost(log, from_s, until_s)) if log.prices else None,
+        energy_cost_minor=log.minor(energy_cost(log.prices, log.segments, from_s, until_s)) if log.prices else None,
         vehicles_without_energy=sum(each.vehicles_without_energy for each in classes),
         vehicles=len(visits),
         satisfied=sum(each.satisfied for each in classes),
@@ -297,10 +297,11 @@ def _classes(visits: Iterable[Json]) -> list[ClassEnergy]:
     return sorted(found, key=lambda each: (-each.vehicles, each.name))
 
 
-def _cost(log: SiteLog, from_s: float, until_s: float) -> float:
-    edges = [from_s, *(at_s for at_s, _ in log.prices if from_s < at_s < until_s), until_s]
-    prices = (price for price, _, _ in levels(log.prices, edges))
-    return fsum(map(mul, energies_wh(log.segments, edges), prices)) / 1000
+def energy_cost(prices: Steps, segments: Iterable[Segment], from_s: float, until_s: float) -> float:
+    """Return what the energy within a time costs, in the major unit."""
+    edges = [from_s, *(at_s for at_s, _ in prices if from_s < at_s < until_s), until_s]
+    per_kwh = (price for price, _, _ in levels(prices, edges))
+    return fsum(map(mul, energies_wh(segments, edges), per_kwh)) / 1000
 
 
 def _longest_queue(visits: Iterable[Json]) -> int:

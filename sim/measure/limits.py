@@ -3,7 +3,9 @@
 from array import array
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from math import inf
 
+from sim.measure._economics import SiteEconomics, total_of
 from sim.measure._ocpp import OcppMeasures
 from sim.measure._power import ClassEnergy, SitePower, over_sites
 from sim.measure.columns import TIMEOUTS, Outcome
@@ -13,6 +15,7 @@ from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS
 from sim.measure.simulated_latency import is_about_latency
 from sim.measure.vehicle_outcomes import NO_SHOW, ClassOutcomes
+from sim.scenario._economics import OF_ECONOMICS
 from sim.scenario._site_limits import OF_POWER, is_named
 from sim.scenario.limits import (
     COUNTS,
@@ -39,7 +42,7 @@ class LimitVerdict:
     abort_after_s: float | None
     verdict: str
     figure: float | None
-    """The measured left side; None: no data."""
+    """The measured left side; None: no data, or a payback that never comes."""
     bound: float | None
     """The right side."""
     margin: float | None
@@ -69,6 +72,7 @@ class Measured:
 
     ocpp: OcppMeasures | None = None
     power: Sequence[SitePower] = ()
+    economics: Sequence[SiteEconomics] = ()
 
     def value(self, figure: Figure) -> float | None:
         """Return a figure; None if there is no data for it."""
@@ -82,6 +86,9 @@ class Measured:
             return float(self._counted(figure))
         if figure.name in OF_POWER:
             return over_sites(figure.name, self._sites(figure))
+        if figure.name in OF_ECONOMICS:
+            names = [each.site for each in self.economics]
+            return total_of(figure.name, [each for each in self.economics if is_named(each.site, figure.site, names)])
         if figure.site is not None or figure.vehicle_class is not None:
             return self._of_group(figure)
         return _SCALARS[figure.name](self)
@@ -231,6 +238,7 @@ NOT_TESTED = (
     "not tested: in virtual time a request takes as long as the simulated network and disk, whatever the load; "
     "--mode local measures real latency"
 )
+_NEVER = "it never pays back"
 
 
 def judge_limit(
@@ -252,6 +260,8 @@ def judge_limit(
             note += " without nodes, so it doesn't count"
     else:
         note = "it divides by 0"
+    if comparison.payback is not None and left == inf:  # JSON has no infinity
+        left, margin, note = None, None, _NEVER
     if not valid:
         verdict = INVALID
     tested = not (verdict == PASS and has_fixed_latency and is_about_latency(comparison))

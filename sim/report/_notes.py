@@ -1,6 +1,7 @@
 """The notes at the head of a report: which limits and defaults changed the run's answer, and the keys that change them."""
 
 from sim.report._default_notes import default_notes
+from sim.report._economics_notes import economics_notes
 from sim.report._input_notes import input_notes
 from sim.report._mode_notes import mode_notes
 from sim.report._power_notes import power_notes
@@ -24,6 +25,7 @@ def notes_of(files: RunFiles) -> list[Note]:
             *default_notes(files),
             *power_notes(files),
             *price_notes(files),
+            *economics_notes(files),
         ],
         key=lambda note: not note.is_warning,
     )

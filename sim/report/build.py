@@ -7,6 +7,7 @@ from typing import Any
 
 from nodes.documents import DocumentError
 from sim.errors import MeasureError, ReportError
+from sim.measure._economics import sites_economics
 from sim.measure._ocpp import OCPP
 from sim.measure._power import sites_power
 from sim.measure.begun_windows import begun_share
@@ -90,7 +91,10 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
         recording.vehicle_outcomes.service(),
     )
     power = sites_power(scenario, files.power, optimum=optimum, charts=True)
-    measured = Measured(recording, points, sorted(view_staleness.behind_ms), ocpp=files.ocpp, power=power)
+    economics = sites_economics(scenario, recording, databases, files.power)
+    measured = Measured(
+        recording, points, sorted(view_staleness.behind_ms), ocpp=files.ocpp, power=power, economics=economics
+    )
     is_valid = generator.verdict != INVALID
     is_fixed = recording.begin.mode == VIRTUAL and has_fixed_latency(scenario, has_cpu=recording.begin.cpu is not None)
     limits = [judge_limit(limit, measured, valid=is_valid, has_fixed_latency=is_fixed) for limit in scenario.slo]
@@ -148,6 +152,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
         scenario=files.scenario_text,
         stations=stations,
         power=power,
+        economics=economics,
         notes=notes_of(files),
         diagrams=diagrams(files, promises, faults),
     )

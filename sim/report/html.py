@@ -21,7 +21,7 @@ from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
-from sim.report import _key_figures, _power, _stations, answers, captions, wording
+from sim.report import _economics, _key_figures, _power, _stations, answers, captions, wording
 from sim.report._first_charts import first_charts
 from sim.report.captions import WAY_PARTS
 from sim.report.charts import chart_data, drawings
@@ -238,6 +238,7 @@ def _context(report: Report) -> Mapping[str, object]:
         **_assets(report),
         **drawings(report),
         **_power.page_parts(report),
+        **_economics.page_parts(report),
         **page_facts(report),
     }
 

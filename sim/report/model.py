@@ -5,6 +5,7 @@ from typing import Any
 
 from pydantic import BaseModel, ConfigDict
 
+from sim.measure._economics import SiteEconomics
 from sim.measure._ocpp import OCPP, StationLoad
 from sim.measure._power import SitePower
 from sim.measure.columns import Tally
@@ -159,6 +160,8 @@ class Report(BaseModel):
     """What charging stations saw of their central system; None: there were none."""
     power: list[SitePower] = []
     """Power and energy of each site."""
+    economics: list[SiteEconomics] = []
+    """A year of each site that has the key ``economics``."""
     notes: list[Note] = []
     """Limits and defaults that changed the figures, warnings first."""
     diagrams: list[Diagram] = []

@@ -33,6 +33,7 @@ def tables(report: Report) -> dict[str, bytes]:
         "classes": [_flat(_with_all_fates(each), drop=("attempts", "gave_up")) for each in report.fates],
         "sites": [_site(each) for each in report.power],
         "site_classes": [{"site": site.site, **asdict(each)} for site in report.power for each in site.classes],
+        "economics": [_flat(asdict(each)) for each in report.economics],
         "hours": [asdict(each) for each in report.service_by_hour],
         "attempts": _attempts(report),
         "faults": [_flat(asdict(fault)) for fault in report.faults],

@@ -15,13 +15,14 @@ from rich.text import Text
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
-from sim.report import _power, _stations
+from sim.report import _economics, _power, _stations
 from sim.report.answers import outage_words, shortage
 from sim.report.captions import first_faults
 from sim.report.model import Report
 from sim.report.random_day import random_day
 from sim.report.verdict import PROMISES, Promise, limit_value, promises_from, served_sentences, story_of
 from sim.report.wording import (
+    NOTHING,
     decimal,
     duration,
     listed,
@@ -60,7 +61,7 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None) 
     sections = [*_sites(report), *promises, *_limits(report), *requests, *_contended(report), *_ocpp(report)]
     warnings, answers = [f"WARNING: {text}" for text in report.warnings], [*_answers(report), *_assumptions(report)]
     answers += [] if report.stations is None else [" ".join(_stations.sentences(report.stations))]
-    answers = [*_power.lines(report), *answers]
+    answers = [*_economics.lines(report), *_power.lines(report), *answers]
     if console.is_terminal:
         console.print(_banner(report))
         for warning in warnings:
@@ -141,7 +142,7 @@ def _answers(report: Report) -> list[str]:
 
 
 def _assumptions(report: Report) -> list[str]:
-    lines = [f"  {text}" for text in report.assumptions]
+    lines = [f"  {text}" for text in _economics.other_assumptions(report)]
     return ["Defaults and terms that shaped these figures:", *lines] if lines else []
 
 
@@ -192,7 +193,7 @@ def _limits(report: Report) -> list[_Section]:
             limit.verdict if limit.tested else "not tested",
             limit_value(limit, limit.figure),
             limit_value(limit, limit.bound),
-            limit_value(limit, limit.margin),
+            NOTHING if limit.margin is None else limit_value(limit, limit.margin),
         ]
         for limit in report.slo
     ]

@@ -3,6 +3,7 @@
 Without nodes a limit without data doesn't count, so a misspelt name would let every run pass.
 """
 
+from sim.scenario._economics import OF_ECONOMICS, PAYBACK, Investment
 from sim.scenario._fleet import Fleet
 from sim.scenario._network import Network
 from sim.scenario._site_limits import OF_POWER, name_among
@@ -27,6 +28,8 @@ def check_figure(figure: Figure, network: Network, fleet: Fleet, duration_s: flo
     if figure.name in OF_POWER and not sections:
         raise ValueError(f"{figure.name} is a figure of sites; expected network.sites or network.power")
     name = None if figure.site is None else name_among(figure.site, list(sections), "site")
+    if figure.name in OF_ECONOMICS:
+        _check_economics(figure, network, name)
     keys, meant = _NEEDS.get(figure.name), sections.values() if name is None else [sections[name]]
     if keys and all(getattr(power, key, None) is None for power in meant for key in keys):
         what = f"power.{' or '.join(keys)}"
@@ -43,3 +46,15 @@ def check_figure(figure: Figure, network: Network, fleet: Fleet, duration_s: flo
     )
     if site is not None and not may_go_anywhere and not site.is_visited_by(class_name):
         raise ValueError(f"no vehicle of the class {class_name} comes to {name}")
+
+
+def _check_economics(figure: Figure, network: Network, name: str | None) -> None:
+    """``name``: of the site that the figure is about; None: all."""
+    meant = {site.name: site.economics for site in network.sites if site.economics and name in (None, site.name)}
+    if not meant:
+        raise ValueError(
+            f"{figure.name} needs {'a site with economics' if name is None else f'economics at the site {name}'}"
+        )
+    for each, economics in meant.items():
+        if figure.name in (PAYBACK, "investment_minor") and economics.investment == Investment():
+            raise ValueError(f"{figure.name} needs economics.investment at the site {each}")

@@ -158,6 +158,8 @@ class Network(ScenarioModel):
                 raise ValueError(f"sites[{number}].name: there is another site {site.name!r}")
             if site.points is not None and node not in self.points_files:
                 raise ValueError(f"sites[{number}].points: expected network.points_files.{node}, which has the points")
+            if site.economics is not None and self.currency is None:
+                raise ValueError(f"sites[{number}].economics: expected network.currency too, that of its amounts")
             names.add(site.name)
             counts[node] += sum(kind.count for kind in site.charger_kinds)
             if counts[node] > POINTS_MAX:

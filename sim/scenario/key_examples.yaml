@@ -126,6 +126,17 @@
 - time: {duration_s: 86400}
   network: {sites: [{name: Depot, chargers: 25, own_vehicles: {count: 25, returns: Mo-Fr 16:00-19:00, classes: [van]}}]}
   fleet: {classes: [{name: van, daily_wh: 40000}]}
+- network:
+    currency: EUR
+    sites:
+      - name: Motorway
+        chargers: {max_power_w: 150000}
+        economics:
+          investment: {fixed: 120000, per_charger: {150 kW: 60000, 300 kW: 95000}, per_kw: 150}
+          yearly_costs: {fixed: 24000, per_charger: 3000, revenue_share: 0.03}
+          energy_price_per_kwh: 0.18
+          loss_share: 0.06
+          demand_charge_period: year
 - virtual:
     cpu:
       version: 1

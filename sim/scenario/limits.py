@@ -23,6 +23,7 @@ from pydantic import Field, GetJsonSchemaHandler, model_validator
 from pydantic_core import CoreSchema
 
 from nodes.documents.problems import suggestion
+from sim.scenario._economics import OF_ECONOMICS, PAYBACK
 from sim.scenario._site_limits import OF_GROUPS, OF_POWER
 from sim.scenario.quantities import ScenarioModel, Seconds
 
@@ -86,6 +87,7 @@ SCALARS: dict[str, str] = {
     "idle_share": "of the points' time, the share in which a vehicle had its energy and was still plugged in",
     "recovery_s": "longest time from a fault's end to full recovery, by the history's clock",
     **OF_POWER,
+    **OF_ECONOMICS,
 }
 """Figures with a single value for the run."""
 LIVE_SCALARS = frozenset(
@@ -190,12 +192,23 @@ class Comparison:
         """All figures in the limit."""
         return [*_figures(self.left), *_figures(self.right)]
 
+    @property
+    def payback(self) -> tuple[Figure, float] | None:
+        """The figure and the years of ``payback_years <= 8``; None for other limits."""
+        match self:
+            case Comparison("<" | "<=", Figure(name) as figure, Number(years)) if name == PAYBACK and years > 0:
+                return figure, years
+            case _:
+                return None
+
 
 def parse_limit(text: str) -> Comparison:
     """Parse a limit. Raises ``ValueError`` with the position of the error and what was expected."""
     found = _Parser(text).limit()
     if not found.figures:
         raise ValueError("expected a figure of the run on one side at least, such as p99(reserve.latency_ms)")
+    if found.payback is None and any(figure.name == PAYBACK for figure in found.figures):
+        raise ValueError(f"expected the form {PAYBACK} <= 8, with years above 0: a site may never pay back")
     return found
 
 
@@ -318,7 +331,7 @@ class _Parser:
         if function is None:
             name, function = _short_form(name)
         self._check(name, kind, outcome, function)
-        for group, known in (("site", (*OF_GROUPS, *OF_POWER)), ("class", OF_GROUPS)):
+        for group, known in (("site", (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS)), ("class", OF_GROUPS)):
             if group in groups and name not in known:
                 raise self._wrong(f"{name} doesn't exist by {group}; there are {', '.join(known)}")
         self._take()
@@ -343,7 +356,7 @@ class _Parser:
     def _check(self, name: str, kind: str | None, outcome: str | None, function: str | None) -> None:
         """Check that the figure exists and has the given kind, outcome and function."""
         before, _, last = name.rpartition(".")
-        if before and last in (*OF_GROUPS, *OF_POWER):
+        if before and last in (*OF_GROUPS, *OF_POWER, *OF_ECONOMICS):
             forms = f"site.NAME.{last}" + (f", class.NAME.{last} or site.NAME.class.NAME.{last}" * (last in OF_GROUPS))
             raise self._wrong(f"there is no figure {name!r}; expected {forms}")
         if name not in COUNTS and name not in DISTRIBUTIONS and name not in SCALARS:

@@ -59,6 +59,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network.kinds[]", "mtbf_h repair_h", _SIMULATED),
     **_each("network.sites[]", "name node location points vehicles_per_day vehicles_per_h arrivals classes", _ALL),
     **_each("network.sites[]", "own_vehicles", _ALL),
+    **_each("network.sites[]", "economics", _OWN_POINTS),
     **_each("network.sites[].chargers", "max_power_w connector price_per_kwh_minor count", _OWN_POINTS),
     **_each("network.sites[].chargers", "mtbf_h repair_h out_of_service", _SIMULATED),
     **_each("network.kinds[]", "ocpp", _VIRTUAL),

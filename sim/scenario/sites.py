@@ -12,6 +12,7 @@ from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_POWER_W, MAX_PRICE_MINOR
 from nodes.domain.point import Connector
 from nodes.points.draft import connector_from, connector_hint
 from nodes.points.places import Near
+from sim.scenario._economics import Economics
 from sim.scenario.distribution import Distribution, within
 from sim.scenario.power import Power
 from sim.scenario.quantities import Name, NodeId, ScenarioModel
@@ -168,6 +169,8 @@ class Site(ScenarioModel):
     """The classes of ``fleet.classes`` that come here, by their shares. Default: all."""
     own_vehicles: OwnVehicles | None = None
     """The site's own fleet: an exact number of vehicles that return every day."""
+    economics: Economics | None = None
+    """What the site costs to build and to run. The report then says whether it pays off (docs/economics.md)."""
 
     @model_validator(mode="after")
     def _has_chargers(self) -> "Site":
@@ -195,6 +198,12 @@ class Site(ScenarioModel):
                     raise ValueError(
                         f"arrivals: expected a weight above 0 on each day of {text!r}, as vehicles_per_day has"
                     )
+        return self
+
+    @model_validator(mode="after")
+    def _has_the_costs_of_its_chargers(self) -> "Site":
+        if self.economics is not None:
+            self.economics.check_covers(kind.max_power_w for kind in self.charger_kinds)
         return self
 
     @property

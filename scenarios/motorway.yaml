@@ -1,0 +1,66 @@
+# yaml-language-server: $schema=scenario.schema.json
+# Does a motorway site of 150 and 300 kW chargers pay off?
+# All prices, costs and numbers of cars are examples. Replace them by your own offers and traffic counts.
+name: motorway
+description: >-
+  Does a motorway site of 150 and 300 kW chargers pay off? A week stands for a year. All prices, costs and numbers of cars
+  are examples.
+seed: 1                              # another seed is another week
+
+time:
+  start: 2026-05-04 00:00            # a Monday; local time in time_zone
+  time_zone: Europe/Berlin
+  duration_s: 604800                 # a week
+
+network:
+  currency: EUR
+  sites:
+    - name: Motorway
+      chargers:                      # a line for each kind; a driver takes the free one that gives most power
+        - {count: 2, max_power_w: 150000, connector: CCS2, price_per_kwh_minor: 55}
+        - {count: 2, max_power_w: 300000, connector: CCS2, price_per_kwh_minor: 55}
+      vehicles_per_day: {Mo-Th: 35, Fr: 55, Sa: 45, Su: 55}      # the figure that matters most
+      arrivals: {00:00-24:00: 1, 07:00-21:00: 6, 11:00-18:00: 10}  # weights: ten times as many at midday as at night
+      power:
+        limit_w: 600000              # the grid connection, which the chargers share
+        demand_charge_per_kw: 8      # for the highest quarter of an hour
+      economics:                     # in EUR, without tax
+        investment:
+          fixed: 120000              # planning, civil works, transformer
+          per_charger: {150 kW: 55000, 300 kW: 90000}
+          per_kw: 120                # of the grid connection
+        yearly_costs:
+          fixed: 24000               # rent, insurance, back end
+          per_charger: {150 kW: 2500, 300 kW: 3500}
+          revenue_share: 0.03        # payment fees
+        energy_price_per_kwh: 0.20   # or by the hour, from a file: power.prices
+        loss_share: 0.06             # of the bought energy
+        demand_charge_period: month  # or year
+
+fleet:
+  meter_every_s: 300
+  classes:                           # power falls as the battery fills, on a typical DC curve
+    - name: compact
+      share: 65
+      battery: {capacity_wh: {uniform: [50000, 80000]}, max_power_w: {uniform: [90000, 170000]}, soc_at_arrival: {uniform: [0.1, 0.35]}}
+      wanted_soc: 0.8
+      stay_s: 3600                   # at most
+      patience_s: {uniform: [300, 900]}     # then a driver who waits drives on
+    - name: fast
+      share: 35
+      battery: {capacity_wh: {uniform: [75000, 105000]}, max_power_w: {uniform: [200000, 320000]}, soc_at_arrival: {uniform: [0.1, 0.35]}}
+      wanted_soc: 0.8
+      stay_s: 3600
+      patience_s: {uniform: [300, 900]}
+
+# What has to hold: 'recarga run' reports FAIL if a limit doesn't.
+slo:
+  - payback_years <= 8
+  - served_share >= 90 %
+
+# Which numbers of chargers pay back first? 'recarga sweep' tries these; the investment follows.
+sweep:
+  set:
+    network.sites.0.chargers.1.count: 1..3      # of 300 kW
+    network.sites.0.chargers.0.count: [2, 4]    # of 150 kW
+  replications: 5
