@@ -15,6 +15,7 @@ from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.actors.mailbox import Backpressure, Envelope, Mailbox, PointLock, RetryLookup
 from nodes.actors.timers import PointTimers
 from nodes.config import Limits
+from nodes.domain._readings import Reading
 from nodes.domain.apply import Subject, apply_event
 from nodes.domain.commands import (
     BeginTransaction,
@@ -264,6 +265,11 @@ class PointActor:
             if isinstance(event, (ReservationReleased, SessionStopped)):
                 ended += (each for each in records if isinstance(each, (Reservation, Session)))
         self.segment = self._context.journal.append(point.id, seq, now_ms, events, key, changed)
+        if isinstance(subject, Session) and subject.station_id is None and subject.metered_ms == now_ms:
+            reading = Reading(
+                now_ms, subject.reading_wh
+            )  # reported through the API; ``nodes.ocpp`` adds those of stations
+            self._context.journal.add_readings(subject, (reading,), is_end=subject.ended_ms is not None)
         if ended:
             self._remember_ended(ended)
         if subject is point:

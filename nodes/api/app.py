@@ -18,6 +18,7 @@ from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
+from nodes.api.routes._readings import readings_router
 from nodes.api.routes._sites import sites_router
 from nodes.api.routes.docs_page import docs_routes
 from nodes.api.routes.export import export_router
@@ -51,6 +52,7 @@ _ROUTERS = (
     export_router,
     stations_router,
     sites_router,
+    readings_router,
 )
 """The busiest routes first, because they are tried in order."""
 

@@ -47,6 +47,8 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "stop":              (_D,     _O,                     _C,),
     "followPower":       (_D,     _O,                     _C,),
     "stateNeeds":        (_D,     _O,                        ),
+    "getReadings":       (_D,     _O,                        ),
+    "getSignedValues":   (_D,     _O,                        ),
     "planTrip":          (_D,     _O,                        ),
     "listTrips":         (_D,     _O,                        ),
     "getTrip":           (_D,     _O,                        ),

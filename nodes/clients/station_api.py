@@ -130,6 +130,7 @@ class Stations:
         password: str | None = None,
         certificate_name: str | None = None,
         lenient: bool | None = None,
+        meter_keys: Sequence[str] | None = None,
     ) -> Station:
         """Accept, reject or change a station; what is None stays as it is."""
         body: Json = {
@@ -140,6 +141,8 @@ class Stations:
         }
         if lenient is not None:  # older nodes refuse the member
             body["lenient"] = lenient
+        if meter_keys is not None:
+            body["meter_keys"] = list(meter_keys)
         path = _path(station_id, node_id)
         if password is None:
             return Station.read((await self._client.ask("PUT", path, body=body)).data)

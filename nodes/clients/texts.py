@@ -53,6 +53,35 @@ TEXTS: dict[str, tuple[str, str]] = {
     "maintenance": ("under maintenance", "em manutenção"),
     "out.INOPERATIVE": ("out of service for maintenance", "fora de serviço: em manutenção"),
     "out.OUTOFORDER": ("out of service because of a fault", "fora de serviço: com defeito"),
+    # readings and signed values
+    "reading.current": ("current", "corrente"),
+    "reading.soc": ("battery", "bateria"),
+    "reading.charging": ("charging", "carregando"),
+    "reading.idle": ("idle", "ocioso"),
+    "reading.paused": ("paused", "em pausa"),
+    "signed.verified": ("The meter's signatures are valid.", "As assinaturas do medidor são válidas."),
+    "signed.failed": (
+        "A signature is invalid: a value was changed, or the key is another meter's.",
+        "Uma assinatura é inválida: um valor foi alterado, ou a chave é de outro medidor.",
+    ),
+    "signed.no-key": (
+        "The meter's signatures were not checked: the operator has not set its public key.",
+        "As assinaturas do medidor não foram verificadas: o operador não cadastrou a chave pública.",
+    ),
+    "signed.not-checked": (
+        "The meter's signatures could not be checked:",
+        "Não foi possível verificar as assinaturas do medidor:",
+    ),
+    "signed.matches": ("It has signed {signed}, as billed.", "Ele assinou {signed}, conforme cobrado."),
+    "signed.differs": (
+        "It has signed {signed}, but the session has {billed}.",
+        "Ele assinou {signed}, mas a recarga registra {billed}.",
+    ),
+    "signed.key.operator": ("Public key, set by the operator", "Chave pública, cadastrada pelo operador"),
+    "signed.key.station": (
+        "Public key, sent by the station (compare it with the meter's)",
+        "Chave pública, enviada pela estação (compare com a do medidor)",
+    ),
     # times
     "today": ("today", "hoje"),
     "tomorrow": ("tomorrow", "amanhã"),

@@ -209,7 +209,7 @@ class Matcher:
             elif session.reason is None:
                 # Samples without an id overtake a backlog, in which the charge may have ended
                 is_early = self._cards.may_be_backlog(session.metered_ms or session.started_ms)
-                return _as_samples(replace(report, readings=()) if is_early else report, session)
+                return _as_samples(replace(report, readings=(), samples=()) if is_early else report, session)
         cause = UnassignedCause.NO_CHARGE if former is None else UnassignedCause.AFTER_END
         if point is None and report.connector is not None:
             cause = UnassignedCause.NO_POINT
@@ -243,7 +243,7 @@ class Matcher:
                 return [
                     Match(name, own, session)
                 ]  # the running charge reports that energy itself, maybe on another scale
-        return [Match(name, own, session), self._of_samples(rest, point, session)]
+        return [Match(name, own, session), self._of_samples(replace(rest, signed=()), point, session)]
 
     def _ended_under_old_id(self, closed: Session, whole: TransactionReport, later: _Readings) -> Session | None:
         """Return the running charge that a stop with the id of a closed one ends. That takes its card, or its connector's state:
@@ -352,7 +352,14 @@ def _last_at(point: Point | None) -> Session | None:
 
 def _as_samples(report: TransactionReport, session: Session) -> Match:
     samples = TransactionReport(
-        Phase.UPDATED, report.transaction_id, report.connector, None, report.at_ms, report.readings
+        Phase.UPDATED,
+        report.transaction_id,
+        report.connector,
+        None,
+        report.at_ms,
+        report.readings,
+        samples=report.samples,
+        signed=report.signed,
     )
     return Match(session.transaction_id or "", samples, session)
 

@@ -5,6 +5,8 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Protocol
 
+from nodes.domain._ocmf import SignedValue
+from nodes.domain._readings import Reading
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.station import Card, CardStatus, Registration
 from nodes.ocpp.schemas import Json, Version
@@ -98,6 +100,9 @@ class TransactionReport:
     """Of an end: the reading that the station gives for it. The other readings are samples."""
     is_suspended_by_car: bool = False
     """Of OCPP 2.0.1: whether the car takes nothing, although it may. In 1.6 that is a connector's state."""
+    samples: tuple[Reading, ...] = ()
+    """Power, current and state of charge. They are only kept."""
+    signed: tuple[SignedValue, ...] = ()
 
 
 @statically_frozen

@@ -3,8 +3,7 @@
 from collections.abc import Iterable
 from decimal import Decimal, InvalidOperation
 
-import orjson
-
+from nodes.domain._ocmf import ocmf_text, registers_in
 from nodes.ocpp.schemas import Json
 from nodes.ocpp.times import read_time
 
@@ -12,7 +11,9 @@ _REGISTER = "Energy.Active.Import.Register"
 _UNITS = {"Wh": Decimal(1), "kWh": Decimal(1000)}
 _FLOW_UNITS = {"W": Decimal(1), "kW": Decimal(1000), "A": Decimal(1)}
 _OUTLET = "Outlet"
-_MOST_WH = 10**15
+_DIGITS_MAX = 15
+_MOST_WH = 10**_DIGITS_MAX
+_IN_WH = {"unit": "Wh"}
 _POWER_MAX = 15
 """Of a sample's multiplier, a power of ten."""
 
@@ -65,6 +66,10 @@ def register_of(samples: list[Json]) -> int | None:
     taken, in this order.
     """
     energies = [sample for sample in samples if sample.get("measurand", _REGISTER) == _REGISTER]
+    if not energies:
+        return None
+    if (usual_wh := _whole_wh(energies[0])) is not None:
+        return usual_wh
     plain = [sample for sample in energies if sample.get("format") != "SignedData"]
     for at_outlet in (True, False):
         of_place = [sample for sample in plain if (sample.get("location", _OUTLET) == _OUTLET) is at_outlet]
@@ -77,6 +82,15 @@ def register_of(samples: list[Json]) -> int | None:
             return _rounded(sum(value for value in values if value is not None) + Decimal(0))
     signed = next((sample["value"] for sample in energies if sample.get("format") == "SignedData"), None)
     return None if signed is None else _signed_register(str(signed))
+
+
+def _whole_wh(sample: Json) -> int | None:
+    """Return the usual sample, whole watt-hours at the outlet, five times as fast as ``_wh``; None for any other."""
+    is_whole = "phase" not in sample and sample.get("location", _OUTLET) == _OUTLET
+    is_in_wh = sample.get("unit", "Wh") == "Wh" and sample.get("unitOfMeasure", _IN_WH) == _IN_WH
+    text = str(sample["value"])
+    is_number = sample.get("format") != "SignedData" and text.isdecimal() and len(text) <= _DIGITS_MAX
+    return int(text) if is_whole and is_in_wh and is_number else None
 
 
 def _wh(sample: Json) -> Decimal | None:
@@ -100,13 +114,6 @@ def _rounded(wh: Decimal) -> int:
 
 
 def _signed_register(text: str) -> int | None:
-    """Return the last register of a value signed as OCMF (SAFE e.V.): ``OCMF|{"RD": [{"RV": 1.5, "RU": "kWh"}]}|{...}``."""
-    parts = text.split("|")
-    if len(parts) < 2 or parts[0] != "OCMF":
-        return None
-    try:
-        reading = orjson.loads(parts[1])["RD"][-1]
-        wh = _number(reading["RV"], _UNITS[reading["RU"]])
-    except (orjson.JSONDecodeError, KeyError, IndexError, TypeError):
-        return None
-    return None if wh is None else _rounded(wh)
+    """Return the last register of a value that is signed as OCMF."""
+    found = list(registers_in(ocmf_text(text) or ""))
+    return found[-1].wh if found else None

@@ -1,6 +1,6 @@
 """What an operator does with stations and cards: list, accept, delete, send commands. The API's routes call it."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -65,11 +65,13 @@ class StationOperator:
         password: str | None,
         certificate_name: str | None = None,
         lenient: bool | None = None,
+        meter_keys: Sequence[str] | None = None,
     ) -> Answer:
         """Change a station, or add one. An empty ``certificate_name``: it needs no certificate any more."""
         if (flaw := self._flaw(station_id, connectors or {}, certificate_name)) is not None:
             return flaw
-        changes: dict[str, Any] = {}
+        given = {"lenient": lenient, "meter_keys": None if meter_keys is None else tuple(dict.fromkeys(meter_keys))}
+        changes: dict[str, Any] = {name: value for name, value in given.items() if value is not None}
         status: str | None = None
         if password is not None:
             new_hash = await self._registry.hash_of(password)
@@ -87,8 +89,6 @@ class StationOperator:
                 return problem(
                     STATION_REFUSED, f"{station_id} didn't accept the new password ({status[:60]}); {advice}"
                 )
-        if lenient is not None:
-            changes["lenient"] = lenient
         if connectors is not None:
             points = sorted((int(connector), point_id) for connector, point_id in connectors.items())
             changes["connectors"] = tuple(ConnectorPoint(*each) for each in points)
@@ -289,6 +289,7 @@ class StationOperator:
             "certificate_request": None if actor is None else actor.certificate_request,
             "has_password": station.password_hash is not None,
             "lenient": station.lenient,
+            "meter_keys": station.meter_keys,
             "warning": None if actor is None else actor.warnings.last,
             "warning_ms": None if actor is None else actor.warnings.last_ms,
             "unassigned": [record_json(each) | {"energy_wh": each.energy_wh} for each in station.unassigned],

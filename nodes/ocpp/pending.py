@@ -11,6 +11,8 @@ _PENDING_MAX = 100
 """Of one station. One with a hundred connectors may have as many."""
 _READINGS_MAX = 8
 """Readings that are stored: the first and the last ones give the energy."""
+_SIGNED_MAX = 3
+"""Signed values that are stored: the first ones and the last."""
 
 
 def joined(before: PendingTransaction | None, transaction_id: str, report: TransactionReport) -> PendingTransaction:
@@ -21,6 +23,11 @@ def joined(before: PendingTransaction | None, transaction_id: str, report: Trans
     if report.phase is Phase.ENDED:
         known = replace(known, ended_ms=report.at_ms, reason=report.reason)
     is_next = report.phase is Phase.STARTED if known.next_seq_no is None else report.seq_no == known.next_seq_no
+    if report.signed:
+        signed = tuple(dict.fromkeys((*known.signed, *report.signed)))
+        known = replace(
+            known, signed=signed if len(signed) <= _SIGNED_MAX else (*signed[: _SIGNED_MAX - 1], signed[-1])
+        )
     return replace(
         known,
         began_ms=min(known.began_ms, report.at_ms),

@@ -16,6 +16,7 @@ from nodes.domain.session import Session
 from nodes.domain.station import CardStatus, PendingTransaction, UnassignedCause, canonical_tag
 from nodes.domain.transaction_rules import NOT_RESERVED, gets_window, transaction_of
 from nodes.ocpp._matching import Match, Matcher, follows, start_key
+from nodes.ocpp._samples import readings_for, signed_for
 from nodes.ocpp._unassigned import Unassigned
 from nodes.ocpp.authorization import Authorization
 from nodes.ocpp.connectors import Connectors
@@ -99,6 +100,7 @@ class Transactions:
             return TransactionAnswer(name, self._check(report, None) if may_begin else CardAnswer(CardStatus.INVALID))
         if session is None:
             return await self._record_new(match, known, is_pending=before is not None)
+        segment = self._keep_readings(session, known, report)  # first, so that they share the commit of the event
         point = self._node_actor.point(session.point_id)
         if point is None or transaction_of(point, self._id, name) is not session:  # it is closed: this is a repetition
             card = self._check(report, None)
@@ -109,6 +111,8 @@ class Transactions:
             await self._report(point, known, report.stop_wh)
         if before is not None:  # after a crash there may be both
             await self._set_pending(name, None)
+        if not self._node_actor.journal.is_durable(segment):
+            await self._node_actor.journal.flushed(segment)
         return TransactionAnswer(name, card, (session.cost_minor, session.currency))
 
     async def _record_new(self, match: Match, known: PendingTransaction, *, is_pending: bool) -> TransactionAnswer:
@@ -127,9 +131,22 @@ class Transactions:
                 await self._set_pending(name, pending)
                 return TransactionAnswer(name, card)
             session = transaction_of(point, self._id, name)
+            if session is not None:
+                await self._node_actor.journal.flushed(self._keep_readings(session, known, report, is_new=True))
         if is_pending:
             await self._set_pending(name, None)
         return TransactionAnswer(name, card, None if session is None else (session.cost_minor, session.currency))
+
+    def _keep_readings(
+        self, session: Session, known: PendingTransaction, report: TransactionReport, *, is_new: bool = False
+    ) -> int:
+        """Add a report's readings and signed values to the journal, with those that were pending. Returns their segment."""
+        readings = readings_for(session, report, known.readings, is_new=is_new)
+        signed = []
+        if known.signed:
+            values = dict.fromkeys((*known.signed, *report.signed))
+            signed = signed_for(session, values, self._connectors.record.meter_keys)
+        return self._node_actor.journal.add_readings(session, readings, signed, is_end=report.phase is Phase.ENDED)
 
     async def _close_before_unbilled(self, start: Match) -> None:
         """Close, at its last reading, a bill that the reports of an unbilled charge would be added to: in OCPP 1.6 that of its

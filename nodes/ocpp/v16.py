@@ -3,6 +3,7 @@
 import hashlib
 
 from nodes.domain.station import Card, CardStatus
+from nodes.ocpp._samples import samples_of
 from nodes.ocpp.messages import (
     Authorize,
     Boot,
@@ -56,7 +57,10 @@ class Dialect16(Dialect):
                 transaction_id = payload.get("transactionId")
                 readings = registers(payload["meterValue"], now_ms)
                 name = None if transaction_id is None else str(transaction_id)
-                return TransactionReport(Phase.UPDATED, name, payload["connectorId"], None, now_ms, readings)
+                samples, signed = samples_of(payload["meterValue"], now_ms)
+                return TransactionReport(
+                    Phase.UPDATED, name, payload["connectorId"], None, now_ms, readings, samples=samples, signed=signed
+                )
             case "Heartbeat":
                 return Heartbeat()
             case "StatusNotification":
@@ -157,6 +161,7 @@ def _status(payload: Json) -> StatusReport:
 def _stopped(payload: Json, now_ms: int) -> TransactionReport:
     at_ms = read_time(payload["timestamp"], now_ms)
     readings = registers(payload.get("transactionData", ()), now_ms)
+    samples, signed = samples_of(payload.get("transactionData", ()), now_ms)
     stop = reading_at(at_ms, payload["meterStop"])
     return TransactionReport(
         Phase.ENDED,
@@ -167,4 +172,6 @@ def _stopped(payload: Json, now_ms: int) -> TransactionReport:
         (*readings, *stop),
         payload.get("reason", "Local"),  # which may be left out (1.6, 6.45)
         stop_wh=stop[0][1] if stop else None,
+        samples=samples,
+        signed=signed,
     )

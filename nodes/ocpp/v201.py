@@ -5,6 +5,7 @@ from functools import partial
 
 from nodes.domain.station import Card
 from nodes.domain.tariff import minor_digits
+from nodes.ocpp._samples import samples_of
 from nodes.ocpp.messages import (
     Authorize,
     Boot,
@@ -69,7 +70,10 @@ class Dialect201(Dialect):
                 return Heartbeat()
             case "MeterValues":
                 readings = registers(payload["meterValue"], now_ms)
-                return TransactionReport(Phase.UPDATED, None, payload["evseId"], None, now_ms, readings)
+                samples, signed = samples_of(payload["meterValue"], now_ms)
+                return TransactionReport(
+                    Phase.UPDATED, None, payload["evseId"], None, now_ms, readings, samples=samples, signed=signed
+                )
             case "StatusNotification":
                 status = payload["connectorStatus"]
                 fault = "Faulted" if status == "Faulted" else None
@@ -161,7 +165,10 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
     readings, first = registers(values, now_ms), registers(_in_context(values, "Transaction.Begin"), now_ms)
     if first:  # a sample of the same moment may be on another scale
         readings = (first[0], *(each for each in readings if each[0] > first[0][0] or each[1] > first[0][1]))
-    last = registers(_in_context(values, "Transaction.End"), now_ms) or registers(_in_context(values, None), now_ms)
+    last: tuple[tuple[int, int], ...] = ()
+    if phase is Phase.ENDED:
+        last = registers(_in_context(values, "Transaction.End"), now_ms) or registers(_in_context(values, None), now_ms)
+    samples, signed = samples_of(values, now_ms)
     return TransactionReport(
         phase,
         info["transactionId"],
@@ -173,7 +180,9 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
         seq_no=payload["seqNo"],
         card_use=CardUse.REMOTE if use is CardUse.SHOWN and "remoteStartId" in info else use,
         has_first_reading=bool(first),
-        stop_wh=max(last)[1] if last and phase is Phase.ENDED else None,
+        stop_wh=max(last)[1] if last else None,
+        samples=samples,
+        signed=signed,
         is_suspended_by_car=info.get("chargingState") == "SuspendedEV",
     )
 

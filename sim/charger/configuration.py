@@ -88,6 +88,7 @@ def _settings(connectors: int) -> Iterator[Setting]:
         _are_measurands,
     )
     yield Setting("StopTxnSampledData", ("SampledDataCtrlr", "TxEndedMeasurands"), register, change, _are_measurands)
+    yield Setting("SampledDataSignReadings", ("SampledDataCtrlr", "SignReadings"), "false", change, _is_flag)
     yield Setting("ClockAlignedDataInterval", ("AlignedDataCtrlr", "Interval"), "0", change, _is_count)
     yield Setting("MeterValuesAlignedData", ("AlignedDataCtrlr", "Measurands"), register, change, _are_measurands)
     yield Setting("StopTxnAlignedData", ("AlignedDataCtrlr", "TxEndedMeasurands"), "", change, _are_measurands)

@@ -2,7 +2,10 @@
 
 from collections.abc import Callable, Iterable
 
+import orjson
+
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
+from sim.charger._signing import signed_value
 from sim.charger.cards import ACCEPTED
 from sim.charger.commands import Commands, is_chosen
 from sim.charger.configuration import Access, Setting
@@ -106,7 +109,10 @@ class Dialect16(Dialect):
         if transaction.stop_card is not None:
             payload["idTag"] = transaction.stop_card
         if measurands := self.measurands("StopTxnSampledData"):
-            payload["transactionData"] = [self._meter_value(each, measurands) for each in transaction.readings]
+            values = [self._meter_value(each, measurands) for each in transaction.readings]
+            for value, reading in zip(values, transaction.readings, strict=True):
+                value["sampledValue"] += self._signed(transaction, reading)
+            payload["transactionData"] = values
         return "StopTransaction", payload
 
     def idle(self, connector: Connector, reading: Reading) -> Call:
@@ -137,6 +143,13 @@ class Dialect16(Dialect):
         if answer is None:
             raise CallFailed(ErrorCode.NOT_SUPPORTED, f"the simulated charger has no {action}")
         return answer(payload)
+
+    def _signed(self, transaction: Transaction, reading: Reading) -> list[Json]:
+        """Return a reading's signed sample, if it has one: as JSON text, which the Open Charge Alliance recommends."""
+        signs = self.station.configuration.is_on("SampledDataSignReadings")
+        if not signs or (signed := signed_value(self.station.model.id, transaction, reading)) is None:
+            return []
+        return [{"value": orjson.dumps(signed).decode(), "context": reading.context, "format": "SignedData"}]
 
     def _meter_values(self, number: int, reading: Reading) -> Json:
         setting = "MeterValuesAlignedData" if reading.context == "Sample.Clock" else "MeterValuesSampledData"

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 
 from nodes.ocpp.schemas import Version
+from sim.charger._signing import signed_value
 from sim.charger.cards import ACCEPTED
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect, samples
@@ -95,7 +96,7 @@ class Dialect201(Dialect):
         """See ``Dialect.started``."""
         payload = self._event("Started", transaction, reading.time_ms, trigger)
         payload["idToken"] = self.token(transaction.charge.card)
-        payload["meterValue"] = self._meter_values([reading], "StopTxnSampledData")
+        payload["meterValue"] = self._signed_values(transaction, [reading])
         if transaction.reservation_id is not None:
             payload["reservationId"] = transaction.reservation_id
         if transaction.remote_start_id is not None:
@@ -116,7 +117,7 @@ class Dialect201(Dialect):
         stopped_reason, trigger = _ENDS.get(reason, (reason, "AbnormalCondition"))
         payload = self._event("Ended", transaction, last.time_ms, trigger)
         payload["transactionInfo"]["stoppedReason"] = stopped_reason
-        payload["meterValue"] = self._meter_values([first, last], "StopTxnSampledData")
+        payload["meterValue"] = self._signed_values(transaction, [first, last])
         if transaction.stop_card is not None:
             payload["idToken"] = self.token(transaction.stop_card)
         return "TransactionEvent", payload
@@ -170,6 +171,15 @@ class Dialect201(Dialect):
         if not self.station.uplink.is_online:
             payload["offline"] = True
         return payload
+
+    def _signed_values(self, transaction: Transaction, readings: list[Reading]) -> list[Json]:
+        """Return the readings of a transaction's beginning or end, signed if the station is set to do that."""
+        values = self._meter_values(readings, "StopTxnSampledData")
+        if self.station.configuration.is_on("SampledDataSignReadings"):
+            for value, reading in zip(values, readings, strict=True):
+                if (signed := signed_value(self.station.model.id, transaction, reading)) is not None:
+                    value["sampledValue"][0]["signedMeterValue"] = signed
+        return values
 
     def _meter_values(self, readings: Iterable[Reading], setting: str) -> list[Json]:
         """Return readings as ``MeterValueType``, with the measurands of a setting."""

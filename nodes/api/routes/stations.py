@@ -93,7 +93,13 @@ def stations_router(handler: RequestHandler) -> APIRouter:
             "putStation",
             asked,
             lambda: operator.put(
-                station_id, body.registration, body.connectors, body.password, body.certificate_name, body.lenient
+                station_id,
+                body.registration,
+                body.connectors,
+                body.password,
+                body.certificate_name,
+                body.lenient,
+                body.meter_keys,
             ),
         )
 

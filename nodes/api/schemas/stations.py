@@ -3,10 +3,11 @@
 from enum import StrEnum
 from typing import Annotated, Any
 
-from pydantic import BeforeValidator, Field, StrictBool, field_validator
+from pydantic import AfterValidator, BeforeValidator, Field, StrictBool, field_validator
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, response_field
 from nodes.api.schemas.responses import AnswerModel
+from nodes.domain._ocmf import key_in_hex
 from nodes.domain.station import ID_TAG_PATTERN, Card, CardStatus, Registration, UnassignedReport
 from nodes.ocpp.passwords import PASSWORD_CHARS
 from nodes.responses.record_models import ModelOf
@@ -20,6 +21,12 @@ _KeptStatus = Annotated[CardStatus, BeforeValidator(_upper)]
 
 
 _CONNECTORS_MAX = 100
+
+
+def _meter_key(text: str) -> str:
+    if (key := key_in_hex(text)) is None:
+        raise ValueError("expected a whole public key (DER) in hexadecimal, Base64 or PEM, such as 3059301306…")
+    return key
 
 
 class StationBody(Body):
@@ -47,6 +54,12 @@ class StationBody(Body):
     lenient: StrictBool | None = Field(
         default=None,
         description="whether its messages are accepted although they violate OCPP, as far as their meaning is clear",
+    )
+    meter_keys: list[Annotated[str, AfterValidator(_meter_key)]] | None = Field(
+        default=None,
+        max_length=_CONNECTORS_MAX,
+        description="public keys of its meters, which verify their signed values: DER in hexadecimal, Base64 or PEM",
+        examples=[[]],
     )
 
     @field_validator("connectors", mode="before")
@@ -89,6 +102,7 @@ class StationAnswer(AnswerModel):
     registration: Registration
     has_password: bool = Field(description="whether it must send one")
     lenient: bool = False
+    meter_keys: list[str] = Field(default=[], description="public keys of its meters, in hexadecimal")
     warning: str | None = Field(
         default=None,
         description="the last thing since the node's start that its operator should look at, such as a refused message",

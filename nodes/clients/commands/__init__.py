@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from nodes.clients.commands._readings import readings
 from nodes.clients.commands.command import (
     DeadlineOption,
     DriverOption,
@@ -85,6 +86,7 @@ for _function in (
     meter,
     stop,
     sessions,
+    readings,
     watch,
     trip,
     trips,

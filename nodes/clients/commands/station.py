@@ -85,6 +85,14 @@ async def accept(
             help="Accept all readable messages that violate OCPP, or only harmless deviations (a new station's default).",
         ),
     ] = None,
+    meter_keys: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--meter-key",
+            metavar="KEY",
+            help="A meter's public key, to verify its signed values; one option for each. They replace all. '' sets none.",
+        ),
+    ] = None,
 ) -> None:
     """Let a station charge, or change its points, password or certificate. It need not have connected before."""
     points = _parse_connectors(connectors)
@@ -105,6 +113,7 @@ async def accept(
             password=password,
             certificate_name=certificate_name,
             lenient=lenient,
+            meter_keys=[key for key in meter_keys if key] if meter_keys else None,
         ),
     )
 

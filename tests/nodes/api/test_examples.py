@@ -10,6 +10,7 @@ IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s
 ORDER = """
 createPoint criarPonto listPoints getPoint changePoint getCalendar listarPontos reservar
 reserve getReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
+getReadings getSignedValues
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
 listNodes ping removeNode getAttested getJournal getSnapshot
 putStation getStation listStations commandStation dismissUnassigned putCard listCards deleteCard deleteStation

@@ -38,6 +38,8 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "plugIn": ("POST", "/v1/points/server2.a/start", ANA),
     "listSessions": ("GET", "/v1/sessions?point_id=server2.a", None),
     "getSession": ("GET", f"/v1/sessions/{SESSION}", None),
+    "getReadings": ("GET", f"/v1/sessions/{SESSION}/readings", None),
+    "getSignedValues": ("GET", f"/v1/sessions/{SESSION}/signed-values", None),
     "meter": ("POST", f"/v1/sessions/{SESSION}/meter", {"energy_wh": 1}),
     "stop": ("POST", f"/v1/sessions/{SESSION}/stop", None),
     "planTrip": ("POST", "/v1/trips", {"stops": [STOP], **ANA}),

@@ -1,0 +1,118 @@
+"""Verifies a session's signed values, compares them with its energy, and writes them for the Transparenzsoftware.
+
+That happens when somebody asks, so a key may be set after the charge.
+"""
+
+import warnings
+from collections.abc import Iterable, Sequence
+from enum import StrEnum
+from xml.etree.ElementTree import Element, SubElement, indent, tostring
+
+from nodes.domain._ocmf import SignedValue, ocmf_text, registers_in, sent_key
+from nodes.domain.session import Session
+from nodes.ocpp.schemas import Json
+
+_TOLERANCE_WH = 10
+"""Many meters sign hundredths of a kWh."""
+_BEGIN, _END = "Transaction.Begin", "Transaction.End"
+
+
+class Verdict(StrEnum):
+    """What the check of a signature has found, the worst first."""
+
+    FAILED = "failed"
+    NOT_CHECKED = "not-checked"
+    NO_KEY = "no-key"
+    VERIFIED = "verified"
+
+
+def checked(session: Session, values: Sequence[SignedValue], meter_keys: Sequence[str]) -> Json:
+    """Return the values with their verdicts. Blocks: a millisecond for each value and key, and half a second the first time."""
+    in_order = sorted(values, key=lambda each: (each.at_ms, each.context != _BEGIN))
+    items = [_checked(each, meter_keys) for each in in_order]
+    verdicts = {each["verdict"] for each in items}
+    records = (each["ocmf"] for each in items if each["ocmf"] and each["verdict"] is not Verdict.FAILED)
+    signed_wh = _signed_wh(records, session.energy_wh)
+    return {
+        "session_id": session.id,
+        "verdict": next((each for each in Verdict if each in verdicts), None),
+        "signed_wh": signed_wh,
+        "billed_wh": session.energy_wh,
+        "energy_matches": None if signed_wh is None else abs(signed_wh - session.energy_wh) <= _TOLERANCE_WH,
+        "values": items,
+    }
+
+
+def _checked(value: SignedValue, meter_keys: Sequence[str]) -> Json:
+    """Check one value. A key that came with it counts only if the operator has set none: a forger would send their own."""
+    keys, source = list(dict.fromkeys((*meter_keys, *(value.operator_keys or "").split()))), "operator"
+    if not keys and (sent := sent_key(value)) is not None:
+        keys, source = [sent], "station"
+    record = ocmf_text(value.data)
+    verdict, detail, key = _verify(record, keys)
+    key = key or next(iter(keys), None)
+    shown = {"at_ms": value.at_ms, "context": value.context, "data": value.data, "ocmf": record}
+    return shown | {"public_key": key, "key_source": key and source, "verdict": verdict, "detail": detail}
+
+
+def _verify(record: str | None, keys: Sequence[str]) -> tuple[Verdict, str | None, str | None]:
+    """Return the verdict, its reason, and the key that has verified the record."""
+    if record is None:
+        return Verdict.NOT_CHECKED, "its format is not OCMF", None
+    if not keys:
+        return Verdict.NO_KEY, "the operator has not set the meter's public key", None
+    try:
+        from pyocmf import OCMF, PyOCMFError, SpecWarning
+    except ImportError:
+        return Verdict.NOT_CHECKED, "the node needs an extra for that: pip install 'recarga[ocmf]'", None
+    warnings.filterwarnings("ignore", category=SpecWarning)  # most real meters deviate from the specification
+    errors = []
+    for key in keys:
+        try:
+            if OCMF.from_string(record).verify_signature(key):
+                return Verdict.VERIFIED, None, key
+        except (PyOCMFError, ValueError, TypeError, AttributeError, ArithmeticError, RecursionError) as error:
+            errors.append(str(error).partition("\n")[0][:200])  # such as a key of another curve
+    if len(errors) == len(keys):
+        return Verdict.NOT_CHECKED, errors[0], None
+    return Verdict.FAILED, "the signature does not fit: the record was changed, or the key is another meter's", None
+
+
+def _signed_wh(records: Iterable[str], billed_wh: int) -> int | None:
+    """Return end minus beginning, which may be in one record or two. A meter may sign several registers, such as before and
+    after the cable's loss: the one closest to the bill is taken.
+    """
+    registers = [each for record in records for each in registers_in(record)]
+    begins = {each.name: each.wh for each in reversed(registers) if each.is_begin}
+    ends = {each.name: each.wh for each in registers if each.is_end}
+    rises = [end_wh - begins[name] for name, end_wh in ends.items() if name in begins]
+    return min(rises, key=lambda wh: abs(wh - billed_wh), default=None)
+
+
+def transparency_xml(values: Sequence[Json]) -> bytes:
+    """Return the OCMF records among checked values as the XML file of S.A.F.E.'s Transparenzsoftware.
+
+    That pairs a beginning and an end by ``transactionId``, and wants exactly one of each. Other records stand alone.
+    """
+    records = {each["ocmf"]: each["public_key"] for each in values if each["ocmf"]}
+    contexts = {record: _context(record) for record in records}
+    is_pair = sorted(filter(None, contexts.values())) == [_BEGIN, _END]
+    root = Element("values")
+    for record, key in records.items():
+        context = contexts[record] if is_pair else None
+        value = SubElement(root, "value", {"transactionId": "1", "context": context} if context else {})
+        if key is not None:
+            SubElement(value, "publicKey", encoding="hex").text = key
+        is_plain = record.isprintable()  # XML changes line ends, and has no control characters
+        data = SubElement(value, "signedData", format="OCMF", encoding="plain" if is_plain else "hex")
+        data.text = record if is_plain else record.encode().hex()
+    indent(root)
+    xml: bytes = tostring(root, "UTF-8", xml_declaration=True)
+    return xml
+
+
+def _context(record: str) -> str | None:
+    """Return whether a record has only the beginning or only the end. Not all stations say that in OCPP."""
+    registers = list(registers_in(record))
+    has_begin, has_end = any(each.is_begin for each in registers), any(each.is_end for each in registers)
+    return None if has_begin == has_end else _BEGIN if has_begin else _END
