@@ -1,0 +1,51 @@
+"""Tariffs, and what a charge costs under one: pure functions with exact arithmetic (docs/tariffs.md).
+
+``read_tariff`` makes a ``Tariff``; ``periods_of`` cuts a ``Usage`` where its prices change; ``price`` turns periods into
+lines and totals. A ``zone`` is the IANA name of the location's time zone, and may be ``None`` unless the tariff needs one.
+"""
+
+from nodes.domain.pricing._calculator import (
+    Line,
+    Priced,
+    TaxAmount,
+    next_price_change_ms,
+    price,
+    price_now_minor,
+    price_usage,
+)
+from nodes.domain.pricing._cdr_writing import cdr_members
+from nodes.domain.pricing._numbers import money_text
+from nodes.domain.pricing._periods import Period, Usage, idle_fee_from_ms, periods_of, reservation_usage, simple_usage
+from nodes.domain.pricing._reader import Remark
+from nodes.domain.pricing._reading import TariffReading, read_tariff
+from nodes.domain.pricing._tariff import Tariff, simple_tariff
+from nodes.domain.pricing._texts import line_text, priced_json, summary, summary_line
+from nodes.domain.pricing._writing import write_tariff
+
+__all__ = [
+    "Line",
+    "Period",
+    "Priced",
+    "Remark",
+    "Tariff",
+    "TariffReading",
+    "TaxAmount",
+    "Usage",
+    "cdr_members",
+    "idle_fee_from_ms",
+    "line_text",
+    "money_text",
+    "next_price_change_ms",
+    "periods_of",
+    "price",
+    "price_now_minor",
+    "price_usage",
+    "priced_json",
+    "read_tariff",
+    "reservation_usage",
+    "simple_tariff",
+    "simple_usage",
+    "summary",
+    "summary_line",
+    "write_tariff",
+]

@@ -1,0 +1,221 @@
+"""A tariff, with the structure of OCPI's, and which of its components applies at a moment."""
+
+from dataclasses import dataclass
+from fractions import Fraction
+from functools import cached_property, lru_cache
+from typing import Literal, NamedTuple, TypeAlias
+
+from nodes.domain.tariff import minor_digits
+
+Number: TypeAlias = int | Fraction
+Dimension: TypeAlias = Literal["ENERGY", "TIME", "PARKING_TIME", "FLAT"]
+DAY_S = 86_400
+WEEKDAYS = ("MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY", "SUNDAY")
+
+
+class Tax(NamedTuple):
+    """A tax, as a percentage of the net price."""
+
+    name: str
+    percent: Fraction
+
+
+class Component(NamedTuple):
+    """The price of one dimension."""
+
+    dimension: Dimension
+    price: Fraction
+    """Per kWh, per hour or once; net or gross, as the tariff says."""
+    taxes: tuple[Tax, ...] = ()
+    step: int = 1
+    """In Wh or seconds; 0 for no rounding."""
+
+    @property
+    def tax_percent(self) -> Number:
+        """The sum of its taxes."""
+        return sum(tax.percent for tax in self.taxes)
+
+
+class Bounds(NamedTuple):
+    """The values from ``low`` up to, but without, ``high``. ``None`` is no bound."""
+
+    low: Number | None = None
+    high: Number | None = None
+
+    def contains(self, least: Number, most: Number) -> bool:
+        """Whether all values from ``least`` to ``most`` are within."""
+        return (self.low is None or least >= self.low) and (self.high is None or most < self.high)
+
+
+UNBOUNDED = Bounds()
+
+
+class Moment(NamedTuple):
+    """What restrictions are tested against."""
+
+    local_s: int
+    """Seconds since 1970 on the location's clock."""
+    energy_wh: Number = 0
+    duration_s: int = 0
+    power_w: tuple[Number, Number] | None = None
+    """The least and the most, if known."""
+    current_a: tuple[Number, Number] | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Restrictions:
+    """When an element applies. All must hold."""
+
+    from_s: int = 0
+    """Local time of day."""
+    until_s: int = DAY_S
+    """Before ``from_s`` if it wraps past midnight."""
+    weekdays: tuple[int, ...] = ()
+    """Monday is 0; empty for all."""
+    days: Bounds = UNBOUNDED
+    """Local dates, as days since 1970."""
+    energy_wh: Bounds = UNBOUNDED
+    duration_s: Bounds = UNBOUNDED
+    power_w: Bounds = UNBOUNDED
+    current_a: Bounds = UNBOUNDED
+    reservation: str | None = None
+
+    @property
+    def has_hours(self) -> bool:
+        """Whether it depends on the time of day."""
+        return (self.from_s, self.until_s) != (0, DAY_S)
+
+    def hold(self, moment: Moment) -> bool:
+        """Whether they hold at that moment. A bound of an unknown power or current doesn't."""
+        day, time_s = divmod(moment.local_s, DAY_S)
+        if self.from_s <= self.until_s:
+            is_in_hours = self.from_s <= time_s < self.until_s
+        else:
+            is_in_hours = time_s >= self.from_s or time_s < self.until_s
+        return (
+            is_in_hours
+            and (not self.weekdays or weekday_of(day) in self.weekdays)
+            and self.days.contains(day, day)
+            and self.energy_wh.contains(moment.energy_wh, moment.energy_wh)
+            and self.duration_s.contains(moment.duration_s, moment.duration_s)
+            and (self.power_w.contains(*moment.power_w) if moment.power_w else self.power_w == UNBOUNDED)
+            and (self.current_a.contains(*moment.current_a) if moment.current_a else self.current_a == UNBOUNDED)
+        )
+
+
+UNRESTRICTED = Restrictions()
+
+
+class Element(NamedTuple):
+    """Components that apply under the same restrictions; at most one for each dimension."""
+
+    components: tuple[Component, ...]
+    restrictions: Restrictions = UNRESTRICTED
+
+
+class Limit(NamedTuple):
+    """The least or most that a session costs. At least one of the amounts is given."""
+
+    net: Fraction | None
+    gross: Fraction | None
+
+
+@dataclass(frozen=True)
+class Tariff:
+    """What a charge costs. ``read_tariff`` makes one."""
+
+    currency: str
+    elements: tuple[Element, ...]
+    tax_included: str = "NO"
+    """``YES``, ``NO`` or ``N/A``."""
+    min_price: Limit | None = None
+    max_price: Limit | None = None
+    idle_grace_s: int = 0
+    """The free beginning of each time in which the vehicle asks for no power."""
+    valid_from_s: int | None = None
+    valid_until_s: int | None = None
+    texts: tuple[tuple[str, str], ...] = ()
+    """Language and text, for drivers."""
+    other_members: str = "{}"
+    """JSON of OCPI's members that change no price, such as ``energy_mix``."""
+
+    @cached_property
+    def components(self) -> tuple[Component, ...]:
+        """Those of all elements."""
+        return tuple(component for element in self.elements for component in element.components)
+
+    @cached_property
+    def needs_time_zone(self) -> bool:
+        """Whether a price depends on the local time or date."""
+        return any(each.has_hours or each.weekdays or each.days != UNBOUNDED for _, each in self.elements)
+
+    @cached_property
+    def needs_power(self) -> bool:
+        """Whether a price depends on the power."""
+        return any(each.power_w != UNBOUNDED for _, each in self.elements)
+
+    @cached_property
+    def needs_current(self) -> bool:
+        """Whether a price depends on the current."""
+        return any(each.current_a != UNBOUNDED for _, each in self.elements)
+
+    @cached_property
+    def needs_curve(self) -> bool:
+        """Whether a total can depend on when the energy flowed."""
+        return any(each != Restrictions(reservation=each.reservation) for _, each in self.elements)
+
+    @cached_property
+    def has_idle_fee(self) -> bool:
+        """Whether a vehicle that asks for no power may have to pay for its time."""
+        return any(each.dimension == "PARKING_TIME" and each.price > 0 for each in self.components)
+
+    @cached_property
+    def prices_reservations(self) -> bool:
+        """Whether a reservation may cost something."""
+        return any(each.reservation and any(part.price for part in parts) for parts, each in self.elements)
+
+    def is_valid_at(self, at_ms: int) -> bool:
+        """Whether a session may begin under this tariff then."""
+        return Bounds(self.valid_from_s, self.valid_until_s).contains(at_ms // 1000, at_ms // 1000)
+
+    def match(self, dimension: Dimension, moment: Moment, state: str = "charging") -> tuple[int, Component] | None:
+        """Return the component that prices a dimension in a period of that state, after the index of its element."""
+        for reservation in _RESERVATIONS_BY_STATE.get(state, (None,)):
+            for index, restrictions, component in self._candidates.get((dimension, reservation), ()):
+                if restrictions is UNRESTRICTED or restrictions.hold(moment):
+                    return index, component
+        return None
+
+    def net_and_gross(self, amount: Fraction, tax_percent: Number) -> tuple[Fraction, Fraction]:
+        """Return both values of an amount in this tariff's prices."""
+        if not tax_percent:
+            return amount, amount
+        factor = Fraction(100 + tax_percent, 100)
+        return (amount / factor, amount) if self.tax_included == "YES" else (amount, amount * factor)
+
+    def gross_price(self, component: Component) -> Fraction:
+        """Return what a driver pays for a unit."""
+        return self.net_and_gross(component.price, component.tax_percent)[1]
+
+    @cached_property
+    def _candidates(self) -> dict[tuple[Dimension, str | None], list[tuple[int, Restrictions, Component]]]:
+        found: dict[tuple[Dimension, str | None], list[tuple[int, Restrictions, Component]]] = {}
+        for index, (components, restrictions) in enumerate(self.elements):
+            for each in components:
+                found.setdefault((each.dimension, restrictions.reservation), []).append((index, restrictions, each))
+        return found
+
+
+_RESERVATIONS_BY_STATE = {"reserved": ("RESERVATION",), "expired": ("RESERVATION_EXPIRES", "RESERVATION")}
+
+
+def weekday_of(day: int) -> int:
+    """Return the weekday of a day since 1970, which began on a Thursday."""
+    return (day + 3) % 7
+
+
+@lru_cache(maxsize=256)
+def simple_tariff(price_per_kwh_minor: int, currency: str) -> Tariff:
+    """Return the tariff that has only a gross price per kWh."""
+    energy = Component("ENERGY", Fraction(price_per_kwh_minor, 10 ** minor_digits(currency)))
+    return Tariff(currency, (Element((energy,)),), "YES")
