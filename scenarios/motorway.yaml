@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Does a motorway site of 150 and 300 kW chargers pay off?
+# Does it pay off? A motorway site of 150 and 300 kW chargers.
 # All prices, costs and numbers of cars are examples. Replace them by your own offers and traffic counts.
 name: motorway
 description: >-

@@ -113,13 +113,14 @@ def _cut_short(report: SweepReport) -> Iterator[str]:
 
 def _ranking_table(report: SweepReport, ranked: Ranking) -> Table:
     table = Table(box=None)
-    table.add_column(Text(", ".join(axis.title for axis in report.axes)))
+    for axis in report.axes:
+        table.add_column(Text(axis.title))
     for title in (*ranked.titles, "limits"):
         table.add_column(title, justify="right")
     for cell, figures, keeps_limits in ranked.rows:
-        label = ", ".join(value_words(axis.path, cell.settings[axis.path]) for axis in report.axes)
+        settings = (Text(value_words(axis.path, cell.settings[axis.path])) for axis in report.axes)
         limits = "missed" if not keeps_limits else "kept" if cell.margins else ""
-        table.add_row(Text(label), *("\n".join(filter(None, each)) for each in figures), limits)
+        table.add_row(*settings, *("\n".join(filter(None, each)) for each in figures), limits)
     return table
 
 

@@ -7,13 +7,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from math import inf
 
-from sim.experiments._connection import value_words
-from sim.experiments.limits_answer import _hold_all, _named
+from sim.experiments.limits_answer import _hold_all, _titled
 from sim.experiments.measuring import _INVESTMENT, _MARGIN, _YEARLY_REVENUE
 from sim.experiments.model import AxisRow, CellRow, Interval, Payback
 from sim.measure._economics import years_to_pay_back
 from sim.report._economics import NOT_GIVEN, amount, years
-from sim.report.wording import NOTHING, count, listed, share
+from sim.report.wording import NOTHING, count, share
 from sim.statistics.estimate import paired_difference
 
 
@@ -87,12 +86,8 @@ def _lead(best: CellRow, other: CellRow, weights: Mapping[int, float]) -> str:
     seeds = [seed for seed in first if seed in second]
     difference = paired_difference([second[seed] for seed in seeds], [first[seed] for seed in seeds])
     if difference is not None and difference.low > 0:
-        return "It is better than the next beyond chance"
-    return f"With {count(len(seeds), 'replication')} it can't be told from the next"
-
-
-def _name(axes: Sequence[AxisRow], cell: CellRow) -> str:
-    return listed(_named(value_words(axis.path, cell.settings[axis.path]), axis.title) for axis in axes)
+        return "The difference is more than chance."
+    return f"With {count(len(seeds), 'replication')} the two can't be told apart."
 
 
 def _result(cell: CellRow) -> str:
@@ -114,7 +109,9 @@ def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     never = best.payback is not None and not pays_back
     if not axes:
         return f"It {'pays back in' if pays_back else 'never pays back, with' if never else 'has'} {_result(best)}."
-    found = [f"{'Shortest payback' if pays_back else 'Highest margin'} with {_name(axes, best)}: {_result(best)}."]
+    found = [
+        f"{'Shortest payback' if pays_back else 'Highest margin'} with {_titled(axes, best.settings)}: {_result(best)}."
+    ]
     if not allowed:
         found.append("No setting keeps the limits on average.")
     elif len(allowed) < len(cells):
@@ -122,10 +119,15 @@ def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     if never:
         found.append("None of them pays back.")
     if others:
-        found.append(f"{_lead(best, others[0], _weights(ranked))}, {_name(axes, others[0])}: {_result(others[0])}.")
+        second = others[0]
+        found += [
+            f"Next, with {_titled(axes, second.settings)}: {_result(second)}.",
+            _lead(best, second, _weights(ranked)),
+        ]
     richest = max(ranked, key=lambda cell: cell.estimates[_MARGIN].value)
     if richest is not best:
-        found.append(f"The margin is highest with {_name(axes, richest)}: {_result(richest)}.")
+        result = "" if richest is others[0] else f": {_result(richest)}"
+        found.append(f"The margin is highest with {_titled(axes, richest.settings)}{result}.")
     return " ".join(found)
 
 
@@ -155,9 +157,9 @@ def ranking(cells: Sequence[CellRow]) -> Ranking | None:
         served = cell.estimates.get("served_share")
         return [
             (NOTHING if cell.payback is None else years(cell.payback.years), _interval_words(cell.payback)),
-            *(money(cell, name) for name in (_MARGIN, _YEARLY_REVENUE, _INVESTMENT)),
+            *(money(cell, name) for name in (_MARGIN, _INVESTMENT, _YEARLY_REVENUE)),
             (NOTHING if served is None else share(served.value, 1), ""),
         ]
 
-    titles = [f"{title} ({currency})" for title in ("margin per year", "revenue per year", "investment")]
+    titles = [f"{title} ({currency})" for title in ("margin per year", "investment", "revenue per year")]
     return Ranking(["payback", *titles, "charged"], [(cell, figures(cell), _meets_limits(cell)) for cell in ranked])

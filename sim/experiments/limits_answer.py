@@ -1,8 +1,9 @@
 """Answers from which value of the setting on the scenario's limits hold, and which scheduler does best."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
+from typing import Any
 
 from sim._wording import flow_text, numeral, power, share
 from sim.experiments._connection import is_connection, is_scheduler, value_words
@@ -38,6 +39,16 @@ def axis_title(path: str, scenario: Scenario) -> str:
     if is_connection(path):
         return f"connection{where}"
     return setting_name(path).replace("_", " ") + _kind_of(path, scenario) + where
+
+
+def _titled(axes: Sequence[AxisRow], settings: Mapping[str, Any]) -> str:
+    """Return settings by their titles: ``2 chargers of 150 kW and tariff standard``."""
+    return listed(_named(value_words(axis.path, settings[axis.path]), axis.title) for axis in axes)
+
+
+def _have_one_name(paths: Sequence[str]) -> bool:
+    """Whether some settings can be told apart only by their titles, such as the counts of two kinds of chargers."""
+    return len(set(map(setting_name, paths))) < len(paths)
 
 
 def _kind_of(path: str, scenario: Scenario) -> str:

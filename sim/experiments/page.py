@@ -30,6 +30,7 @@ from sim.experiments.figures import (
     sweep_figure,
 )
 from sim.experiments.grid import yaml_text
+from sim.experiments.limits_answer import _have_one_name, _titled
 from sim.experiments.measuring import (
     _MARGIN,
     _OF_A_YEAR,
@@ -193,6 +194,8 @@ def _replications(report: SweepReport) -> str:
 
 
 def _others(report: SweepReport, cell: CellRow) -> str:
+    if _have_one_name([axis.path for axis in report.axes]):
+        return _titled(report.axes[1:], cell.settings)
     first = report.axes[0].path
     return label_of({path: value for path, value in cell.settings.items() if path != first})
 

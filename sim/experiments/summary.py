@@ -12,8 +12,8 @@ from typing import Any
 from nodes.version import VERSION
 from sim._wording import flow_text, listed, share
 from sim.experiments._payback import payback_answer, payback_of
-from sim.experiments.grid import Axis
-from sim.experiments.limits_answer import axis_title, limits_answer, setting_name
+from sim.experiments.grid import Axis, Cell
+from sim.experiments.limits_answer import _have_one_name, _titled, axis_title, limits_answer, setting_name
 from sim.experiments.measuring import REVENUE, UNDECIDED, UNDECIDED_MAX, Measure
 from sim.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
 from sim.experiments.replication import Result
@@ -112,7 +112,7 @@ def _notes(schedule: Schedule, *, is_warning: bool) -> list[str]:
         for result in state.in_order:
             for note in result.notes:
                 if note.is_warning == is_warning:
-                    by_key.setdefault(note.key, []).append((note, result, label_of(state.cell.settings)))
+                    by_key.setdefault(note.key, []).append((note, result, _label(state.cell)))
     runs = sum(len(state.results) for state in schedule.cells)
     texts = []
     for found in by_key.values():
@@ -202,7 +202,7 @@ def _row(
     return CellRow(
         number=cell.number,
         settings=dict(cell.settings),
-        label=label_of(cell.settings) or cell.loaded.scenario.name,
+        label=_label(cell) or cell.loaded.scenario.name,
         scenario_hash=cell.loaded.hash,
         verdicts=dict(Counter(result.verdict for result in results)),
         settled=sum(result.settled for result in results),
@@ -279,6 +279,12 @@ def label_of(settings: dict[str, Any]) -> str:
     return ", ".join(f"{setting_name(path)} {flow_text(value)}" for path, value in settings.items())
 
 
+def _label(cell: Cell) -> str:
+    if not _have_one_name(list(cell.settings)):
+        return label_of(cell.settings)
+    return _titled([AxisRow(path, [], axis_title(path, cell.loaded.scenario)) for path in cell.settings], cell.settings)
+
+
 def _previous_cell(schedule: Schedule, state: CellState, varied: Sequence[Axis]) -> CellState | None:
     """Return the cell with the previous value on the first axis, and the same other settings."""
     if not varied:
@@ -302,7 +308,7 @@ def _judge(schedule: Schedule, *, has_nodes: bool) -> tuple[str, str]:
         what = "failed" if has_nodes else "did not keep the limits"
         return (
             "FAIL",
-            f"{failed} of {played} {what}; the first ({_run_label(label_of(cell.settings), first)}): {first.explanation}",
+            f"{failed} of {played} {what}; the first ({_run_label(_label(cell), first)}): {first.explanation}",
         )
     if lost:
         return "ERROR", f"{count(lost, 'replication')} could not be run; the same command tries again."

@@ -41,7 +41,7 @@ class SiteEconomics:
     """What drivers pay beside the revenue."""
     energy_cost_per_year_minor: int | None
     billed_peak_w: int
-    """The highest quarter of an hour, with losses."""
+    """The highest quarter of an hour, with losses as far as the connection allows."""
     demand_charge_per_year_minor: int | None
     fixed_costs_per_year_minor: int | None
     charger_costs_per_year_minor: int | None
@@ -149,8 +149,9 @@ def _year_of(
     by_file = energy_cost(log.prices, segments, 0, end_s) if log.prices else None
     paid = _sum(by_file, _times(economics.energy_price_per_kwh, sold_wh / 1000))
     quarter_wh = max(energies_wh(log.segments, [from_s, *log.edges(from_s, end_s, QUARTER_S)[1:]]))
-    peak_w = round(bought_per_sold * quarter_wh * 3600 / QUARTER_S)
-    connection_w = _connection_w(site, points)
+    sold_peak_w, connection_w = quarter_wh * 3600 / QUARTER_S, _connection_w(site, points)
+    most_w = max(connection_w, sold_peak_w) if site.power is not None and site.power.has_limit else inf
+    peak_w = round(min(bought_per_sold * sold_peak_w, most_w))
 
     def minor(amount: float | None) -> int | None:
         return None if amount is None else log.minor(amount)

@@ -74,7 +74,7 @@ def _of_energy(economics: Economics, power: Power) -> Iterator[_Text]:
         )
         yield "demand_charge_period", text, False
     if economics.loss_share:
-        text = f"{percent(economics.loss_share)} of the bought energy is lost. That raises its cost and the billed peak, and slows no charge."
+        text = f"{percent(economics.loss_share)} of the bought energy is lost. That raises its cost and the billed peak, up to the connection's limit; it slows no charge."
         yield "loss_share", text, False
     if economics.energy_price_per_kwh is not None and power.prices is not None:
         text = f"A kWh costs its price in power.prices plus {numeral(economics.energy_price_per_kwh)}."

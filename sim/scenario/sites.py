@@ -92,8 +92,8 @@ class ChargerKind(ScenarioModel):
 class SiteChargers(ChargerKind):
     """Equal chargers of a site."""
 
-    count: Annotated[int, Field(ge=1, le=CHARGERS_MAX)] = 1
-    """Number of these chargers."""
+    count: Annotated[int, Field(ge=0, le=CHARGERS_MAX)] = 1
+    """Number of these chargers. With 0 a sweep tries the site with only its other kinds."""
     out_of_service: ChargersByTime | None = None
     """How many of these chargers are out of service, by weekday and clock time, such as ``{Sa 10:00-14:00: 1}``. Sessions
     that began before go on."""
@@ -177,6 +177,8 @@ class Site(ScenarioModel):
         if (self.chargers is None) == (self.points is None):
             found = "neither" if self.chargers is None else "both"
             raise ValueError(f"expected chargers, or points of the node's points file; found {found}")
+        if self.chargers is not None and not any(kind.count for kind in self.charger_kinds):
+            raise ValueError("chargers: expected a count of at least 1, found 0")
         return self
 
     @model_validator(mode="after")

@@ -14,6 +14,7 @@ from sim.experiments.model import AxisRow, CellRow, Interval, Payback, RunRow
 from sim.experiments.page import read_sweep
 from sim.experiments.summary import interval_of
 from sim.fleet.fleet import Fleet
+from sim.measure._economics import sites_economics
 from sim.report._economics import lines
 from sim.report.build import report_of
 from sim.report.html import render
@@ -93,6 +94,21 @@ def test_a_weekday_alone_counts_by_its_share_of_the_weeks_vehicles(yard: Path) -
     assert "20 % of the vehicles" in report.warnings[0]
 
 
+def test_the_investment_follows_chargers_and_connection_which_bounds_the_billed_peak(yard: Path) -> None:
+    (site,) = report_with(yard, f"{SITE}.chargers.1.count=0", f"{SITE}.power.limit_w=110000").economics
+    assert (site.charger_investment_minor, site.connection_investment_minor) == (400_000, 55_000)
+    assert (site.charger_costs_per_year_minor, site.billed_peak_w) == (20_000, 110_000)
+
+
+def test_a_warm_up_is_left_out_of_the_year(yard: Path) -> None:
+    """Monday's charges are before it; those of the other four days stand for the same year."""
+    report_with(yard)
+    files = read_run_files(yard.parent / "run")
+    (site,) = sites_economics(files.scenario, files.recording, files.databases, files.power, 86_400)
+    assert (site.measured_s, site.margin_per_year_minor) == (6 * 86_400, 149_250)
+    assert site.year_factor == pytest.approx(365 / 7 * 5 / 4)
+
+
 def test_a_flat_price_is_added_to_a_file_of_prices(yard: Path) -> None:
     (yard.parent / "spot.csv").write_text("time,price\n2026-05-04 00:00,1\n2026-05-04 09:00,0.08\n2026-05-05 00:00,1\n")
     report = report_with(yard, "time.duration_s=86400", f"{SITE}.power.prices={yard.parent / 'spot.csv'}")
@@ -123,6 +139,7 @@ def test_what_is_not_given_is_named_and_not_0(yard: Path) -> None:
     [
         ([f"{SITE}.chargers.1.max_power_w=7400"], "per_charger: expected an amount for the chargers of 7.4 kW"),
         ([f"{SITE}.economics.investment.per_charger={{fast: 1}}"], "such as '150 kW', found 'fast'"),
+        ([f"{SITE}.chargers={{count: 0}}"], "chargers: expected a count of at least 1"),
         (["network.currency=null"], "expected network.currency too"),
         (["slo=[2 * payback_years > 3]"], "expected the form payback_years <= 8"),
         ([f"{SITE}.economics={{}}"], "payback_years needs economics.investment at the site Yard"),
@@ -186,10 +203,11 @@ def test_the_best_keeps_the_limits_and_is_told_from_the_next_by_paired_runs() ->
     answer = payback_answer(AXES, cells)
     assert answer.startswith("Shortest payback with 2 chargers: 5.0 years (2.2 to never)")
     assert "among the 2 of 3 settings" in answer
-    assert "better than the next beyond chance, 3 chargers" in answer
+    assert "Next, with 3 chargers: 5.3 years" in answer
+    assert "The difference is more than chance" in answer
     assert "The margin is highest with 3 chargers" in answer
     cells[2] = cell_of(3, 2_000, [580, 380, 180])
-    assert "With 3 replications it can't be told from the next" in payback_answer(AXES, cells)
+    assert "With 3 replications the two can't be told apart" in payback_answer(AXES, cells)
 
 
 def test_of_settings_that_never_pay_back_the_least_loss_is_named() -> None:
