@@ -17,6 +17,7 @@ from nodes.domain.events import (
     SessionRecorded,
     SessionSettled,
     SessionStarted,
+    SessionStateChanged,
     SessionStopped,
     StationStateChanged,
 )
@@ -26,6 +27,7 @@ _PRICE = ("price_per_kwh_minor", "currency")
 _WINDOW = ("reservation_id", "start_ms", "end_ms", *_PRICE, "created_ms")
 _START = ("session_id", "reservation_id", "start_ms", "began_ms", "max_power_w", *_PRICE, "meter_start_wh")
 _READING = ("session_id", "energy_wh", "cost_minor", "implausible_wh", "metered_ms", "meter_stop_wh")
+_IDLE = ("idle_since_ms", "idle_fee_from_ms")
 
 PUBLIC: dict[type, tuple[str, ...]] = {
     PointCreated: ("spec",),
@@ -40,7 +42,8 @@ PUBLIC: dict[type, tuple[str, ...]] = {
     SessionNeedsStated: ("session_id",),
     SessionAttached: ("session_id", "started_ms", "meter_start_wh"),
     SessionRecorded: (*_START, "reason"),
-    SessionMetered: _READING,
+    SessionMetered: (*_READING, *_IDLE),
+    SessionStateChanged: ("session_id", "state", "at_ms", "cost_minor", *_IDLE),
     SessionStopped: (*_READING, "reservation_id", "status", "reservation_status", "end_ms", "stopped_ms", "reason"),
     SessionSettled: (*_READING, "status", "ended_ms"),
     TripBegun: (),

@@ -17,6 +17,7 @@ from nodes.domain.events import (
     SessionRecorded,
     SessionSettled,
     SessionStarted,
+    SessionStateChanged,
     SessionStopped,
     StationStateChanged,
 )
@@ -55,8 +56,8 @@ def apply_event(point: Point, event: Event, at_ms: int, key: str | None = None) 
             return (_settled(point, event),)
         case SessionAttached():
             return (_attached(point, event),)
-        case SessionNeedsStated():
-            return (_needs_stated(point, event),)
+        case SessionNeedsStated() | SessionStateChanged():
+            return (_stated(point, event),)
         case SessionRecorded():
             return _recorded(point, event), _empty_reservation(point, event, key)
         case ReservationReleased():
@@ -160,6 +161,9 @@ def _extended(point: Point, event: ReservationExtended) -> Reservation:
 def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]:
     assert point.session is None, f"{point.id} has an active session"
     reservation = point.reservations[event.reservation_id]
+    reserved_ms = None
+    if event.tariff_id is not None and reservation.created_ms < event.start_ms:  # no walk-in
+        reserved_ms = min(max(reservation.start_ms, reservation.created_ms), event.start_ms)
     if event.start_ms < reservation.start_ms:
         point.calendar.remove(reservation.start_ms)
         reservation.start_ms = event.start_ms
@@ -189,6 +193,7 @@ def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]
         wanted_wh=event.wanted_wh,
         tariff_id=event.tariff_id,
         time_zone=event.time_zone,
+        reserved_ms=reserved_ms,
     )
     if (
         reservation.driver_id == event.driver_id
@@ -200,9 +205,13 @@ def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]
     return point.session, reservation
 
 
-def _needs_stated(point: Point, event: SessionNeedsStated) -> Session:
-    session = _session(point, event.session_id)
-    session.departure_ms, session.wanted_wh = event.departure_ms, event.wanted_wh
+def _stated(point: Point, event: SessionNeedsStated | SessionStateChanged) -> Session:
+    session = _known(point, event.session_id)
+    if isinstance(event, SessionNeedsStated):
+        session.departure_ms, session.wanted_wh = event.departure_ms, event.wanted_wh
+    else:
+        session.states, session.cost_minor = (*session.states, (event.at_ms, event.state)), event.cost_minor
+        session.idle_since_ms, session.idle_fee_from_ms = event.idle_since_ms, event.idle_fee_from_ms
     session.epoch, session.seq = point.epoch, point.seq
     return session
 
@@ -300,6 +309,11 @@ def _read(point: Point, session: Session, event: SessionMetered | SessionStopped
     session.energy_wh, session.implausible_wh = event.energy_wh, event.implausible_wh
     session.cost_minor, session.metered_ms = event.cost_minor, event.metered_ms
     session.meter_stop_wh, session.meter_peak_wh = event.meter_stop_wh, event.meter_peak_wh
+    if session.tariff_id is not None:
+        session.curve = session.curve_with(event.curve)
+        session.idle_since_ms = session.idle_fee_from_ms = None
+        if isinstance(event, SessionMetered):
+            session.idle_since_ms, session.idle_fee_from_ms = event.idle_since_ms, event.idle_fee_from_ms
     session.epoch, session.seq = point.epoch, point.seq
     return session
 

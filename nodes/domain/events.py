@@ -206,6 +206,26 @@ class SessionMetered:
     meter_stop_wh: int | None = None
     """The register of a station's meter."""
     meter_peak_wh: int | None = None
+    curve: tuple[tuple[int, int], ...] = ()
+    """Times and energies that replace the session's curve from the first of them on."""
+    idle_since_ms: int | None = None
+    idle_fee_from_ms: int | None = None
+    """These three: of a session under a tariff."""
+
+
+@statically_frozen
+class SessionStateChanged:
+    """The vehicle, the site or the station's link of a session under a tariff has had that state since ``at_ms``."""
+
+    type: ClassVar[str] = "session.state"
+    session_id: str
+    state: str
+    """A value of ``ChargeState``."""
+    at_ms: int
+    cost_minor: int
+    """The cost so far."""
+    idle_since_ms: int | None = None
+    idle_fee_from_ms: int | None = None
 
 
 @statically_frozen
@@ -230,6 +250,7 @@ class SessionStopped:
     """The station's reason, if it has reported the end."""
     stopped_ms: int | None = None
     """When the session ended, if that was before ``end_ms``: the station reported it later."""
+    curve: tuple[tuple[int, int], ...] = ()
 
 
 @statically_frozen
@@ -248,6 +269,7 @@ class SessionSettled:
     stop_reason: str | None = None
     ended_ms: int | None = None
     """The session's end; None in events of earlier versions, which didn't change it."""
+    curve: tuple[tuple[int, int], ...] = ()
 
 
 Event = (
@@ -264,6 +286,7 @@ Event = (
     | SessionAttached
     | SessionRecorded
     | SessionMetered
+    | SessionStateChanged
     | SessionStopped
     | SessionSettled
 )

@@ -1,5 +1,6 @@
 """A charging session, from plug-in to unplug."""
 
+from bisect import bisect_left
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import Annotated
@@ -27,6 +28,32 @@ class SessionStatus(StrEnum):
     ACTIVE = "ACTIVE"
     COMPLETED = "COMPLETED"
     INVALID = "INVALID"
+
+
+class ChargeState(StrEnum):
+    """What is reported of a session under a tariff. Its vehicle, its site and its station's link each have one at a time."""
+
+    CHARGING = "charging"
+    IDLE = "idle"
+    """The vehicle asks for nothing."""
+    PAUSED = "paused"
+    """The station gives nothing, or has a fault."""
+    OFFERED = "offered"
+    LOWERED = "lowered"
+    """The site has cut its power to what some cars can't use."""
+    LIMITED = "limited"
+    """The site gives less than the point's minimum."""
+    UNUSED = "unused"
+    """The site has taken back what an idle vehicle didn't use."""
+    ONLINE = "online"
+    OFFLINE = "offline"
+
+
+OF_VEHICLE = (ChargeState.CHARGING, ChargeState.IDLE, ChargeState.PAUSED)
+OF_SITE = (ChargeState.OFFERED, ChargeState.LOWERED, ChargeState.LIMITED, ChargeState.UNUSED)
+OF_LINK = (ChargeState.ONLINE, ChargeState.OFFLINE)
+"""The three tracks of states. A session begins with the first of each."""
+_OF_USAGE = Layout(is_public=False, is_nullable=True, since=9)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -86,6 +113,20 @@ class Session:
     """The version that it is priced by. None: by ``price_per_kwh_minor`` alone."""
     time_zone: Annotated[TimeZone | None, Layout(since=9)] = None
     """That of the tariff's local times."""
+    idle_since_ms: Annotated[int | None, Value("since when the vehicle asks for nothing"), Layout(since=9)] = None
+    idle_fee_from_ms: Annotated[
+        int | None, Value("from when that costs money; it may be still to come"), Layout(since=9)
+    ] = None
+    reserved_ms: Annotated[int | None, Layout(is_public=False, since=9)] = None
+    """Since when the point had been kept for it. This and the following: only under a tariff (``nodes.domain.usage``)."""
+    curve: Annotated[tuple[tuple[int, int], ...], _OF_USAGE] = ()
+    """Times and energies since the start, in order."""
+    states: Annotated[tuple[tuple[int, str], ...], _OF_USAGE] = ()
+    """Times and values of ``ChargeState``, as they were recorded."""
+
+    def curve_with(self, points: tuple[tuple[int, int], ...]) -> tuple[tuple[int, int], ...]:
+        """Return its curve, replaced by the points from the first of them on."""
+        return self.curve[: bisect_left(self.curve, points[0][:1])] + points if points else self.curve
 
     @property
     def reading_wh(self) -> int:

@@ -166,6 +166,11 @@ class SessionRow(Row, table=True):
     wanted_wh: int | None = Field(default=None, sa_type=BigInteger)
     tariff_id: str | None = Field(default=None, sa_type=_STRING)
     time_zone: str | None = Field(default=None, sa_type=_STRING)
+    idle_since_ms: int | None = Field(default=None, sa_type=BigInteger)
+    idle_fee_from_ms: int | None = Field(default=None, sa_type=BigInteger)
+    reserved_ms: int | None = Field(default=None, sa_type=BigInteger)
+    curve: str | None = Field(default=None, sa_type=_JSON)
+    states: str | None = Field(default=None, sa_type=_JSON)
 
 
 class ReadingRow(Row, table=True):

@@ -10,6 +10,7 @@ def upgrade(op: Operations) -> None:
     """Upgrade schema 8 to 9."""
     _add_tariffs(op)
     _add_readings(op)
+    _add_usage(op)
 
 
 def _add_tariffs(op: Operations) -> None:
@@ -62,3 +63,11 @@ def _add_readings(op: Operations) -> None:
         Column("station_key", STRING),
         Column("operator_keys", STRING),
     )
+
+
+def _add_usage(op: Operations) -> None:
+    """What a session under a tariff is priced by."""
+    for name in ("idle_since_ms", "idle_fee_from_ms", "reserved_ms"):
+        op.add_column("session", Column(name, BigInteger))
+    for name in ("curve", "states"):
+        op.add_column("session", Column(name, JSON_TEXT))

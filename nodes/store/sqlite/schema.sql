@@ -175,6 +175,11 @@ CREATE TABLE session (
   wanted_wh BIGINT,
   tariff_id VARCHAR,
   time_zone VARCHAR,
+  idle_since_ms BIGINT,
+  idle_fee_from_ms BIGINT,
+  reserved_ms BIGINT,
+  curve TEXT,
+  states TEXT,
   PRIMARY KEY (id)
 );
 

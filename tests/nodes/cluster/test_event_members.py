@@ -30,6 +30,7 @@ HIDDEN = {
     "wanted_wh",
     "tariff_id",
     "time_zone",
+    "curve",
 }
 """Fields that no reader gets."""
 HIDDEN_TYPES: set[str] = set()

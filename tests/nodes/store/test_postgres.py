@@ -231,6 +231,7 @@ AS_SCHEMA_8 = """
     alter table site drop tariff;
     alter table reservation drop tariff_id, drop time_zone;
     alter table session drop tariff_id, drop time_zone;
+    alter table session drop idle_since_ms, drop idle_fee_from_ms, drop reserved_ms, drop curve, drop states;
     update node set schema_version = 8;"""
 AS_SCHEMA_7 = f"""{AS_SCHEMA_8}
     drop table site, allotment;
