@@ -127,7 +127,7 @@ def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     richest = max(ranked, key=lambda cell: cell.estimates[_MARGIN].value)
     if richest is not best:
         result = "" if richest is others[0] else f": {_result(richest)}"
-        found.append(f"The margin is highest with {_titled(axes, richest.settings)}{result}.")
+        found.append(f"Of these, the margin is highest with {_titled(axes, richest.settings)}{result}.")
     return " ".join(found)
 
 

@@ -39,7 +39,7 @@ def amount(minor: float | None, currency: str, *, is_named: bool = True) -> str:
     """``EUR 12,300``: in whole units, as an estimate of a year has no cents."""
     if minor is None:
         return NOT_GIVEN
-    units = round(minor / 10 ** minor_digits(currency))
+    units: int = round(minor / 10 ** minor_digits(currency))
     return f"{currency} " * is_named + "\N{MINUS SIGN}" * (units < 0) + f"{abs(units):,}"
 
 

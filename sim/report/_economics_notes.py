@@ -47,12 +47,12 @@ def _scaling(files: RunFiles, site: Site) -> Iterator[_Text]:
     scenario = files.scenario
     until_s = arrivals_end_s(scenario, files.recording)
     start = scenario.time.start.astimezone(scenario.time.zone)
-    run = f"The run's {duration(until_s)} from {start:%A, %H:%M},"
+    run = f"The run, {duration(until_s)} from {start:%A %H:%M},"
     if (expected := expected_vehicles(scenario, site, 0, until_s)) is None:
-        text = f"{run} stand for a year of {YEAR_DAYS} days, in proportion to time."
+        text = f"{run} stands for a year of {YEAR_DAYS} days, in proportion to time."
     else:
         text = (
-            f"{run} have {percent(expected[0] / expected[1])} of the vehicles that the scenario expects in a week, and are "
+            f"{run} has {percent(expected[0] / expected[1])} of the vehicles that the scenario expects in a week, and is "
             f"scaled by that share to a year of {YEAR_DAYS} days."
         )
     is_short = until_s < WEEK_S
@@ -69,8 +69,8 @@ def _of_energy(economics: Economics, power: Power) -> Iterator[_Text]:
             "" if "demand_charge_period" in economics.model_fields_set else " (the default of demand_charge_period)"
         )
         text = (
-            f"The demand charge is paid each {period}{default}, on the run's highest quarter of an hour. If the run is "
-            f"shorter than a {period}, the real peak is likely higher."
+            f"The demand charge is paid each {period}{default}, on the run's highest quarter of an hour. A whole {period} "
+            "likely has a higher peak than a shorter run."
         )
         yield "demand_charge_period", text, False
     if economics.loss_share:

@@ -205,7 +205,7 @@ def test_the_best_keeps_the_limits_and_is_told_from_the_next_by_paired_runs() ->
     assert "among the 2 of 3 settings" in answer
     assert "Next, with 3 chargers: 5.3 years" in answer
     assert "The difference is more than chance" in answer
-    assert "The margin is highest with 3 chargers" in answer
+    assert "the margin is highest with 3 chargers" in answer
     cells[2] = cell_of(3, 2_000, [580, 380, 180])
     assert "With 3 replications the two can't be told apart" in payback_answer(AXES, cells)
 
