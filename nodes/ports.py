@@ -13,6 +13,7 @@ from typing import Any, Protocol, runtime_checkable
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
 from nodes.domain.allotment import Allotment
+from nodes.domain.bill import Bill, BillQuery, BillTotals, DueBill
 from nodes.domain.catalog import GroupVersion, TariffVersion
 from nodes.domain.events import Event
 from nodes.domain.frozen import statically_frozen
@@ -87,7 +88,7 @@ class Buggify(Protocol):
 
 DriverBooking = Reservation | Session | Trip
 """A driver's booking."""
-Registered = Station | Card | Site | Allotment | TariffVersion | GroupVersion
+Registered = Station | Card | Site | Allotment | TariffVersion | GroupVersion | Bill | DueBill
 """A record that is written without an event."""
 Snapshot = tuple[type, tuple[Any, ...]]
 """A record at one moment: its class, and the values of its columns, the id first."""
@@ -149,6 +150,9 @@ class Recovered:
     cards: list[Card] = field(default_factory=list)
     sites: list[Site] = field(default_factory=list)
     allotments: list[Allotment] = field(default_factory=list)
+    bill_number: int = 0
+    """That of the last bill."""
+    due_bills: list[DueBill] = field(default_factory=list)
 
 
 class Store(Protocol):
@@ -201,6 +205,12 @@ class Store(Protocol):
 
     async def list_bookings(self, query: ReadBookings) -> list[DriverBooking]:
         """Return a driver's or point's durable bookings, newest first; of the same age, the highest id first."""
+
+    async def list_bills(self, query: BillQuery) -> list[tuple[Bill, str | None]]:
+        """Return a page of durable bills, each with the id of the one that has replaced it."""
+
+    async def sum_bills(self, query: BillQuery) -> list[BillTotals]:
+        """Return the totals of all durable bills that fit the query's filters, sorted by currency."""
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order."""

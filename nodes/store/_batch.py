@@ -21,6 +21,8 @@ from nodes.store.codec import encode_event
 from nodes.store.models import (
     AllotmentRow,
     AnswerRow,
+    BillRow,
+    DueBillRow,
     JournalRow,
     NodeRow,
     PointRow,
@@ -104,7 +106,7 @@ def _save(record: type, model: type[Row]) -> Statement:
     columns = row_format(record).columns
     if missing := [name for name in columns if name not in model.model_fields]:
         raise TypeError(f"{record.__name__}.{missing[0]} has no column in {model.__name__} (nodes/store/models.py)")
-    return _upsert(model.__table__, columns)
+    return (_insert if model is BillRow else _upsert)(model.__table__, columns)  # no bill is ever written twice
 
 
 _SAVE = {model.record: _save(model.record, model) for model in Row.__subclasses__() if model.record is not None}
@@ -112,7 +114,7 @@ _SAVE = {model.record: _save(model.record, model) for model in Row.__subclasses_
 _ADD_EVENT = _insert(JournalRow.__table__, ("ver", "node", "epoch", "point_id", "point_seq", "type", "at_ms", "data"))
 _SET_POINT_VERSION = _update(PointRow.__table__, "epoch", "seq", "updated_ms")
 _SET_NODE_VERSION = _update(NodeRow.__table__, "ver")
-_DELETE = {model.record: _delete(model.__table__) for model in (StationRow, SiteRow, AllotmentRow)}
+_DELETE = {model.record: _delete(model.__table__) for model in (StationRow, SiteRow, AllotmentRow, DueBillRow)}
 _SAVE_ANSWER = _upsert(
     AnswerRow.__table__, ("key", "fingerprint", "status", "body", "location", "epoch", "seq", "created_ms")
 )

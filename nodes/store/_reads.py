@@ -6,6 +6,7 @@ from typing import TypeVar, TypeVarTuple
 
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
+from nodes.domain.bill import Bill, BillQuery, BillTotals
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip
@@ -26,6 +27,10 @@ class DatabaseReads(ABC):
     @abstractmethod
     async def _read(self, query: Callable[[*Ts], T], *arguments: *Ts) -> T:
         """Run a blocking query without blocking the event loop."""
+
+    async def _read_many(self, query: Callable[[*Ts], T], *arguments: *Ts) -> T:
+        """Run a query that may take long, so that it doesn't hold up those of reservations."""
+        return await self._read(query, *arguments)
 
     async def find_answer(self, key: str) -> CachedResponse | None:
         """See ``Store.find_answer``."""
@@ -70,6 +75,15 @@ class DatabaseReads(ABC):
     async def list_bookings(self, query: ReadBookings) -> list[DriverBooking]:
         """See ``Store.list_bookings``."""
         return await self._read(self._database.list_bookings, query)
+
+    async def list_bills(self, query: BillQuery) -> list[tuple[Bill, str | None]]:
+        """See ``Store.list_bills``."""
+        is_lookup = query.number is not None or query.session_id is not None
+        return await (self._read if is_lookup else self._read_many)(self._database.list_bills, query)
+
+    async def sum_bills(self, query: BillQuery) -> list[BillTotals]:
+        """See ``Store.sum_bills``."""
+        return await self._read_many(self._database.sum_bills, query)
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

@@ -14,6 +14,7 @@ from sqlmodel import col, func, insert, select, update
 
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
+from nodes.domain.bill import Bill, BillQuery, BillTotals
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip
@@ -21,7 +22,7 @@ from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, St
 from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
-from nodes.store import queries
+from nodes.store import _bills, queries
 from nodes.store._batch import BatchWriter, rows_of
 from nodes.store.export import ExportedTable, export_lines
 from nodes.store.medium import Medium
@@ -161,6 +162,14 @@ class Database:
         """See ``Store.list_bookings``."""
         return self._read(lambda connection: queries.list_bookings(connection, query))
 
+    def list_bills(self, query: BillQuery) -> list[tuple[Bill, str | None]]:
+        """See ``Store.list_bills``."""
+        return self._read(lambda connection: _bills.list_bills(connection, query))
+
+    def sum_bills(self, query: BillQuery) -> list[BillTotals]:
+        """See ``Store.sum_bills``."""
+        return self._read(lambda connection: _bills.sum_bills(connection, query))
+
     def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""
         return self._read(lambda connection: queries.journal_after(connection, after_ver, limit))
@@ -196,7 +205,10 @@ class Database:
             trips = queries.load_trips(connection)
             stations, cards = queries.load_stations(connection), queries.load_cards(connection)
             sites, allotments = queries.load_sites(connection), queries.load_allotments(connection)
-        return Recovered(epoch, ver, points, keys, trips, stations, cards, sites, allotments)
+            recovered = Recovered(epoch, ver, points, keys, trips, stations, cards, sites, allotments)
+            recovered.bill_number = _bills.last_bill_number(connection)
+            recovered.due_bills = _bills.load_due_bills(connection)
+        return recovered
 
     def _create(self, connection: Connection, now_ms: int) -> None:
         self.medium.make_room(connection)

@@ -26,6 +26,7 @@ class ExportedTable(StrEnum):
     SESSION = "session"
     READING = "reading"
     SIGNED_VALUE = "signed_value"
+    BILL = "bill"
     TRIP = "trip"
     JOURNAL = "journal"
     IDEMPOTENCY_KEY = "idempotency_key"

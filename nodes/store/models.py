@@ -13,6 +13,7 @@ from sqlalchemy import BigInteger, Index, Integer, MetaData, String, Table, Text
 from sqlmodel import Field, SQLModel
 
 from nodes.domain.allotment import Allotment
+from nodes.domain.bill import Bill, DueBill
 from nodes.domain.catalog import GroupVersion, TariffVersion
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
@@ -202,6 +203,77 @@ class SignedValueRow(Row, table=True):
     data: str = Field(sa_type=_STRING)
     station_key: str | None = Field(default=None, sa_type=_STRING)
     operator_keys: str | None = Field(default=None, sa_type=_STRING)
+
+
+_SUMMED = ("currency", "kind", "energy_wh", "excl_minor", "incl_minor")
+"""In the indexes of filters that fit many bills, so that their totals read no rows."""
+
+
+class BillRow(Row, table=True):
+    """A bill or a credit. Rows are only added."""
+
+    record = Bill
+    __tablename__ = "bill"
+    __table_args__ = (
+        Index("bill_issued", "issued_ms", "number", *_SUMMED),
+        Index("bill_ended", "ended_ms", "number", *_SUMMED),
+        Index(
+            "bill_site",
+            "site_id",
+            "issued_ms",
+            "number",
+            "ended_ms",
+            *_SUMMED,
+            sqlite_where=column("site_id").is_not(None),
+        ),
+        Index("bill_driver", "driver_id", "issued_ms"),
+        Index("bill_card", "id_tag", "issued_ms", sqlite_where=column("id_tag").is_not(None)),
+        Index("bill_point", "point_id", "issued_ms"),
+        Index("bill_session", "session_id"),
+        Index("bill_replaces", "replaces", unique=True, sqlite_where=column("replaces").is_not(None)),
+    )
+
+    id: str = Field(sa_type=_STRING)
+    number: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
+    kind: str = Field(sa_type=_STRING)
+    cause: str = Field(sa_type=_STRING)
+    session_id: str | None = Field(default=None, sa_type=_STRING)
+    reservation_id: str | None = Field(default=None, sa_type=_STRING)
+    point_id: str = Field(sa_type=_STRING)
+    site_id: str | None = Field(default=None, sa_type=_STRING)
+    driver_id: str = Field(sa_type=_STRING)
+    id_tag: str | None = Field(default=None, sa_type=_STRING)
+    tariff_id: str | None = Field(default=None, sa_type=_STRING)
+    price_per_kwh_minor: int = Field(sa_type=BigInteger)
+    time_zone: str | None = Field(default=None, sa_type=_STRING)
+    currency: str = Field(sa_type=_STRING)
+    started_ms: int = Field(sa_type=BigInteger)
+    ended_ms: int = Field(sa_type=BigInteger)
+    issued_ms: int = Field(sa_type=BigInteger)
+    energy_wh: int = Field(sa_type=BigInteger)
+    excl_minor: int = Field(sa_type=BigInteger)
+    incl_minor: int = Field(sa_type=BigInteger)
+    credits: str | None = Field(default=None, sa_type=_STRING)
+    replaces: str | None = Field(default=None, sa_type=_STRING)
+    issued_by: str | None = Field(default=None, sa_type=_STRING)
+    reason: str | None = Field(default=None, sa_type=_STRING)
+    periods: str = Field(sa_type=_JSON)
+    lines: str = Field(sa_type=_JSON)
+    taxes: str = Field(sa_type=_JSON)
+    place: str = Field(sa_type=_JSON)
+    corrections: str | None = Field(default=None, sa_type=_JSON)
+
+
+class DueBillRow(Row, table=True):
+    """A session that is over and waits for a bill."""
+
+    record = DueBill
+    __tablename__ = "bill_due"
+    __table_args__ = _IN_ORDER_OF_IDS
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    due_ms: int = Field(sa_type=BigInteger)
+    awaits_station: bool
 
 
 class TripRow(Row, table=True):

@@ -30,6 +30,7 @@ class SqlStore(DatabaseReads):
         self._database = _database(place, node_id, answer_retention_s, holder, self._process)
         self._writer = ThreadPoolExecutor(1, f"{node_id}-writer")
         self._reader = ThreadPoolExecutor(1, f"{node_id}-reader")
+        self._slow_reader = ThreadPoolExecutor(2, f"{node_id}-lists")
         self._watch: SessionWatch | None = None
         self._is_closed = False
         self._is_exporting = False
@@ -105,6 +106,7 @@ class SqlStore(DatabaseReads):
     def _shut_down(self) -> None:
         self._writer.shutdown()
         self._reader.shutdown()
+        self._slow_reader.shutdown()
         self._database.close()
 
     def _append(self, batch: Batch, loop: asyncio.AbstractEventLoop, done: asyncio.Future[None]) -> None:
@@ -125,6 +127,9 @@ class SqlStore(DatabaseReads):
 
     async def _read(self, query: Callable[[*Ts], T], *arguments: *Ts) -> T:
         return await self._run(self._reader, query, *arguments)
+
+    async def _read_many(self, query: Callable[[*Ts], T], *arguments: *Ts) -> T:
+        return await self._run(self._slow_reader, query, *arguments)
 
     async def _run(self, thread: ThreadPoolExecutor, function: Callable[[*Ts], T], *arguments: *Ts) -> T:
         if self._is_closed:

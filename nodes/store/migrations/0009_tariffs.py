@@ -1,7 +1,7 @@
 """Tariffs, groups of drivers, and the tariff that a point has and a booking is priced by."""
 
 from alembic.operations import Operations
-from sqlalchemy import BigInteger, Column, Integer
+from sqlalchemy import BigInteger, Boolean, Column, Integer, column
 
 from nodes.store.migrations._types import JSON_TEXT, STRING
 
@@ -11,6 +11,7 @@ def upgrade(op: Operations) -> None:
     _add_tariffs(op)
     _add_readings(op)
     _add_usage(op)
+    _add_bills(op)
 
 
 def _add_tariffs(op: Operations) -> None:
@@ -71,3 +72,62 @@ def _add_usage(op: Operations) -> None:
         op.add_column("session", Column(name, BigInteger))
     for name in ("curve", "states"):
         op.add_column("session", Column(name, JSON_TEXT))
+
+
+def _add_bills(op: Operations) -> None:
+    """Sessions that are over get no bill: they keep their cost, and may have been invoiced by it."""
+    op.create_table(
+        "bill",
+        Column("id", STRING, nullable=False),
+        Column("number", BigInteger().with_variant(Integer, "sqlite"), primary_key=True, autoincrement=False),
+        Column("kind", STRING, nullable=False),
+        Column("cause", STRING, nullable=False),
+        Column("session_id", STRING),
+        Column("reservation_id", STRING),
+        Column("point_id", STRING, nullable=False),
+        Column("site_id", STRING),
+        Column("driver_id", STRING, nullable=False),
+        Column("id_tag", STRING),
+        Column("tariff_id", STRING),
+        Column("price_per_kwh_minor", BigInteger, nullable=False),
+        Column("time_zone", STRING),
+        Column("currency", STRING, nullable=False),
+        Column("started_ms", BigInteger, nullable=False),
+        Column("ended_ms", BigInteger, nullable=False),
+        Column("issued_ms", BigInteger, nullable=False),
+        Column("energy_wh", BigInteger, nullable=False),
+        Column("excl_minor", BigInteger, nullable=False),
+        Column("incl_minor", BigInteger, nullable=False),
+        Column("credits", STRING),
+        Column("replaces", STRING),
+        Column("issued_by", STRING),
+        Column("reason", STRING),
+        Column("periods", JSON_TEXT, nullable=False),
+        Column("lines", JSON_TEXT, nullable=False),
+        Column("taxes", JSON_TEXT, nullable=False),
+        Column("place", JSON_TEXT, nullable=False),
+        Column("corrections", JSON_TEXT),
+    )
+    summed = ["currency", "kind", "energy_wh", "excl_minor", "incl_minor"]
+    op.create_index("bill_issued", "bill", ["issued_ms", "number", *summed])
+    op.create_index("bill_ended", "bill", ["ended_ms", "number", *summed])
+    op.create_index("bill_driver", "bill", ["driver_id", "issued_ms"])
+    op.create_index("bill_point", "bill", ["point_id", "issued_ms"])
+    op.create_index("bill_session", "bill", ["session_id"])
+    partial = {
+        "bill_site": ["site_id", "issued_ms", "number", "ended_ms", *summed],
+        "bill_card": ["id_tag", "issued_ms"],
+        "bill_replaces": ["replaces"],
+    }
+    for name, columns in partial.items():
+        where = column(columns[0]).is_not(None)
+        op.create_index(
+            name, "bill", columns, unique=name == "bill_replaces", sqlite_where=where, postgresql_where=where
+        )
+    op.create_table(
+        "bill_due",
+        Column("id", STRING, primary_key=True),
+        Column("due_ms", BigInteger, nullable=False),
+        Column("awaits_station", Boolean, nullable=False),
+        sqlite_with_rowid=False,
+    )

@@ -10,6 +10,62 @@ CREATE TABLE allotment (
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 
+CREATE TABLE bill (
+  id VARCHAR NOT NULL,
+  number INTEGER NOT NULL,
+  kind VARCHAR NOT NULL,
+  cause VARCHAR NOT NULL,
+  session_id VARCHAR,
+  reservation_id VARCHAR,
+  point_id VARCHAR NOT NULL,
+  site_id VARCHAR,
+  driver_id VARCHAR NOT NULL,
+  id_tag VARCHAR,
+  tariff_id VARCHAR,
+  price_per_kwh_minor BIGINT NOT NULL,
+  time_zone VARCHAR,
+  currency VARCHAR NOT NULL,
+  started_ms BIGINT NOT NULL,
+  ended_ms BIGINT NOT NULL,
+  issued_ms BIGINT NOT NULL,
+  energy_wh BIGINT NOT NULL,
+  excl_minor BIGINT NOT NULL,
+  incl_minor BIGINT NOT NULL,
+  credits VARCHAR,
+  replaces VARCHAR,
+  issued_by VARCHAR,
+  reason VARCHAR,
+  periods TEXT NOT NULL,
+  lines TEXT NOT NULL,
+  taxes TEXT NOT NULL,
+  place TEXT NOT NULL,
+  corrections TEXT,
+  PRIMARY KEY (number)
+);
+
+CREATE INDEX bill_card ON bill (id_tag, issued_ms) WHERE id_tag IS NOT NULL;
+
+CREATE INDEX bill_driver ON bill (driver_id, issued_ms);
+
+CREATE INDEX bill_ended ON bill (ended_ms, number, currency, kind, energy_wh, excl_minor, incl_minor);
+
+CREATE INDEX bill_issued ON bill (issued_ms, number, currency, kind, energy_wh, excl_minor, incl_minor);
+
+CREATE INDEX bill_point ON bill (point_id, issued_ms);
+
+CREATE UNIQUE INDEX bill_replaces ON bill (replaces) WHERE replaces IS NOT NULL;
+
+CREATE INDEX bill_session ON bill (session_id);
+
+CREATE INDEX bill_site ON bill (site_id, issued_ms, number, ended_ms, currency, kind, energy_wh, excl_minor, incl_minor) WHERE site_id IS NOT NULL;
+
+CREATE TABLE bill_due (
+  id VARCHAR NOT NULL,
+  due_ms BIGINT NOT NULL,
+  awaits_station BOOLEAN NOT NULL,
+  PRIMARY KEY (id)
+) WITHOUT ROWID;
+
 CREATE TABLE card (
   id VARCHAR NOT NULL,
   driver_id VARCHAR NOT NULL,

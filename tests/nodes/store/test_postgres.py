@@ -226,6 +226,7 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 AS_SCHEMA_8 = """
     drop table tariff, driver_group;
     drop table reading, signed_value;
+    drop table bill, bill_due;
     alter table station drop meter_keys;
     alter table charging_point drop tariff, drop tariff_id, drop own_price_minor;
     alter table site drop tariff;

@@ -1,0 +1,71 @@
+"""Reads bills: pages, totals, and what a start needs. Every filter has an index (``BillRow``)."""
+
+from typing import Any
+
+from sqlalchemy import ColumnElement, Connection, case, exists
+from sqlalchemy.orm import aliased
+from sqlmodel import col, func, select, tuple_
+
+from nodes.domain.bill import Bill, BillKind, BillQuery, BillTotals, DueBill
+from nodes.store._rows import row_reader
+from nodes.store.models import BillRow, DueBillRow
+
+_bill_from = row_reader(Bill)
+_due_from = row_reader(DueBill)
+_FILTERS = ("number", "driver_id", "id_tag", "point_id", "site_id", "session_id")
+
+
+def last_bill_number(connection: Connection) -> int:
+    """Return the number of the last bill; 0 if there is none."""
+    return connection.scalar(select(func.max(BillRow.number))) or 0
+
+
+def load_due_bills(connection: Connection) -> list[DueBill]:
+    """Return the sessions that wait for a bill."""
+    return [_due_from(row) for row in connection.execute(select(DueBillRow).order_by(DueBillRow.id))]
+
+
+def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str | None]]:
+    """Return a page of bills, each with the id of the one that has replaced it."""
+    later = aliased(BillRow)
+    replaced_by = select(later.id).where(later.replaces == BillRow.id).scalar_subquery().label("replaced_by")
+    order = _time(query), col(BillRow.number)
+    page = select(BillRow, replaced_by).where(*_conditions(query)).limit(query.limit)
+    if query.after is not None:
+        page = page.where(tuple_(*order) > query.after if query.is_oldest_first else tuple_(*order) < query.after)
+    page = page.order_by(*(each if query.is_oldest_first else each.desc() for each in order))
+    return [(_bill_from(row), row.replaced_by) for row in connection.execute(page)]
+
+
+def sum_bills(connection: Connection, query: BillQuery) -> list[BillTotals]:
+    """Return the totals of all bills that fit the filters, by currency."""
+    currency = col(BillRow.currency)
+    is_credit = case((col(BillRow.kind) == BillKind.CREDIT.value, 1), else_=0)
+    sums = [func.sum(each) for each in (is_credit, BillRow.energy_wh, BillRow.excl_minor, BillRow.incl_minor)]
+    columns: list[Any] = [func.min(currency), func.max(currency), func.count(), *sums]
+    totals = select(*columns).where(*_conditions(query))
+    rows = connection.execute(totals).all()
+    if rows[0][0] != rows[0][1]:  # grouping sorts the rows, which takes several times as long as adding them
+        rows = connection.execute(totals.group_by(currency).order_by(currency)).all()
+    return [
+        BillTotals(code, count - int(credited), int(credited), *map(int, amounts))
+        for code, _, count, credited, *amounts in rows
+        if count
+    ]
+
+
+def _time(query: BillQuery) -> Any:
+    return col(BillRow.ended_ms if query.is_by_end else BillRow.issued_ms)
+
+
+def _conditions(query: BillQuery) -> list[ColumnElement[bool]]:
+    wanted = {name: getattr(query, name) for name in _FILTERS}
+    found = [getattr(BillRow, name) == value for name, value in wanted.items() if value is not None]
+    if query.from_ms is not None:
+        found.append(_time(query) >= query.from_ms)
+    if query.until_ms is not None:
+        found.append(_time(query) < query.until_ms)
+    if query.is_current:
+        later = aliased(BillRow)
+        found += [BillRow.kind == BillKind.BILL.value, ~exists().where(col(later.replaces) == BillRow.id)]
+    return found
