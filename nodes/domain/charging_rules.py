@@ -189,6 +189,8 @@ def _start(
             currency=currency,
             departure_ms=command.departure_ms,
             wanted_wh=command.wanted_wh,
+            tariff_id=reservation.tariff_id,
+            time_zone=reservation.time_zone,
         )
     ]
 
@@ -231,6 +233,8 @@ def _walk_in_started(point: Point, reserved: ReservationReserved, command: PlugI
         currency=reserved.currency,
         departure_ms=command.departure_ms,
         wanted_wh=command.wanted_wh,
+        tariff_id=reserved.tariff_id,
+        time_zone=reserved.time_zone,
     )
 
 

@@ -6,11 +6,13 @@ from enum import StrEnum
 from typing import Annotated
 
 from nodes.domain.calendar import Calendar
+from nodes.domain.catalog import Catalog
 from nodes.domain.fields import (
     FLAT,
     IN_MEMORY,
     INTERNAL,
     MAX_ADDRESS_CHARS,
+    MS_MAX,
     Counter,
     Currency,
     Layout,
@@ -198,6 +200,8 @@ class Point:
     """When the point was last put into service again: after maintenance, a fault, or a restart of its node."""
     station_state: Annotated[StationState | None, Layout(since=7)] = None
     """None: it has no charging station, or one that is ready for a car."""
+    tariffs: Annotated[Catalog, IN_MEMORY] = field(default_factory=Catalog, compare=False, repr=False)
+    """Those of its node."""
 
     @property
     def out_of_service(self) -> PointStatus | None:
@@ -260,11 +264,15 @@ class Point:
         return self.no_show_ms(reservation) if reservation.status is ReservationStatus.RESERVED else None
 
     def next_timer_ms(self, now_ms: int) -> int | None:
-        """Return when time alone next changes the point's status or what is in force; None: never."""
+        """Return when time alone next changes the point's status, its price or what is in force; None: never."""
         first = self.first()
         due_ms = None if first is None else self._due_ms(first, now_ms)
         if self.in_doubt and (doubtful_ms := self._doubtful_change_ms(now_ms)) is not None:
-            return doubtful_ms if due_ms is None else min(due_ms, doubtful_ms)
+            due_ms = doubtful_ms if due_ms is None else min(due_ms, doubtful_ms)
+        if (spec := self.spec).tariff_id is not None:
+            _, price_ms = self.tariffs.present_price(spec.tariff_id, now_ms, spec.time_zone, spec.max_power_w)
+            if price_ms < (MS_MAX if due_ms is None else due_ms):
+                return price_ms
         return due_ms
 
     def _due_ms(self, first: Reservation, now_ms: int) -> int:

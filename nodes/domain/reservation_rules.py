@@ -25,6 +25,7 @@ from nodes.domain.refusals import (
     WindowTooShort,
 )
 from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.tariff_rules import offer
 
 OPEN_ENDED_S = 7_200
 """First window of a driver who names no end: most cars are charged by then, and others can plan with it."""
@@ -50,16 +51,19 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
         return too_early
     if point.calendar.conflict(start_ms, end_ms) is not None:
         return window_taken(point, start_ms, end_ms, now_ms)
+    price_minor, currency, tariff_id, zone, _ = offer(point.tariffs, point.spec, command.driver_id, start_ms)
     return ReservationReserved(
         reservation_id=ids.reservation_id(point.id, point.epoch, point.seq + 1),
         driver_id=command.driver_id,
         start_ms=start_ms,
         end_ms=end_ms,
-        price_per_kwh_minor=point.spec.price_per_kwh_minor,
-        currency=point.spec.currency,
+        price_per_kwh_minor=price_minor,
+        currency=currency,
         created_ms=now_ms,
         departure_ms=command.departure_ms,
         wanted_wh=command.wanted_wh,
+        tariff_id=tariff_id,
+        time_zone=zone,
     )
 
 

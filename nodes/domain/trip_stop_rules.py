@@ -49,6 +49,8 @@ def prepare(point: Point, command: PrepareStop, now_ms: int) -> ReservationPrepa
         trip_id=command.trip_id,
         trip_stop=command.stop,
         trip_points=command.points,
+        tariff_id=reserved.tariff_id,
+        time_zone=reserved.time_zone,
     )
 
 
