@@ -68,9 +68,9 @@ def test_a_database_that_lacks_a_table_is_refused_at_the_start(tmp_path: Path) -
     database = SqliteDatabase(tmp_path, "server1", answer_retention_s=60)
     database.open(NOW)
     database.close()
-    later = Table("bill", Row.metadata, Column("id", String, primary_key=True))
+    later = Table("voucher", Row.metadata, Column("id", String, primary_key=True))
     try:
-        with pytest.raises(StoreError, match="no such table: bill"):
+        with pytest.raises(StoreError, match="no such table: voucher"):
             database.open(NOW)
     finally:
         Row.metadata.remove(later)
