@@ -13,6 +13,7 @@ from nodes.domain.commands import (
     Meter,
     PlugIn,
     PrepareStop,
+    ReportChargeState,
     ReportFault,
     ReportStationState,
     Reserve,
@@ -31,7 +32,7 @@ from nodes.responses.answer import Answer, CachedResponse, Witness
 from nodes.responses.problems import KEY_REUSED, problem, refusal_answer
 from nodes.responses.record_json import affected_json, encode, json_bytes, point_json, windows_json
 
-POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault, ReportStationState)
+POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault, ReportStationState, ReportChargeState)
 """Commands whose response is the point itself."""
 
 _AFFECTED_MAX = 100

@@ -5,6 +5,7 @@ from typing import Annotated
 from nodes.domain.fields import Layout
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.point import PointSpec, StationState
+from nodes.domain.session import ChargeState
 
 LATER = Layout(since=3)
 """Marks a field that was added later. While it is None, the fingerprint of a request is without it, because stored
@@ -159,6 +160,8 @@ class Meter:
     session_id: str
     energy_wh: int
     driver_id: str | None = None
+    state: Annotated[str | None, Layout(since=9)] = None
+    """The vehicle's ``ChargeState`` from now on; None: as before."""
 
 
 @statically_frozen
@@ -215,6 +218,20 @@ class ReportTransaction:
 
 
 @statically_frozen
+class ReportChargeState:
+    """Record a state of a session. It counts only under a tariff, and is never refused."""
+
+    session_id: str
+    state: ChargeState
+    at_ms: int | None = None
+    """Since when; None: now."""
+    is_by_limit: bool = False
+    """Of a pause: whether the station offers no power, which may be the site's doing."""
+    is_silent: bool = False
+    """Whether it holds since the session's last report, if that is later than ``at_ms``."""
+
+
+@statically_frozen
 class DropSession:
     """End a session that the station didn't begin: it refused, or can't be reached. No energy was delivered."""
 
@@ -251,6 +268,7 @@ Command = (
     | Stop
     | BeginTransaction
     | ReportTransaction
+    | ReportChargeState
     | DropSession
     | ReportStationState
     | Tick

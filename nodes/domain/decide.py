@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from nodes.domain import charging_rules, reservation_rules, transaction_rules, trip_stop_rules
+from nodes.domain._usage_rules import priced_session, with_usage
 from nodes.domain.commands import (
     AbortStop,
     BeginTransaction,
@@ -21,6 +22,7 @@ from nodes.domain.commands import (
     Meter,
     PlugIn,
     PrepareStop,
+    ReportChargeState,
     ReportFault,
     ReportStationState,
     ReportTransaction,
@@ -46,6 +48,10 @@ from nodes.domain.session import SessionStatus
 
 Decision = Sequence[Event] | Refusal
 """The events of an accepted command, in order (none if nothing changes), or the reason of a refusal."""
+_OF_USAGE = frozenset(
+    (Meter, Stop, Tick, ReportFault, BeginTransaction, ReportTransaction, ReportChargeState, DropSession)
+)
+"""Commands that may change what a session costs."""
 
 
 def decide(point: Point, command: Command, now_ms: int) -> Decision:
@@ -57,6 +63,14 @@ def decide(point: Point, command: Command, now_ms: int) -> Decision:
     assert now_ms >= point.updated_ms, f"time ran backwards for {point.id}: {now_ms} < {point.updated_ms}"
     if point.seq == 0 and not isinstance(command, CreatePoint):
         return UnknownPoint(point.id)
+    decision = _by_rule(point, command, now_ms)
+    if type(command) not in _OF_USAGE or isinstance(decision, Refusal):
+        return decision
+    session = priced_session(point, command)
+    return decision if session is None else with_usage(point, session, command, decision, now_ms)
+
+
+def _by_rule(point: Point, command: Command, now_ms: int) -> Decision:
     match command:
         case Reserve():
             return _one(reservation_rules.reserve(point, command, now_ms))
@@ -78,6 +92,8 @@ def decide(point: Point, command: Command, now_ms: int) -> Decision:
             return reservation_rules.cancel(point, command, now_ms)
         case BeginTransaction() | ReportTransaction() | DropSession():
             return transaction_rules.decide_transaction(point, command, now_ms)
+        case ReportChargeState():
+            return []  # ``with_usage`` adds its event
         case PrepareStop() | CommitStop() | AbortStop():
             return trip_stop_rules.decide_stop(point, command, now_ms)
         case CreatePoint() | ChangePoint() | ReportFault() | ClearFault() | ReportStationState():

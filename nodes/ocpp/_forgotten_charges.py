@@ -87,15 +87,16 @@ class ForgottenCharges:
     async def _watch(self, actor: StationActor, connector: int, point: Point, doubt: _Doubt) -> None:
         """Wait until the doubt is gone, or the session has ended."""
         while True:
-            seq, read_ms = doubt.session.seq, doubt.session.metered_ms or doubt.session.started_ms
+            before, read_ms = _reading(doubt.session), doubt.session.metered_ms or doubt.session.started_ms
             await self._clock.sleep_s(_CHECK_INTERVAL_S)
             if self._doubts.get(point.id) is not doubt:
                 return
             if point.session is not doubt.session or actor.is_deleted:
                 del self._doubts[point.id]
             elif actor.connection is not None:
-                doubt.silent_s = doubt.silent_s + _CHECK_INTERVAL_S if doubt.session.seq == seq else 0
-                if doubt.session.seq != seq and not actor.cards.may_be_backlog(read_ms):
+                has_read = _reading(doubt.session) != before
+                doubt.silent_s = 0 if has_read else doubt.silent_s + _CHECK_INTERVAL_S
+                if has_read and not actor.cards.may_be_backlog(read_ms):
                     doubt.interval_s = _interval_s(doubt, read_ms)
                 if _is_forgotten(doubt):
                     await _end(actor, point, doubt.session, doubt.since_ms)
@@ -110,6 +111,11 @@ class ForgottenCharges:
             is_running = actor.status.get(connector) == "Occupied"
         if is_running and self._doubts.get(point.id) is doubt:
             del self._doubts[point.id]
+
+
+def _reading(session: Session) -> tuple[int | None, ...]:
+    """Return what changes with a reading. Under a tariff, a session also changes while its meter stands still."""
+    return session.metered_ms or session.started_ms, session.meter_stop_wh, session.reading_wh
 
 
 def _is_forgotten(doubt: _Doubt) -> bool:

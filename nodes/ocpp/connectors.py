@@ -1,7 +1,14 @@
 """The connectors of one station: their states, their charging points, and commands to these."""
 
 from nodes.actors.node_actor import NodeActor
-from nodes.domain.commands import BeginTransaction, ClearFault, DropSession, ReportFault, ReportTransaction
+from nodes.domain.commands import (
+    BeginTransaction,
+    ClearFault,
+    DropSession,
+    ReportChargeState,
+    ReportFault,
+    ReportTransaction,
+)
 from nodes.domain.point import Point
 from nodes.domain.station import Station
 from nodes.ocpp.connection import TryLater
@@ -161,7 +168,9 @@ class Connectors:
                 await self.clear_fault(point)
 
     async def command(
-        self, point_id: str, command: BeginTransaction | ReportTransaction | ReportFault | ClearFault
+        self,
+        point_id: str,
+        command: BeginTransaction | ReportTransaction | ReportChargeState | ReportFault | ClearFault,
     ) -> Answer:
         """Send a command to a point. A busy node is asked again; then the station has to repeat its message."""
         answer = await self._ask(Request(point_id, command))

@@ -2,6 +2,7 @@
 
 import secrets
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
@@ -12,6 +13,7 @@ from nodes.domain.events import (
     SessionRecorded,
     SessionSettled,
     SessionStarted,
+    SessionStateChanged,
     StationStateChanged,
 )
 from nodes.domain.point import Point, StationState
@@ -22,6 +24,7 @@ from nodes.ocpp._calls import CALL_TIMEOUT_S, StationCalls
 from nodes.ocpp._forgotten_charges import ForgottenCharges
 from nodes.ocpp._instructions import PLUG_IN_S, RESERVE_AHEAD_MS, Instructions
 from nodes.ocpp._profiles import Profiles
+from nodes.ocpp._running_costs import RunningCosts
 from nodes.ocpp._station_states import StationStates
 from nodes.ocpp.connection import Connection, Link, TryLater
 from nodes.ocpp.messages import Dialect, Phase, TransactionReport
@@ -74,6 +77,7 @@ class StationGateway(StationCalls):
         self._app_tags = AppTags(self.registry, node_actor, clock)
         self.instructions = Instructions(self, self.registry, self.actor, node_actor, clock, ask, self._app_tags)
         self._forgotten = ForgottenCharges(self, clock)
+        self._costs = RunningCosts(self, clock)
         self._states = StationStates(self, self.registry, node_actor, clock, ask)
         self.profiles = Profiles(self.registry, self.actors, clock)
         self._power: PowerControl | None = None
@@ -137,6 +141,16 @@ class StationGateway(StationCalls):
             if point is not None and point.session is not None and point.session.station_id is None:
                 self.instructions.on_recovered(point_id, point.session.id)
                 self.instructions.await_plug_in(point, point.session)
+            sessions = () if point is None else (point.session, *point.open_sessions.values())
+            if any(each is not None and each.tariff_id is not None for each in sessions):
+                self.later(0, partial(self._report_silence, self.actor(self.registry.connectors[point_id][0])))
+
+    async def _report_silence(self, actor: StationActor) -> None:
+        """Stop the idle fees of a station that has no connection. If its points are busy, its next message does that."""
+        async with actor.turn:
+            if actor.connection is None and not actor.is_deleted:
+                with suppress(TryLater):
+                    await actor.states.on_silence(actor.heard_ms)
 
     def connect(self, station_id: str, version: Version, link: Link, certificate_name: str | None = None) -> Connection:
         """Begin a connection. An older one of the same station is closed. Raises ``NodeBusy``.
@@ -199,6 +213,8 @@ class StationGateway(StationCalls):
             self._on_link(actor.record)
             if actor.record.registration is Registration.ACCEPTED:
                 self._states.on_disconnected(station_id)
+            if any(actor.states.sessions()):
+                self.later(0, partial(self._report_silence, actor))
         if not self._is_closed and actor.connection is None:  # afterwards nothing is written
             self.registry.note(replace(actor.record, last_seen_ms=self._clock.now_ms()))
 
@@ -278,7 +294,11 @@ class StationGateway(StationCalls):
             return
         for journal_event in events:
             point_id, event = journal_event.point_id, journal_event.event
-            if point_id not in connectors or isinstance(event, (SessionMetered, StationStateChanged)):
+            if point_id not in connectors:
+                continue
+            if isinstance(event, SessionStateChanged) or (isinstance(event, SessionStarted) and event.tariff_id):
+                self._costs.watch(self.actor(connectors[point_id][0]))
+            if isinstance(event, (SessionMetered, SessionStateChanged, StationStateChanged)):
                 continue
             if isinstance(event, (SessionStarted, SessionAttached, SessionRecorded)) and event.station_id is not None:
                 self._app_tags.on_used(event.station_id, point_id, event.id_tag, event.transaction_id)

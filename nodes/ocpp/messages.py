@@ -45,6 +45,10 @@ class StatusReport:
     """Why it is faulty; None: it isn't."""
     plug: int = 0
     """Of OCPP 2.0.1, where ``connector`` is an EVSE: which of its plugs; 0: all."""
+    at_ms: int | None = None
+    """Of OCPP 1.6: since when; None: it doesn't say."""
+    has_error: bool = False
+    """Of OCPP 1.6: whether it has an error code, which any status may."""
 
 
 @statically_frozen
@@ -103,6 +107,8 @@ class TransactionReport:
     samples: tuple[Reading, ...] = ()
     """Power, current and state of charge. They are only kept."""
     signed: tuple[SignedValue, ...] = ()
+    charging_state: str | None = None
+    """Of OCPP 2.0.1, in its word."""
 
 
 @statically_frozen

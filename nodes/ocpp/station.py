@@ -16,6 +16,7 @@ from nodes.domain.commands import StateNeeds
 from nodes.domain.point import Point
 from nodes.domain.station import Registration, Station
 from nodes.errors import StoreError
+from nodes.ocpp._charge_states import ChargeStates
 from nodes.ocpp.authorization import Authorization
 from nodes.ocpp.connection import Connection, Link, TryLater
 from nodes.ocpp.connectors import IN_USE, Connectors
@@ -35,7 +36,7 @@ from nodes.ocpp.messages import (
 )
 from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.repair import repair
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Json
+from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
 from nodes.ocpp.station_warnings import MAKE_LENIENT, StationWarnings
 from nodes.ocpp.times import UnreadableTime
 from nodes.ocpp.transactions import Transactions
@@ -145,6 +146,7 @@ class StationActor:
         self.cards = Authorization(registry, clock, host.is_charging, self.connectors)
         self.warnings = StationWarnings(station_id, registry, clock)
         self.transactions = Transactions(self.connectors, self.cards, self.warnings, registry, node_actor, store, clock)
+        self.states = ChargeStates(self.connectors, clock)
         self.status_ms = 0
         """When it last reported the state of a connector that had none."""
         self.has_booted = False
@@ -181,6 +183,7 @@ class StationActor:
         """Begin a connection. The one before is closed; what has arrived on it is processed first."""
         self.make_way()
         self.dialect, self.knows, self._requested = dialect, None, set()
+        self.states.on_connected(self.heard_ms)
         answer, answer_invalid = partial(self.answer, dialect), partial(self.answer_invalid, dialect)
         self.connection = self._last_connection = Connection(
             dialect.version, link, answer, new_id, answer_invalid, observer=self, after=self._last_connection
@@ -281,6 +284,8 @@ class StationActor:
     async def _answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
         now_ms = self.heard_ms = self._clock.now_ms()
         message = dialect.read(action, payload, now_ms)
+        if self.states.silent_ms is not None and dialect is self.dialect:
+            await self.states.on_first_message(is_boot=isinstance(message, Boot))
         if isinstance(message, Boot):
             return self._boot(dialect, message, now_ms)
         if isinstance(message, Heartbeat):
@@ -325,9 +330,12 @@ class StationActor:
                 return {}
             case TransactionReport():
                 self.reported_ms = self._clock.now_ms()
-                return dialect.recorded(message, await self.transactions.record(message))
+                answer = await self.transactions.record(message)
+                await self.states.on_report(message, answer.transaction_id)
+                return dialect.recorded(message, answer)
             case StatusReport():
                 await self._report_status(message)
+                await self.states.on_status(message, is_16=dialect.version is Version.V1_6)
                 for each in self.record.connectors if message.status == "SuspendedEV" else ():
                     if each.connector == message.connector:
                         self._host.on_car_stopped(each.point_id)

@@ -1,6 +1,7 @@
 """OCPP 1.6: translates its messages (``nodes.ocpp.messages``)."""
 
 import hashlib
+from contextlib import suppress
 
 from nodes.domain.station import Card, CardStatus
 from nodes.ocpp._samples import samples_of
@@ -23,7 +24,7 @@ from nodes.ocpp.messages import (
 from nodes.ocpp.meter_values import reading_at, registers
 from nodes.ocpp.passwords import in_hexadecimal
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
-from nodes.ocpp.times import read_time, time_text
+from nodes.ocpp.times import UnreadableTime, read_time, time_text
 
 CARD_STATUS = {
     CardStatus.ACCEPTED: "Accepted",
@@ -64,7 +65,7 @@ class Dialect16(Dialect):
             case "Heartbeat":
                 return Heartbeat()
             case "StatusNotification":
-                return _status(payload)
+                return _status(payload, now_ms)
             case "Authorize":
                 return Authorize(payload["idTag"])
             case "StartTransaction":
@@ -151,11 +152,15 @@ def _parent_tag(parent: str) -> str:
     )
 
 
-def _status(payload: Json) -> StatusReport:
+def _status(payload: Json, now_ms: int) -> StatusReport:
     is_faulty = payload["status"] == "Faulted"
     texts = (payload["errorCode"], payload.get("info"), payload.get("vendorErrorCode"))
     fault = ", ".join(text for text in texts if text) if is_faulty else None
-    return StatusReport(payload["connectorId"], payload["status"], fault)
+    at_ms = None
+    with suppress(KeyError, UnreadableTime):  # it is optional, and the status counts without it
+        at_ms = read_time(payload["timestamp"], now_ms)
+    has_error = payload["errorCode"] != "NoError"
+    return StatusReport(payload["connectorId"], payload["status"], fault, at_ms=at_ms, has_error=has_error)
 
 
 def _stopped(payload: Json, now_ms: int) -> TransactionReport:

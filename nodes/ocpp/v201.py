@@ -184,6 +184,7 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
         samples=samples,
         signed=signed,
         is_suspended_by_car=info.get("chargingState") == "SuspendedEV",
+        charging_state=info.get("chargingState"),
     )
 
 

@@ -9,7 +9,7 @@ import orjson
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.allotment import Allotment
 from nodes.domain.commands import Meter
-from nodes.domain.events import SessionMetered, StationStateChanged
+from nodes.domain.events import SessionMetered, SessionStateChanged, StationStateChanged
 from nodes.domain.frozen import replaced
 from nodes.domain.site import SitePoint
 from nodes.errors import StoreError
@@ -125,10 +125,11 @@ class PowerControl:
             return
         for journal_event in events:
             controller, event = self.by_point.get(journal_event.point_id), journal_event.event
-            if controller is None or isinstance(event, StationStateChanged) or event.type.startswith("reservation."):
+            is_state = isinstance(event, (StationStateChanged, SessionStateChanged))
+            if controller is None or is_state or event.type.startswith("reservation."):
                 continue
             slot = controller.slots[journal_event.point_id]
-            if isinstance(event, SessionMetered) and not slot.has_station:
+            if isinstance(event, SessionMetered) and not slot.has_station and event.metered_ms == journal_event.at_ms:
                 controller.on_reading(slot, Reading(event.metered_ms, event.energy_wh + (event.implausible_wh or 0)))
             if not isinstance(event, SessionMetered) or slot.has_just_enough():
                 controller.wake()
@@ -186,7 +187,9 @@ class PowerControl:
         limits, scheduler = self._sites.limits(site_id), self._schedulers.get(site.scheduler, fair)
         decider = Decider(scheduler, self._has_threads)
         if controller is None:
-            controller = SiteController(limits, decider, self._node_actor.journal, self._clock, self._stations)
+            controller = SiteController(
+                limits, decider, self._node_actor.journal, self._clock, self._stations, self._node_actor.handle
+            )
             self.controllers[site_id] = controller
         elif controller.decider.scheduler is not scheduler:
             controller.decider, controller.problem = decider, None

@@ -10,9 +10,10 @@ from math import ceil, inf
 from typing import Any
 
 from nodes.domain.allotment import Allotment, Grant
+from nodes.domain.commands import ReportChargeState
 from nodes.domain.session import Session
 from nodes.domain.site import MeterValue
-from nodes.errors import StoreError
+from nodes.errors import RequestError, StoreError
 from nodes.ports import Clock, Timer
 from nodes.power import _safety
 from nodes.power._decision import Decider
@@ -21,8 +22,10 @@ from nodes.power._planning import LEAD_MS, Plan
 from nodes.power._safety import Count, Outcome
 from nodes.power._slot import Share, Slot, Stations
 from nodes.power._state import problem_of
+from nodes.power._supply import supply_change
 from nodes.power._usage import Reading, Usage, Verdict
 from nodes.power.scheduling import Visit
+from nodes.requests.request import Ask, Request
 from nodes.store.journal import Journal
 
 _RETRY_MS = (5_000, 20_000, 60_000, 300_000, 900_000)
@@ -53,7 +56,7 @@ class SiteController:
     """
 
     def __init__(
-        self, limits: SiteLimits, decider: Decider, journal: Journal, clock: Clock, stations: Stations
+        self, limits: SiteLimits, decider: Decider, journal: Journal, clock: Clock, stations: Stations, ask: Ask
     ) -> None:
         self.limits = limits
         self.decider = decider
@@ -64,6 +67,7 @@ class SiteController:
         self._journal = journal
         self._clock = clock
         self._stations = stations
+        self._ask = ask
         self._past: deque[Visit] = deque()
         self._tasks: dict[asyncio.Task[None], Slot | None] = {}
         self._running: asyncio.Task[None] | None = None
@@ -181,6 +185,8 @@ class SiteController:
                 self._send(slot, counts, now_ms)
                 counts[slot.id] = self._counted(slot)
                 self._report(slot)
+                if (change := supply_change(slot, now_ms)) is not None:
+                    self._spawn(partial(self._tell_supply, slot, change), slot)
             self._set_timer(now_ms)
         finally:
             self._running = None
@@ -213,7 +219,7 @@ class SiteController:
                 self._past.popleft()
         slot.session, slot.wanted, slot.usage = session, None, Usage(slot.ampere_w, slot.wiring.phases, slot.max_w)
         slot.since_ms, slot.changed_ms, slot.failures, slot.refusals, slot.due_ms = now_ms, 0, 0, 0, None
-        slot.stopped = None
+        slot.stopped = slot.supply_w = None
         slot.needs_grant, slot.excesses, self._must_decide = True, 0, True
         if slot.has_station:
             return
@@ -437,6 +443,14 @@ class SiteController:
         if self._change(slot, _safety.followed(slot.allotment, number)):
             self.wake(decides=not self._is_adjustable(slot))
 
+    async def _tell_supply(self, slot: Slot, change: ReportChargeState) -> None:
+        try:
+            await self._ask(Request(slot.id, change))
+        except RequestError:  # the point is busy
+            await self._clock.sleep_s(_RETRY_MS[0] / 1000)
+            slot.supply_w = None
+            self.wake(decides=False)
+
     def _distrust(self, slot: Slot) -> None:
         """Count a point with its maximum. Its station gets its profiles anew: it may only have lost them."""
         self._change(slot, replace(slot.allotment, disobeys=True))
@@ -474,6 +488,8 @@ class SiteController:
             for grant in slot.allotment.grants if is_in_use else ():
                 if grant.until_ms is not None:
                     times_ms += grant.until_ms - _RENEW_MS, grant.until_ms + _safety.margin_ms()
+                    if slot.supply_w is not None:
+                        times_ms.append(grant.until_ms - _safety.CLOCK_ERROR_MS)
         if is_in_use:
             period_ms = self.limits.site.period_s * 1000
             times_ms.append(now_ms - now_ms % period_ms + period_ms)

@@ -86,6 +86,8 @@ class Slot:
     """The power that its station has reported since it was last asked for it."""
     had_enough: bool = False
     """Whether the session had the energy that its driver wants, at its last reading."""
+    supply_w: int | None = None
+    """The power that a session under a tariff was last told of (``_supply``)."""
     problem: str | None = None
     """The last one that was reported."""
 

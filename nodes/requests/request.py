@@ -372,11 +372,13 @@ _EXTENDED = (Cancel, CreatePoint, ChangePoint, PlugIn)
 def _as_dict(action: Any) -> dict[str, Any]:
     """Return the fields of an action. orjson writes the same of a dataclass with slots, but takes twice as long.
 
-    Needs that aren't stated are left out, as in the fingerprints that older versions stored.
+    Needs and a state that aren't given are left out, as in the fingerprints that older versions stored.
     """
     values = {name: getattr(action, name) for name in _field_names(action.__class__)}
     if "departure_ms" in values and values["departure_ms"] is None and values["wanted_wh"] is None:
         del values["departure_ms"], values["wanted_wh"]
+    elif values.get("state", "") is None:
+        del values["state"]
     return values
 
 

@@ -14,6 +14,7 @@ from nodes.domain.ids import owner_of
 from nodes.domain.point import Point, PointSpec, Terms
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
+from nodes.domain.usage import as_of
 
 Json = dict[str, Any]
 
@@ -27,11 +28,11 @@ def json_bytes(data: object) -> bytes:
 
 
 def encode(subject: Subject, now_ms: int, point: Point | None = None) -> bytes:
-    """Return the JSON text of a point (at ``now_ms``), a reservation or a session. ``point`` is the reservation's."""
+    """Return the JSON text of a point (at ``now_ms``), a reservation or a session. ``point`` is that of the latter two."""
     if isinstance(subject, Reservation):
         return json_bytes(reservation_json(subject, point))
     if isinstance(subject, Session):
-        return json_bytes(session_json(subject))
+        return json_bytes(session_json(subject if point is None else as_of(subject, point, now_ms)))
     return json_bytes(point_json(subject, now_ms))
 
 

@@ -21,7 +21,7 @@ from nodes.requests.request import BookingKind, FollowPower, ReadSession
 
 _FOR_CHARGERS = """id point_id reservation_id status started_ms ended_ms energy_wh implausible_wh cost_minor price_per_kwh_minor
 currency max_power_w max_energy_wh metered_ms reason stop_reason stop_pending meter_start_wh meter_stop_wh power
-witness""".split()  # noqa: SIM905 - shorter than one line for each
+idle_since_ms idle_fee_from_ms witness""".split()  # noqa: SIM905 - shorter than one line for each
 """The members of a session that a charger reads. It can ask for any session, and their ids are public."""
 _ANONYMOUS = {"driver_id": "", "id_tag": None, "station_id": None, "transaction_id": None}
 """Members that the schema of a session requires."""
@@ -112,9 +112,11 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         """The energy since the session's start, which cannot decrease. What exceeds the point's power times the duration, or
         `max_energy_wh`, by more than 20 % is not billed: it becomes `implausible_wh`, until another reading corrects it.
 
+        Under a tariff, `state` decides what the time costs: an idle fee needs `idle`, and a meter that stands still.
+
         If a session ended without a reading, the first one that comes within a day completes its bill.
         """
-        reading = Meter(session_id, body.energy_wh, driver_of(http, body.driver_id))
+        reading = Meter(session_id, body.energy_wh, driver_of(http, body.driver_id), body.state)
         return await ask(http, "meter", reading)
 
     @router.post(

@@ -1,7 +1,7 @@
 """Request bodies."""
 
 from datetime import datetime
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 from pydantic import ConfigDict, Field, StrictBool, ValidationInfo, field_validator, model_validator
 
@@ -221,6 +221,10 @@ class MeterBody(Body):
 
     energy_wh: EnergyWh
     driver_id: DriverId | None = None
+    state: Literal["charging", "idle", "paused"] | None = Field(
+        default=None,
+        description="from now on: `idle` if the vehicle asks for nothing, `paused` if the charger gives nothing; default: as before",
+    )
 
 
 class StopBody(Body):

@@ -24,6 +24,7 @@ from nodes.domain.commands import (
     StateNeeds,
     Stop,
 )
+from nodes.domain.fields import without_later
 from nodes.requests.request import (
     PING_PAYLOAD,
     CallApi,
@@ -204,7 +205,8 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
                 {"driver_id": action.driver_id} | needs_json(action),
             )
         case Meter() | Stop():
-            body = {"energy_wh": action.energy_wh, "driver_id": action.driver_id}
+            body = without_later(action)
+            del body["session_id"]
             return "POST", f"/v1/sessions/{action.session_id}/{'stop' if isinstance(action, Stop) else 'meter'}", body
         case _:
             raise AssertionError(f"{type(action).__name__} is never sent to another node")

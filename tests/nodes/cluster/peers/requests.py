@@ -104,7 +104,7 @@ ABOUT_SOMETHING_ON_IT: dict[type, st.SearchStrategy[object]] = {
     c.Cancel: st.builds(c.Cancel, RESERVATIONS, st.none() | DRIVERS),
     c.CommitStop: st.builds(c.CommitStop, RESERVATIONS, TRIPS),
     c.StartReservation: st.builds(c.StartReservation, RESERVATIONS, st.none() | DRIVERS, st.none() | WH),
-    c.Meter: st.builds(c.Meter, SESSIONS, WH, st.none() | DRIVERS),
+    c.Meter: st.builds(c.Meter, SESSIONS, WH, st.none() | DRIVERS, st.sampled_from((None, "idle", "paused"))),
     c.StateNeeds: st.builds(c.StateNeeds, SESSIONS, st.none() | MS, st.none() | WH, st.none() | DRIVERS),
     c.Stop: st.builds(c.Stop, SESSIONS, st.none() | WH, st.none() | DRIVERS),
     ReadReservation: st.builds(ReadReservation, RESERVATIONS),

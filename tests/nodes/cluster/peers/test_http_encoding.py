@@ -19,6 +19,7 @@ from nodes.domain.commands import (
     Command,
     CreatePoint,
     DropSession,
+    ReportChargeState,
     ReportStationState,
     ReportTransaction,
     Reserve,
@@ -81,6 +82,7 @@ async def test_every_kind_of_request_is_covered() -> None:
         BeginTransaction,
         ReportTransaction,
         DropSession,
+        ReportChargeState,
         ReportStationState,
     }
 

@@ -1,0 +1,156 @@
+"""Rules for sessions under a tariff: which readings and states they keep, and the cost that their events carry.
+
+The other rules decide about energy, and price it per kWh. ``with_usage`` completes their events.
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+from nodes.domain.commands import BeginTransaction, Command, Meter, ReportChargeState, ReportTransaction, Stop
+from nodes.domain.events import (
+    Event,
+    SessionAttached,
+    SessionMetered,
+    SessionSettled,
+    SessionStateChanged,
+    SessionStopped,
+)
+from nodes.domain.point import Point
+from nodes.domain.session import OF_LINK, OF_SITE, OF_VEHICLE, ChargeState, Session
+from nodes.domain.station_meter import with_register
+from nodes.domain.transaction_rules import transaction_of
+from nodes.domain.usage import cost_of, idle_times, is_running
+
+_Points = tuple[tuple[int, int], ...]
+
+_SPACING_MS = 55_000
+_POINTS_PER_SPACING = 240
+"""A curve keeps a reading a minute, and fewer as it grows: the session's row is written whole. A day has up to 750 points."""
+_STATES_MAX = 1_000
+"""Of one session. A station that reports more is flapping, and its car isn't taken to be idle any more."""
+
+
+def priced_session(point: Point, command: Command) -> Session | None:
+    """Return the session that a command may change, if it has a tariff."""
+    session = point.session
+    if isinstance(command, (BeginTransaction, ReportTransaction)):
+        session = transaction_of(point, command.station_id, command.transaction_id)
+    elif isinstance(command, (Meter, Stop, ReportChargeState)) and not (session and session.id == command.session_id):
+        session = point.open_sessions.get(command.session_id, point.ended_session)
+        if session is not None and session.id != command.session_id:
+            return None
+    return None if session is None or session.tariff_id is None else session
+
+
+def with_usage(point: Point, session: Session, command: Command, events: Sequence[Event], now_ms: int) -> list[Event]:
+    """Return the events of an accepted command about ``session``, with its new readings and states, and the tariff's cost."""
+    points = _new_points(session, command, events, now_ms)
+    if not events and points and session is point.session:  # the meter stands still, but time may cost money
+        events = [SessionMetered(**_reading(session))]
+    elif events and isinstance(events[-1], SessionAttached) and events[-1].tariff_id and session is not point.session:
+        end: dict[str, Any] = {
+            "status": session.status,
+            "stop_reason": session.stop_reason,
+            "ended_ms": session.ended_ms,
+        }
+        events = [*events, SessionSettled(**end, **_reading(session))]  # its driver has another tariff
+    done: list[Event] = []
+    for event in events:
+        if isinstance(event, SessionAttached):
+            tariff_id = event.tariff_id or session.tariff_id
+            session = replace(session, started_ms=event.started_ms, tariff_id=tariff_id)
+        if isinstance(event, (SessionMetered, SessionStopped, SessionSettled)):
+            session = _after(session, event, points)
+            cost = cost_of(session, point, now_ms)
+            done.append(replace(event, curve=points, cost_minor=cost, **_idle(point, session, event, now_ms)))
+        else:
+            done.append(event)
+    if isinstance(command, Meter) and command.state is not None and session.station_id is None:
+        command = ReportChargeState(session.id, ChargeState(command.state))
+    if isinstance(command, ReportChargeState) and (entry := new_state(session, command, now_ms)) is not None:
+        session = replace(session, states=(*session.states, entry))
+        cost = cost_of(session, point, now_ms)
+        done.append(SessionStateChanged(session.id, entry[1], entry[0], cost, *idle_times(session, point, now_ms)))
+    return done
+
+
+def new_state(session: Session, command: ReportChargeState, now_ms: int) -> tuple[int, str] | None:
+    """Return the entry that a report adds to a session's states; None: it says nothing new. No track's times ever fall."""
+    state, at_ms = command.state, now_ms if command.at_ms is None else min(command.at_ms, now_ms)
+    if not is_running(session):
+        return None
+    vehicle, site, link = (_last(session, track) for track in (OF_VEHICLE, OF_SITE, OF_LINK))
+    if len(session.states) >= _STATES_MAX:
+        return (max(vehicle[0], at_ms), ChargeState.PAUSED.value) if vehicle[1] == ChargeState.IDLE else None
+    if state is ChargeState.UNUSED and session.idle_since_ms is None:
+        state = ChargeState.LIMITED
+    last_ms, last = vehicle if state in OF_VEHICLE else site if state in OF_SITE else link
+    is_known = (last == state and state is not ChargeState.LOWERED) or (at_ms, state) in session.states
+    if is_known or (command.is_by_limit and site[1] == ChargeState.UNUSED):
+        return None
+    if state is ChargeState.IDLE:
+        if at_ms < session.started_ms:  # the status has another clock than the transaction, or is from before it
+            at_ms = now_ms
+        elif at_ms < last_ms:  # overtaken
+            return None
+        at_ms = max(at_ms, site[0])  # it may be the effect of the site's last limit, whatever the station's clock says
+    if command.is_silent:
+        at_ms = max(at_ms, vehicle[0], link[0], session.curve[-1][0] if session.curve else 0)
+    return max(at_ms, last_ms), state.value
+
+
+def _last(session: Session, track: Sequence[ChargeState]) -> tuple[int, str]:
+    return next((each for each in reversed(session.states) if each[1] in track), (session.started_ms, track[0]))
+
+
+def _new_points(session: Session, command: Command, events: Sequence[Event], now_ms: int) -> _Points:
+    """Return the points that replace the session's curve from the first of them on."""
+    read = next((each for each in events if isinstance(each, (SessionMetered, SessionStopped, SessionSettled))), None)
+    energy_wh = session.energy_wh if read is None else read.energy_wh
+    if isinstance(command, Meter) and session.station_id is None and is_running(session):
+        return ((now_ms, energy_wh),) if _is_due(session, (), now_ms) else ()
+    if isinstance(command, BeginTransaction) and (missing_wh := energy_wh - session.energy_wh):  # it was overtaken
+        return tuple((at_ms, wh + missing_wh) for at_ms, wh in ((session.started_ms, 0), *session.curve))
+    if not isinstance(command, ReportTransaction) or not session.is_open:
+        return ()
+    points: list[tuple[int, int]] = []
+    sampled, until_ms = session, min(command.ended_ms or now_ms, now_ms)
+    for at_ms, register_wh in sorted(command.readings):
+        sampled = with_register(sampled, min(at_ms, until_ms), register_wh)
+        if sampled.meter_stop_wh == register_wh and _is_due(session, points, min(at_ms, until_ms)):
+            points.append((min(at_ms, until_ms), sampled.energy_wh))
+    if command.ended_ms is not None and command.reason is not None:
+        stop_ms = max(until_ms, session.curve[-1][0] if session.curve else session.started_ms)
+        points = [*(each for each in points if each[0] < stop_ms), (stop_ms, energy_wh)]
+    return tuple(points)
+
+
+def _is_due(session: Session, new: Sequence[tuple[int, int]], at_ms: int) -> bool:
+    last_ms = (new or session.curve or [(session.started_ms, 0)])[-1][0]
+    return at_ms - last_ms >= _SPACING_MS * (1 + (len(session.curve) + len(new)) // _POINTS_PER_SPACING)
+
+
+def _reading(session: Session) -> dict[str, Any]:
+    """Return the members of an event that repeats a session's last reading."""
+    names = ("energy_wh", "cost_minor", "implausible_wh", "meter_stop_wh", "meter_peak_wh")
+    same = {name: getattr(session, name) for name in names}
+    return same | {"session_id": session.id, "metered_ms": session.metered_ms or session.started_ms}
+
+
+def _after(session: Session, event: SessionMetered | SessionStopped | SessionSettled, points: _Points) -> Session:
+    """Return a copy of the session with what the event changes of its usage."""
+    read = replace(session, energy_wh=event.energy_wh, metered_ms=event.metered_ms, curve=session.curve_with(points))
+    if isinstance(event, SessionStopped):
+        read.status, read.reason, read.stop_reason = event.status, event.reason, event.stop_reason
+        read.ended_ms = event.end_ms if event.stopped_ms is None else event.stopped_ms
+    elif isinstance(event, SessionSettled) and event.ended_ms is not None:
+        read.ended_ms, read.stop_reason = event.ended_ms, event.stop_reason
+    return read
+
+
+def _idle(point: Point, session: Session, event: Event, now_ms: int) -> dict[str, Any]:
+    if not isinstance(event, SessionMetered):
+        return {}
+    since_ms, fee_from_ms = idle_times(session, point, now_ms)
+    return {"idle_since_ms": since_ms, "idle_fee_from_ms": fee_from_ms}
