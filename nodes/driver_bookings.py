@@ -16,6 +16,7 @@ from nodes.config import Limits
 from nodes.domain.ids import owner_of
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
+from nodes.domain.usage import as_of
 from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
 from nodes.ports import Clock, DriverBooking, Store
 from nodes.requests.principal import Caller
@@ -76,7 +77,10 @@ class DriverBookings:
     def _json(self, booking: DriverBooking) -> Json:
         if isinstance(booking, Reservation):
             return reservation_json(booking, self._node_actor.point(booking.point_id))
-        return session_json(booking) if isinstance(booking, Session) else trip_json(booking)
+        if not isinstance(booking, Session):
+            return trip_json(booking)
+        point = self._node_actor.point(booking.point_id)
+        return session_json(booking if point is None else as_of(booking, point, self._clock.now_ms()))
 
     async def everywhere(self, query: ReadBookings, caller: Caller | None) -> BookingsPage:
         """Return a page of what is on all nodes, or on those that the caller's token is for. Raises ``RequestError`` or

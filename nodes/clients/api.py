@@ -206,10 +206,18 @@ class Network:
         return Session.read((await self._command("PUT", f"/v1/sessions/{session_id}/needs", body, key=key)).data)
 
     async def meter(
-        self, session_id: str, energy_wh: int, driver_id: str | None = None, *, key: str | None = None
+        self,
+        session_id: str,
+        energy_wh: int,
+        driver_id: str | None = None,
+        *,
+        key: str | None = None,
+        state: str | None = None,
     ) -> Session:
-        """Report a meter reading, as chargers do: the energy since the session's start."""
-        body = {"energy_wh": energy_wh, "driver_id": driver_id}
+        """Report a meter reading, as chargers do: the energy since the session's start. ``state``: from now on, ``charging``,
+        ``idle`` or ``paused``.
+        """
+        body = {"energy_wh": energy_wh, "driver_id": driver_id} | ({} if state is None else {"state": state})
         return Session.read((await self._command("POST", f"/v1/sessions/{session_id}/meter", body, key=key)).data)
 
     async def stop(

@@ -358,10 +358,22 @@ def point_notes(point: "Point", localizer: Localizer, now_ms: int) -> Text:
 
 
 def cost_so_far(session: "Session") -> int:
-    """Return a session's cost in the currency's minor unit; of a running one, the cost of the energy metered so far."""
-    if session.is_open:
+    """Return a session's cost in the currency's minor unit; of a running one, the cost so far."""
+    if session.is_open and session.tariff_id is None:
         return cost_minor(session.energy_wh, session.price_per_kwh_minor)
     return session.cost_minor
+
+
+def idle_note(session: "Session", localizer: Localizer, now_ms: int) -> str | None:
+    """Return that a session's vehicle takes no power, and from when that costs money; None if it isn't idle."""
+    if session.idle_since_ms is None:
+        return None
+    since = localizer("idle_since", when=localizer.moment(session.idle_since_ms, now_ms))
+    if (fee_ms := session.idle_fee_from_ms) is None:
+        return since
+    when = localizer.moment(fee_ms, now_ms)
+    fee = localizer("idle_fee_from", when=when) if fee_ms > now_ms else localizer("idle_fee_since", when=when)
+    return f"{since}; {fee}"
 
 
 def point_sheet(point: "Point", localizer: Localizer, now_ms: int) -> Text:

@@ -260,6 +260,12 @@ TEXTS: dict[str, tuple[str, str]] = {
         "{energy} of the meter reading are not billed: the point cannot have delivered that much",
         "{energy} da leitura não serão cobrados: o ponto não pode ter fornecido tanto",
     ),
+    "idle_since": ("the car has taken no power since {when}", "o carro não recebe energia desde {when}"),
+    "idle_fee_from": (
+        "unplug by {when} to avoid the idle fee",
+        "desconecte até {when} para evitar a taxa de ociosidade",
+    ),
+    "idle_fee_since": ("the idle fee has been running since {when}", "a taxa de ociosidade é cobrada desde {when}"),
     "stop_pending": (
         "the station has not confirmed the stop yet: energy may still flow, and is billed",
         "a estação ainda não confirmou o fim: a recarga pode continuar, e a energia é cobrada",

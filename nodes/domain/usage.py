@@ -60,6 +60,16 @@ def usage_of(session: Session, until_ms: int | None = None) -> Usage:
     return Usage(start_ms, end_ms, curve, idle, _without(resting, idle), reserved)
 
 
+def billed_states(session: Session, now_ms: int) -> list[tuple[int, ChargeState]]:
+    """Return the states of a session under a tariff as they are billed, each with its beginning. Others have none."""
+    if session.tariff_id is None:
+        return []
+    usage = usage_of(session, now_ms)
+    charging = _without([(usage.start_ms, usage.end_ms)], _merged([*usage.idle, *usage.paused]))
+    by_state = zip(OF_VEHICLE, (charging, usage.idle, usage.paused), strict=True)
+    return sorted((since_ms, state) for state, spans in by_state for since_ms, _ in spans)
+
+
 def is_free(session: Session) -> bool:
     """Whether a session costs nothing, not even a fee: it is invalid, or has ended without energy, as a refused card's does."""
     return session.status is SessionStatus.INVALID or (

@@ -18,6 +18,7 @@ from nodes.domain._readings import with_energies
 from nodes.domain.ids import owner_of, point_of
 from nodes.domain.refusals import UnknownSession
 from nodes.domain.session import Session
+from nodes.domain.usage import billed_states
 from nodes.ocpp._signatures import checked, transparency_xml
 from nodes.requests.request import CallApi, Request
 from nodes.responses.answer import Answer
@@ -62,7 +63,8 @@ def readings_router(handler: RequestHandler) -> APIRouter:
             }
             for each, energy_wh in with_energies(session, await node.store.find_readings(session.id))
         ]
-        return {"session_id": session.id, "readings": items, "states": []}
+        states = [{"at_ms": at_ms, "state": state} for at_ms, state in billed_states(session, node.clock.now_ms())]
+        return {"session_id": session.id, "readings": items, "states": states}
 
     async def signed_values(session: Session) -> dict[str, Any]:
         values = await node.store.find_signed_values(session.id)

@@ -3,7 +3,7 @@
 from collections.abc import Awaitable, Callable
 from contextlib import aclosing
 from functools import partial
-from typing import TYPE_CHECKING, Annotated, Any, TypeVar
+from typing import TYPE_CHECKING, Annotated, Any, Literal, TypeVar
 
 import typer
 
@@ -20,7 +20,7 @@ from nodes.clients.errors import (
     Undecided,
 )
 from nodes.clients.input import parse_stops, parse_thousandths
-from nodes.clients.output import cost_so_far, json_line, plain, point_status, price_of
+from nodes.clients.output import cost_so_far, idle_note, json_line, plain, point_status, price_of
 from nodes.clients.times import now_ms, parse_duration_ms, parse_time_ms
 from nodes.domain.ids import is_point_id, is_reservation_id, is_session_id, is_trip_id, point_of
 
@@ -201,11 +201,15 @@ async def meter(
     session: SessionArgument,
     kwh: Annotated[str, typer.Argument(metavar="KWH", help="Energy since the start of the session, such as 7.25.")],
     key: KeyOption = None,
+    state: Annotated[
+        Literal["charging", "idle", "paused"] | None,
+        typer.Option(help="From now on. idle: the vehicle asks for nothing; paused: the charger gives nothing."),
+    ] = None,
 ) -> None:
     """Report a meter reading, as a charger does: for tests without a charger."""
     energy_wh = parse_thousandths(kwh)
     session_id = await find_session(context, session)
-    metered = await context.network.meter(session_id, energy_wh, context.settings.driver, key=key)
+    metered = await context.network.meter(session_id, energy_wh, context.settings.driver, key=key, state=state)
     context.print_object(metered, session_text(context, metered))
 
 
@@ -236,12 +240,14 @@ async def sessions(context: CommandContext, past: PastOption = False) -> None:
 
 
 def session_text(context: CommandContext, session: "Session") -> str:
-    """Return a session's status, energy and cost in one line; in further ones, an unconfirmed stop and what is implausible."""
+    """Return a session's status, energy and cost in one line; in further ones, an idle fee and what else needs attention."""
     localizer = context.localizer
     energy, cost = localizer.energy(session.energy_wh), localizer.money(cost_so_far(session), session.currency)
     text = localizer("finished", energy=energy, cost=cost)
     if session.is_open:
         text = f"{localizer.status(session.status)}: {energy}, {cost}"
+    if note := idle_note(session, localizer, now_ms()):
+        text += f"\n{note}"
     if session.stop_pending:
         text += f"\n{localizer('stop_pending')}"
     if session.implausible_wh:
@@ -396,4 +402,5 @@ async def _change_text(context: CommandContext, item: "ApiObject") -> str:
         return session_text(context, item)
     reservation = await context.network.reservation(item.reservation_id)
     left = localizer.duration(max(0, reservation.end_ms - at_ms))
-    return f"{session_text(context, item)}, {localizer('time_left')} {left}"
+    first, newline, notes = session_text(context, item).partition("\n")
+    return f"{first}, {localizer('time_left')} {left}{newline}{notes}"

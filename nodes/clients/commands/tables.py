@@ -12,6 +12,7 @@ from nodes.clients.output import (
     Localizer,
     connector_text,
     cost_so_far,
+    idle_note,
     plain,
     point_status,
     session_status,
@@ -68,7 +69,10 @@ def reservations_table(
 def sessions_table(sessions: "Iterable[Session]", localizer: Localizer, now_ms: int) -> Table:
     """Return a table of charging sessions."""
     table = _table(localizer, "charge", "started", "status", "energy", "cost")
+    notes = []
     for session in sessions:
+        if note := idle_note(session, localizer, now_ms):
+            notes.append(f"{plain(session.point_id)}: {note}")
         table.add_row(
             Text(plain(session.id)),
             Text(localizer.moment(session.started_ms, now_ms)),
@@ -76,6 +80,8 @@ def sessions_table(sessions: "Iterable[Session]", localizer: Localizer, now_ms: 
             Text(localizer.energy(session.energy_wh)),
             Text(localizer.money(cost_so_far(session), session.currency)),
         )
+    if notes:
+        table.caption, table.caption_justify = Text("\n".join(notes), "yellow"), "left"
     return table
 
 

@@ -13,7 +13,7 @@ from nodes.clients.api import Network, new_key
 from nodes.clients.errors import ClientError
 from nodes.clients.event_stream import follow
 from nodes.clients.objects import Reservation, Session, is_unfinished
-from nodes.clients.output import Localizer, cost_so_far, plain, price_of, session_status
+from nodes.clients.output import Localizer, cost_so_far, idle_note, plain, price_of, session_status
 from nodes.clients.terminal.forms import ConfirmScreen
 from nodes.clients.times import now_ms
 
@@ -125,6 +125,8 @@ class ChargeScreen(ModalScreen[None]):
             left = localizer.duration(max(0, self._reservation.end_ms - at_ms))
             until = localizer("until", when=localizer.moment(self._reservation.end_ms, at_ms))
             lines.append(f"{localizer('time_left')}: {left} ({until})")
+        if note := idle_note(session, localizer, at_ms):
+            lines.append(note)
         if session.is_open and session.metered_ms is None:
             lines.append(localizer("no_reading"))
         if session.station_id is not None:

@@ -17,6 +17,8 @@ from nodes.clients.output import (
     LANGUAGES,
     SHOWN_CHARS_MAX,
     Localizer,
+    cost_so_far,
+    idle_note,
     json_line,
     language_of_user,
     plain,
@@ -241,3 +243,13 @@ def test_a_point_shows_why_its_station_is_not_ready(more: dict[str, Any], englis
 def test_a_session_is_not_finished_until_its_station_confirms_the_stop() -> None:
     ended = [session(status="COMPLETED", stop_pending=is_pending) for is_pending in (True, False)]
     assert [session_status(each, Localizer("en")).plain for each in ended] == ["stop not confirmed", "finished"]
+
+
+def test_a_running_session_under_a_tariff_shows_the_nodes_cost_and_warns_of_the_idle_fee() -> None:
+    idle = session(tariff_id="server1.standard.v1", cost_minor=777, idle_since_ms=0, idle_fee_from_ms=600_000)
+    localizer = Localizer("en")
+    before, after = (idle_note(idle, localizer, now_ms) or "" for now_ms in (1, 600_000))
+    assert cost_so_far(idle) == 777
+    assert before.endswith(f"; unplug by {localizer.clock(600_000)} to avoid the idle fee")
+    assert after.endswith(f"; the idle fee has been running since {localizer.clock(600_000)}")
+    assert idle_note(session(), localizer, 0) is None
