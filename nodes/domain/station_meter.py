@@ -6,6 +6,7 @@ some firmware counts samples on another scale. ``docs/billing.md`` has the rules
 
 from dataclasses import replace
 
+from nodes.domain.frozen import replaced
 from nodes.domain.session import Session
 from nodes.domain.tariff import cost_minor, energy_limit_wh
 
@@ -85,7 +86,7 @@ def with_stop(session: Session, at_ms: int, stop_wh: int) -> Session:
 
 def with_energy(session: Session, energy_wh: int) -> Session:
     """Return the session with that energy, and what it costs."""
-    return replace(session, energy_wh=energy_wh, cost_minor=cost_minor(energy_wh, session.price_per_kwh_minor))
+    return replaced(session, energy_wh=energy_wh, cost_minor=cost_minor(energy_wh, session.price_per_kwh_minor))
 
 
 def continues(session: Session, at_ms: int, register_wh: int, *, by_the_clock: bool) -> bool:
@@ -129,8 +130,10 @@ def _since_jump_wh(session: Session, register_wh: int, step_wh: int) -> int | No
 
 
 def _with_reading(session: Session, energy_wh: int, at_ms: int, register_wh: int, peak_wh: int | None) -> Session:
-    read = with_energy(session, energy_wh)
-    return replace(read, implausible_wh=None, metered_ms=at_ms, meter_stop_wh=register_wh, meter_peak_wh=peak_wh)
+    read = with_energy(session, energy_wh)  # a copy
+    read.implausible_wh, read.metered_ms = None, at_ms
+    read.meter_stop_wh, read.meter_peak_wh = register_wh, peak_wh
+    return read
 
 
 def _last_ms(session: Session) -> int:

@@ -41,6 +41,8 @@ def samples_of(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[Reading
                     phase = phase and phase[:2]
                     if phase not in by_phase or sample.get("location", "Outlet") == "Outlet":
                         by_phase[phase] = value
+    if not moments:
+        return (), tuple(signed)
     readings = [
         Reading(_time_ms(timestamp, now_ms), None, _total(powers), _sum_of_phases(currents), _total(states))
         for timestamp, (powers, currents, states) in moments.items()
