@@ -59,6 +59,10 @@ _COMMANDS = {
         "sim.cli.validate:validate",
         "Check scenario files and the files that they name. Exit code 2 if there are problems; all are listed with position.",
     ),
+    "price": (
+        "sim.cli._price:price",
+        "Calculate what a charge costs under a tariff, or check a bill, ours or another company's. Needs no node.",
+    ),
     "node": (
         "nodes.cli:node",
         "Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk.",

@@ -13,6 +13,7 @@ from nodes.domain.pricing._calculator import (
     price_now_minor,
     price_usage,
 )
+from nodes.domain.pricing._cdr_reading import CdrCheck, price_cdr
 from nodes.domain.pricing._cdr_writing import cdr_members
 from nodes.domain.pricing._numbers import money_text
 from nodes.domain.pricing._periods import Period, Usage, idle_fee_from_ms, periods_of, reservation_usage, simple_usage
@@ -23,6 +24,7 @@ from nodes.domain.pricing._texts import line_text, priced_json, summary, summary
 from nodes.domain.pricing._writing import write_tariff
 
 __all__ = [
+    "CdrCheck",
     "Line",
     "Period",
     "Priced",
@@ -38,6 +40,7 @@ __all__ = [
     "next_price_change_ms",
     "periods_of",
     "price",
+    "price_cdr",
     "price_now_minor",
     "price_usage",
     "priced_json",

@@ -327,7 +327,7 @@ def _short_hours(field: Field) -> Restrictions:
         weekdays.update((ends[0] + count) % 7 for count in range((ends[-1] - ends[0]) % 7 + 1))
     if hours.from_s > hours.until_s and len(weekdays) < 7:
         field["days"].warn("these are the early and the late hours of each named day, not the night into the next day")
-    return replace(hours, weekdays=tuple(sorted(weekdays)))
+    return replace(hours, weekdays=tuple(sorted(weekdays)) if len(weekdays) < 7 else ())
 
 
 def _named_taxes(field: Field) -> Iterator[tuple[Tax, set[str | None]]]:
