@@ -29,7 +29,9 @@ class Reading(NamedTuple):
 
     def over(self, earlier: "Reading") -> "Reading":
         """Return it with the values that only an earlier report of the same moment has."""
-        return self._make(old if new is None else new for new, old in zip(self, earlier, strict=True))
+        return Reading(
+            self.at_ms, *(old if new is None else new for new, old in zip(self[1:], earlier[1:], strict=True))
+        )
 
 
 class Series:

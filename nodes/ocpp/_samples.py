@@ -1,5 +1,6 @@
 """What is kept of meter values besides the energy register: power, current, state of charge, and signed values."""
 
+import math
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
@@ -88,7 +89,7 @@ def _value(sample: Json, factors: dict[str | None, int]) -> float | None:
         return None
     value = sample["value"]
     try:
-        return float(value.replace(",", ".") if isinstance(value, str) else value) * factor * 10.0**multiplier
+        return float(value.replace(",", ".") if isinstance(value, str) else value) * factor * math.pow(10, multiplier)
     except (ValueError, OverflowError):
         return None
 
