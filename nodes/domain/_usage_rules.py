@@ -35,7 +35,8 @@ def priced_session(point: Point, command: Command) -> Session | None:
     """Return the session that a command may change, if it has a tariff."""
     session = point.session
     if isinstance(command, (BeginTransaction, ReportTransaction)):
-        session = transaction_of(point, command.station_id, command.transaction_id)
+        is_by_app = isinstance(command, BeginTransaction) and session is not None and session.station_id is None
+        session = transaction_of(point, command.station_id, command.transaction_id) or (session if is_by_app else None)
     elif isinstance(command, (Meter, Stop, ReportChargeState)) and not (session and session.id == command.session_id):
         session = point.open_sessions.get(command.session_id, point.ended_session)
         if session is not None and session.id != command.session_id:
@@ -66,13 +67,25 @@ def with_usage(point: Point, session: Session, command: Command, events: Sequenc
             done.append(replace(event, curve=points, cost_minor=cost, **_idle(point, session, event, now_ms)))
         else:
             done.append(event)
-    if isinstance(command, Meter) and command.state is not None and session.station_id is None:
-        command = ReportChargeState(session.id, ChargeState(command.state))
-    if isinstance(command, ReportChargeState) and (entry := new_state(session, command, now_ms)) is not None:
-        session = replace(session, states=(*session.states, entry))
-        cost = cost_of(session, point, now_ms)
-        done.append(SessionStateChanged(session.id, entry[1], entry[0], cost, *idle_times(session, point, now_ms)))
+    for report in _reported_states(session, command, events):
+        if (entry := new_state(session, report, now_ms)) is not None:
+            session = replace(session, states=(*session.states, entry))
+            cost = cost_of(session, point, now_ms)
+            done.append(SessionStateChanged(session.id, entry[1], entry[0], cost, *idle_times(session, point, now_ms)))
     return done
+
+
+def _reported_states(session: Session, command: Command, events: Sequence[Event]) -> list[ReportChargeState]:
+    match command, events:
+        case ReportChargeState() as report, _:
+            return [report]
+        case Meter(state=str(state)), _ if session.station_id is None:
+            return [ReportChargeState(session.id, ChargeState(state))]
+        case BeginTransaction(began_ms=began_ms), [SessionAttached()] if session.station_id is None:
+            # Started by app: nothing was offered until the car was plugged in
+            waited = (ChargeState.PAUSED, session.started_ms), (ChargeState.CHARGING, began_ms)
+            return [ReportChargeState(session.id, *each) for each in waited if began_ms > session.started_ms]
+    return []
 
 
 def new_state(session: Session, command: ReportChargeState, now_ms: int) -> tuple[int, str] | None:
