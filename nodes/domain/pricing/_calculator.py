@@ -6,7 +6,7 @@ from fractions import Fraction
 from typing import NamedTuple
 
 from nodes.domain.pricing._calendar import clock_cuts, local_seconds
-from nodes.domain.pricing._numbers import apportioned, decimal_text, rounded, time_unit
+from nodes.domain.pricing._numbers import apportioned, decimal_text, rounded
 from nodes.domain.pricing._periods import RESERVED_STATES, Period, Usage, matches_of, moments_of, periods_of
 from nodes.domain.pricing._tariff import DAY_S, Component, Moment, Number, Tariff, Tax
 from nodes.domain.tariff import minor_digits
@@ -220,7 +220,7 @@ def _taxes(
 
 def _line(item: _Item, excl_minor: int, incl_minor: int) -> Line:
     component = item.component
-    unit, size = {"ENERGY": ("kWh", 1000), "FLAT": ("", 1)}.get(component.dimension) or time_unit(component.price)
+    unit, size = {"ENERGY": ("kWh", 1000), "FLAT": ("", 1)}.get(component.dimension) or item.tariff.time_unit
     unit_price = component.price * size / _VOLUME_PER_PRICE[component.dimension]
     return Line(
         kind=item.kind,

@@ -111,7 +111,9 @@ def _entries(root: Field) -> list[_Entry]:
         volumes: dict[str, Fraction] = {}
         for dimension in each["dimensions"].required().items(50):
             name = str(dimension["type"].required().value).upper()
-            volume = dimension["volume"].required().number(0 if name in _TIMES else -(10**6), 10**6) or Fraction()
+            # A meter that jumps within a millisecond gives a huge power.
+            bounds = (0, 10**5) if name in _TIMES else (-(10**12), 10**12)
+            volume = dimension["volume"].required().number(*bounds) or Fraction()
             if name not in _DIMENSIONS:
                 dimension["type"].warn("unknown dimension, which is ignored")
             elif name in volumes:
@@ -139,11 +141,11 @@ def _chosen_tariffs(root: Field, entries: list[_Entry], given: Mapping[str, Tari
     ids = {each.tariff_id for each in entries} - {None}
     known = {key.upper(): tariff for key, tariff in given.items()}
     if len(known) == 1 and len(ids) == 1:
-        known = dict.fromkeys(map(str, ids), *known.values())
+        known = {str(name): tariff for name in ids for tariff in known.values()}
     if not known or not ids <= known.keys():
-        for index, each in enumerate(root["tariffs"].items(1000)):
-            if (tariff := tariff_at(each, None)) is not None:
-                known.setdefault(str(each["id"].value or index).upper(), tariff)
+        for index, field in enumerate(root["tariffs"].items(1000)):
+            if (tariff := tariff_at(field, None)) is not None:
+                known.setdefault(str(field["id"].value or index).upper(), tariff)
     if not known:
         if not root.remarks.problems:
             root.refuse("has no tariffs; name the tariff's file too")
@@ -217,21 +219,28 @@ def _changes_price(period: Period, first: Moment, end_s: int, zone: str | None) 
     """Whether the period's energy or time would have another price later in it, or at its least or most power."""
     tariff = period.tariff
     assert tariff is not None
-    last_s = max(period.start_s, end_s - 1)
-    later = [
-        first._replace(local_s=local_seconds(tariff, at_s, zone), duration_s=first.duration_s + at_s - period.start_s)
-        for at_s in (*islice(clock_cuts(tariff, period.start_s, last_s, zone), _MAX_CHECKED_CUTS), last_s)
-    ]
-    later.append(first._replace(energy_wh=first.energy_wh + max(0, period.energy_wh - 1)))
-    later += [first._replace(power_w=(each, each)) for each in first.power_w or ()]
-    later += [first._replace(current_a=(each, each)) for each in first.current_a or ()]
 
-    def prices(moment: Moment) -> list[object]:
-        matches = zip((period.energy_wh, period.duration_s), matches_of(tariff, period.state, moment), strict=False)
-        return [found and found[1] for volume, found in matches if volume]
+    def differs(moment: Moment) -> bool:
+        pairs = zip(matches_of(tariff, period.state, first), matches_of(tariff, period.state, moment), strict=True)
+        volumes = (period.energy_wh, period.duration_s, 0)
+        return any(
+            volume and (one and one[1]) != (other and other[1])
+            for volume, (one, other) in zip(volumes, pairs, strict=True)
+        )
 
-    at_start = prices(first)
-    return any(prices(each) != at_start for each in later)
+    def later(at_s: int, energy_wh: Number) -> Moment:
+        duration_s = first.duration_s + at_s - period.start_s
+        return first._replace(local_s=local_seconds(tariff, at_s, zone), duration_s=duration_s, energy_wh=energy_wh)
+
+    last_s, last_wh = max(period.start_s, end_s - 1), first.energy_wh + max(0, period.energy_wh - 1)
+    cuts_s = islice(clock_cuts(tariff, period.start_s, last_s, zone), _MAX_CHECKED_CUTS)
+    return (
+        differs(later(last_s, last_wh))
+        # The energy at a time within the period is unknown.
+        or any(differs(later(at_s, first.energy_wh)) and differs(later(at_s, last_wh)) for at_s in cuts_s)
+        or any(differs(first._replace(power_w=(each, each))) for each in first.power_w or ())
+        or any(differs(first._replace(current_a=(each, each))) for each in first.current_a or ())
+    )
 
 
 def _check_quantities(root: Field, entries: list[_Entry], tariffs: tuple[Tariff, ...]) -> None:
@@ -258,7 +267,8 @@ def _check_quantities(root: Field, entries: list[_Entry], tariffs: tuple[Tariff,
         place.warn("a period has no MIN_CURRENT or MAX_CURRENT, so prices that depend on the current don't apply to it")
     total_kwh = Field(root["total_energy"].value, (), Remarks(is_foreign=True)).number()
     sum_kwh = Fraction(sum(each.energy_wh for each in charged), 1000)
-    if total_kwh is not None and abs(total_kwh - sum_kwh) > Fraction(len(charged) + 1, 1000):
+    has_energy_price = any(part.dimension == "ENERGY" for tariff in tariffs for part in tariff.components)
+    if has_energy_price and total_kwh is not None and abs(total_kwh - sum_kwh) > Fraction(len(charged) + 1, 1000):
         root["total_energy"].warn(
             f"is not the sum of the periods, {decimal_text(sum_kwh)} kWh, which is what is priced"
         )

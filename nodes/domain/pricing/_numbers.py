@@ -40,8 +40,3 @@ def money_text(amount_minor: int, currency: str) -> str:
 def json_number(value: Number) -> int | float:
     """Return the number whose JSON text is this decimal. Nothing is calculated with it."""
     return value.numerator if value.denominator == 1 else float(value)
-
-
-def time_unit(price_per_hour: Fraction) -> tuple[str, int]:
-    """Return the unit to show a price of time in, and its seconds: minutes, unless that price has endless decimals."""
-    return ("min", 60) if (price_per_hour * 10**6 / 60).denominator == 1 else ("h", 3600)

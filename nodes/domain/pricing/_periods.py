@@ -124,9 +124,8 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
     meter = _Meter(usage)
     start_s, end_s = meter.start_s, meter.end_s
     states = _states(usage, tariff.idle_grace_s)
-    currents = sorted(
-        (at_ms // 1000, Fraction(str(amperes))) for at_ms, amperes in usage.currents if tariff.needs_current
-    )
+    samples = sorted(usage.currents, key=lambda each: each[0]) if tariff.needs_current else []
+    currents = [(at_ms // 1000, Fraction(str(amperes))) for at_ms, amperes in samples]
 
     times_s = _time_cuts(tariff, start_s, end_s, zone).union(at_s for at_s, _ in (*states, *currents))
     if tariff.needs_power:
@@ -245,13 +244,17 @@ def matches_of(tariff: Tariff, state: State, moment: Moment) -> list[tuple[int, 
 
 
 def _joined(tariff: Tariff, periods: list[Period], zone: str | None) -> list[Period]:
-    """Join neighbours that the same elements price. The joined power and current stay within these elements' bounds."""
+    """Join neighbours that the same elements price, unless a bound of power or current is between them."""
     if len(periods) == 1:
         return periods
     joined: list[Period] = []
     before = None
+    powers_w = sorted({bound for _, each in tariff.elements for bound in each.power_w if bound})
+    currents_a = sorted({bound for _, each in tariff.elements for bound in each.current_a if bound})
     for period, moment in moments_of(tariff, periods, zone):
-        prices = (period.state, matches_of(tariff, period.state, moment))
+        power_band = period.power_w and bisect_right(powers_w, period.power_w[0])
+        current_band = period.current_a and bisect_right(currents_a, period.current_a[0])
+        prices = (period.state, power_band, current_band, matches_of(tariff, period.state, moment))
         if prices == before:
             last = joined[-1]
             joined[-1] = last._replace(

@@ -11,6 +11,7 @@ from nodes.domain.pricing._numbers import json_number, rounded
 from nodes.domain.pricing._reader import Field, Remark, Remarks
 from nodes.domain.pricing._tariff import (
     DAY_S,
+    KINDS,
     UNRESTRICTED,
     WEEKDAYS,
     Bounds,
@@ -53,7 +54,6 @@ _SHORT_KEYS = (
     *("currency", *_PRICE_KEYS, "idle", "reservation", "times"),
     *("vat", "taxes", "tax_included", "min_price", "max_price", "text"),
 )
-_KINDS = {"ENERGY": "energy", "TIME": "time", "PARKING_TIME": "idle", "FLAT": "start"}
 
 
 class TariffReading(NamedTuple):
@@ -90,8 +90,10 @@ def tariff_at(root: Field, currency: str | None) -> Tariff | None:
         placed = list(_short_elements(root, currency))
     placed += _idle_elements(root["idle"], currency, needs_price=not is_ocpi and not root["times"])
     elements = [element for _, element in placed]
-    if not is_ocpi or root["idle"]["per_min"] or root["idle"]["per_hour"]:
-        elements = _with_short_taxes(root, elements, is_ocpi)
+    if not is_ocpi:
+        elements = _with_short_taxes(root, elements)
+    elif placed and placed[-1][0].path == root["idle"].path:
+        elements[-1] = _taxed_like(elements[-1], elements[:-1], root["idle"])
     tax_included = _tax_included(root, elements, is_ocpi)
     if tax_included == "N/A":
         elements = [
@@ -154,7 +156,9 @@ def _tax_included(root: Field, elements: list[Element], is_ocpi: bool) -> str:
         return "YES" if field.value else "NO"
     if not field and has_taxes and not is_ocpi:
         field.refuse("is required with taxes: yes if the prices contain them, no if they are added")
-    included = field.choice(("YES", "NO", "N/A")) or ("NO" if is_ocpi else "YES")
+    has_rates = any(part.taxes for each in elements for part in each.components)
+    in_2_2_1 = "NO" if has_rates else "N/A"  # there, a component without a rate has no VAT
+    included = field.choice(("YES", "NO", "N/A")) or (in_2_2_1 if is_ocpi else "YES")
     if included == "N/A" and has_taxes:
         field.warn("says that no tax applies, so the tax rates are ignored")
     return included
@@ -167,8 +171,10 @@ def _limit(field: Field, tax_included: str, currency: str) -> Limit | None:
             return None
         return Limit(None, amount) if tax_included == "YES" else Limit(amount, None)
     net_key, gross_key = LIMIT_KEYS["2.2.1" if field["excl_vat"] or field["incl_vat"] else "2.3.0"]
-    field.has_keys((net_key, gross_key, "gross_only"))
+    field.has_keys((net_key, gross_key, "taxes", "gross_only"))
     net, gross = field[net_key].required().number(), field[gross_key].number()
+    if net is not None and gross is None and field["taxes"].value:  # written as 2.3.0's class Price
+        gross = net + sum(each["amount"].required().number() or 0 for each in field["taxes"].items(10))
     if net is not None and gross is not None and 0 <= gross < net:
         field[gross_key].object_to(f"is below {net_key}", "it bounds both totals")
     return Limit(None if field["gross_only"].value is True and gross is not None else net, gross)
@@ -209,7 +215,7 @@ def _element(field: Field) -> Element:
     for each in field["price_components"].required().items(20, 1):
         if not each.has_keys(("type", "price", "vat", "taxes", "step_size")):
             continue
-        dimension = cast("Dimension | None", each["type"].required().choice(_KINDS))
+        dimension = cast("Dimension | None", each["type"].required().choice(KINDS))
         price, step, taxes = each["price"].required().number(), each["step_size"].whole(), _component_taxes(each)
         if dimension in components:
             each["type"].object_to(f"the element has a price for {dimension} already", "the first applies")
@@ -246,8 +252,10 @@ def _restrictions(field: Field) -> Restrictions:
             lower = low_key if bounds.low is not None else "0"
             field[high_key].object_to(f"must be above {lower}: the upper bound itself is excluded", _NEVER)
     weekdays = {WEEKDAYS.index(day) for each in field["day_of_week"].items(50) if (day := each.choice(WEEKDAYS))}
+    from_s, until_s = _hours(field["start_time"], field["end_time"])
     return Restrictions(
-        *_hours(field["start_time"], field["end_time"]),
+        from_s=from_s,
+        until_s=until_s,
         weekdays=tuple(sorted(weekdays)),
         reservation=field["reservation"].choice(("RESERVATION", "RESERVATION_EXPIRES")),
         **{attribute: bounds for attribute, (_, _, bounds) in ranges.items()},
@@ -341,7 +349,7 @@ def _named_taxes(field: Field) -> Iterator[tuple[Tax, set[str | None]]]:
         is_detailed = isinstance(each.value, dict) and each.has_keys(("percent", "for"))
         percent = _percent((each["percent"] if is_detailed else each).required())
         kinds = [each["for"]] if isinstance(each["for"].value, str) else each["for"].items(10, 1)
-        yield Tax(name or "", percent), {kind.choice((*_KINDS.values(), "reservation")) for kind in kinds}
+        yield Tax(name or "", percent), {kind.choice((*KINDS.values(), "reservation")) for kind in kinds}
 
 
 def _percent(field: Field) -> Fraction:
@@ -352,18 +360,21 @@ def _percent(field: Field) -> Fraction:
     return Fraction(rounded(percent * 10**6), 10**6)
 
 
-def _with_short_taxes(root: Field, elements: list[Element], is_ocpi: bool) -> list[Element]:
-    """Give the components that have a short form their taxes."""
-    if is_ocpi:  # only the idle fee has, which is last
-        if any(part.tax_percent for each in elements for part in each.components):
-            root["idle"].refuse("this price has no tax rate; write it as a PARKING_TIME component with its vat")
-        return elements
+def _taxed_like(idle: Element, others: list[Element], field: Field) -> Element:
+    """Give an idle fee beside OCPI's elements their taxes."""
+    taxes = {part.taxes for each in others for part in each.components} or {()}
+    if len(taxes) > 1:
+        field.refuse("the elements have several tax rates; write this price as a PARKING_TIME component with its vat")
+    return idle._replace(components=(idle.components[0]._replace(taxes=taxes.pop()),))
+
+
+def _with_short_taxes(root: Field, elements: list[Element]) -> list[Element]:
     taxes = list(_named_taxes(root["taxes"])) if root["taxes"] else []
     if root["vat"]:
         taxes.insert(0, (Tax(VAT, _percent(root["vat"])), set()))
 
     def taxed(component: Component, restrictions: Restrictions) -> Component:
-        kind = "reservation" if restrictions.reservation else _KINDS[component.dimension]
+        kind = "reservation" if restrictions.reservation else KINDS[component.dimension]
         return component._replace(taxes=tuple(tax for tax, kinds in taxes if not kinds or kind in kinds))
 
     return [

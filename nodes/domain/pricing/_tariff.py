@@ -9,6 +9,8 @@ from nodes.domain.tariff import minor_digits
 
 Number: TypeAlias = int | Fraction
 Dimension: TypeAlias = Literal["ENERGY", "TIME", "PARKING_TIME", "FLAT"]
+KINDS = {"ENERGY": "energy", "TIME": "time", "PARKING_TIME": "idle", "FLAT": "start"}
+"""Our words for OCPI's dimensions."""
 DAY_S = 86_400
 WEEKDAYS = ("MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY", "SUNDAY")
 
@@ -173,6 +175,12 @@ class Tariff:
     def prices_reservations(self) -> bool:
         """Whether a reservation may cost something."""
         return any(each.reservation and any(part.price for part in parts) for parts, each in self.elements)
+
+    @cached_property
+    def time_unit(self) -> tuple[str, int]:
+        """The unit to show prices of time in, and its seconds: minutes, unless such a price has endless decimals."""
+        hourly = (each.price for each in self.components if each.dimension in ("TIME", "PARKING_TIME"))
+        return ("min", 60) if all((price * 10**6 / 60).denominator == 1 for price in hourly) else ("h", 3600)
 
     def is_valid_at(self, at_ms: int) -> bool:
         """Whether a session may begin under this tariff then."""

@@ -5,12 +5,11 @@ from itertools import groupby
 from typing import Any
 
 from nodes.domain.pricing._calculator import Line, Priced
-from nodes.domain.pricing._numbers import decimal_text, money_text, time_unit
-from nodes.domain.pricing._tariff import WEEKDAYS, Component, Limit, Restrictions, Tariff
+from nodes.domain.pricing._numbers import decimal_text, money_text
+from nodes.domain.pricing._tariff import KINDS, WEEKDAYS, Component, Limit, Number, Restrictions, Tariff
 from nodes.domain.pricing._writing import restrictions_json
 from nodes.domain.tariff import minor_digits
 
-_KINDS = {"ENERGY": "energy", "TIME": "time", "PARKING_TIME": "idle", "FLAT": "start"}
 _ORDER = ("energy", "time", "idle", "start", "reservation", "no_show")
 """The EU's AFIR wants prices per kWh first, then per minute, then per session."""
 _PRICE_WORDS = {
@@ -34,15 +33,18 @@ def summary(tariff: Tariff) -> dict[str, Any]:
     """Return what a driver needs to know, with gross prices as decimal text.
 
     Each of ``prices`` has ``kind``, ``price``, ``unit`` (kWh, min, h or empty), ``step`` (Wh or seconds) and ``when``
-    (OCPI's restrictions). Of one kind and unit, the first whose ``when`` holds applies.
+    (OCPI's restrictions). Of one kind and unit, the first whose ``when`` holds applies. ``is_plus_taxes``: taxes are added
+    whose rates the tariff doesn't give.
     """
     prices = [_price(tariff, each, restrictions) for components, restrictions in tariff.elements for each in components]
+    rates = [each.tax_percent for each in tariff.components] or [0]
     return {
         "currency": tariff.currency,
+        "is_plus_taxes": tariff.tax_included == "NO" and not any(each.taxes for each in tariff.components),
         "prices": sorted(prices, key=lambda each: (_ORDER.index(each["kind"]), not each["unit"])),
         "idle_after_min": decimal_text(Fraction(tariff.idle_grace_s, 60), 0, 2),
-        "min_price": _gross_limit(tariff, tariff.min_price),
-        "max_price": _gross_limit(tariff, tariff.max_price),
+        "min_price": _gross_limit(tariff, tariff.min_price, min(rates)),
+        "max_price": _gross_limit(tariff, tariff.max_price, max(rates)),
         "texts": dict(tariff.texts),
     }
 
@@ -53,11 +55,11 @@ def _price(tariff: Tariff, component: Component, restrictions: Restrictions) -> 
     gross = tariff.gross_price(component)
     unit = {"ENERGY": "kWh", "FLAT": ""}.get(component.dimension)
     if unit is None:
-        unit, seconds = time_unit(component.price)
+        unit, seconds = tariff.time_unit
         gross = gross * seconds / 3600
     text = decimal_text(gross, minor_digits(tariff.currency), 4)
     return {
-        "kind": kind or _KINDS[component.dimension],
+        "kind": kind or KINDS[component.dimension],
         "price": text,
         "unit": unit,
         "step": component.step,
@@ -65,14 +67,10 @@ def _price(tariff: Tariff, component: Component, restrictions: Restrictions) -> 
     }
 
 
-def _gross_limit(tariff: Tariff, limit: Limit | None) -> str | None:
+def _gross_limit(tariff: Tariff, limit: Limit | None, tax_percent: Number) -> str | None:
     if limit is None:
         return None
-    gross = limit.gross
-    if gross is None:
-        gross = (
-            Fraction(limit.net or 0) * (100 + max((each.tax_percent for each in tariff.components), default=0)) / 100
-        )
+    gross = Fraction(limit.net or 0) * (100 + tax_percent) / 100 if limit.gross is None else limit.gross
     return decimal_text(gross, minor_digits(tariff.currency), minor_digits(tariff.currency))
 
 
@@ -92,8 +90,9 @@ def summary_line(tariff: Tariff) -> str:
     parts += [
         f"{words} {data[key]}" for key, words in (("min_price", "at least"), ("max_price", "at most")) if data[key]
     ]
-    is_tax_unknown = tariff.tax_included == "NO" and not any(each.taxes for each in tariff.components)
-    return f"{tariff.currency} {'; '.join(parts)}{'; no tax rate given' if is_tax_unknown else ''}" if parts else "Free"
+    if not parts:
+        return "Free"
+    return f"{tariff.currency} {'; '.join(parts)}{'; plus taxes' if data['is_plus_taxes'] else ''}"
 
 
 def _prices_text(prices: list[dict[str, Any]], words: str) -> str:

@@ -81,7 +81,16 @@ def test_power_between_readings_chooses_the_price():
     assert gross(tariff, Usage(NOON, NOON + 120 * MINUTE, curve)) == 220 + 550
 
 
-@pytest.mark.parametrize(("currents", "cents"), [((), 200), (((NOON, 16), (NOON + 30 * MINUTE, 32.0)), 150)])
+def test_no_period_has_powers_on_both_sides_of_a_bound():
+    tariff = tariff_of(elements=[element("ENERGY", 0.2, max_power=11, day_of_week=["SUNDAY"]), element("ENERGY", 0.5)])
+    curve = [(NOON + hours * 60 * MINUTE, wh) for hours, wh in ((1, 5000), (2, 12_000), (3, 34_000))]
+    periods = price_usage(tariff, Usage(NOON, NOON + 180 * MINUTE, curve), ZONE).periods
+    assert [each.power_w for each in periods] == [(5000, 7000), (22_000, 22_000)]
+
+
+@pytest.mark.parametrize(
+    ("currents", "cents"), [((), 200), (((NOON, 48), (NOON + 500, 16), (NOON + 30 * MINUTE, 32.0)), 150)]
+)
 def test_a_restriction_of_the_current_holds_only_where_it_is_known(currents, cents):
     tariff = tariff_of(elements=[element("TIME", 1, max_current=32), element("TIME", 2)])
     assert gross(tariff, charge()._replace(currents=currents)) == cents
@@ -143,6 +152,7 @@ def test_fees_are_paid_once_and_a_no_show_pays_neither_start_fee_nor_minimum():
         ({"max_price": {"excl_vat": 11, "incl_vat": 12}}, 10_000, (1000, 1200)),
         ({"max_price": 5, "tax_included": "YES"}, 10_000, (400, 500)),
         ({"min_price": {"before_taxes": 4}}, 0, (400, 500)),
+        ({"min_price": {"before_taxes": 4, "taxes": [{"name": "VAT", "amount": 2}]}}, 0, (400, 600)),
         ({}, 5, (1, 1)),
     ],
 )

@@ -23,6 +23,7 @@ SLOW = [element("ENERGY", 1, max_power=11), element("ENERGY", 2)]
             "not in the order",
         ),
         (SLOW, [("10:00", {"ENERGY": 1, "MAX_POWER": 7})], 100, None),
+        (SLOW, [("10:00", {"ENERGY": 1, "MAX_POWER": 3_600_000})], 200, None),
         (SLOW, [("10:00", {"ENERGY": 1, "MIN_POWER": 7, "MAX_POWER": 11})], 200, "a price changes within this period"),
         (SLOW, [("10:00", {"ENERGY": 7, "TIME": 1})], 700, "its mean power decides"),
         ([element("ENERGY", 1, max_current=32)], [("10:00", {"ENERGY": 7})], 0, "no MIN_CURRENT or MAX_CURRENT"),

@@ -24,6 +24,9 @@ def test_the_documented_short_form_in_one_line():
     ("data", "line"),
     [
         ({"energy": 0}, "Free"),
+        ({"energy": 1, "tax_included": "no"}, "EUR 1.00/kWh; plus taxes"),
+        ({"elements": [element("ENERGY", 1)]}, "EUR 1.00/kWh"),
+        ({"elements": [element("ENERGY", 1, vat=10)], "idle": {"per_min": 1}}, "EUR 1.10/kWh; 1.10/min idle"),
         ({"energy": 0.25, "vat": 10, "tax_included": "no"}, "EUR 0.275/kWh"),
         ({"elements": [element("TIME", 2, 300, vat=0)]}, "EUR 2.00/h charging in steps of 5 min"),
         (
@@ -84,7 +87,10 @@ def test_members_that_change_no_price_are_kept():
         ),
         ({"elements": [element("ENERGY", 1, end_date="2026-02-30")]}, "end_date: expected a date"),
         ({"elements": [element("ENERGY", 1, reservation="RESERVATION")]}, "type: a reservation can only have"),
-        ({"elements": [element("ENERGY", 1, vat=9)], "idle": {"per_min": 1}}, "idle: this price has no tax rate"),
+        (
+            {"elements": [element("ENERGY", 1, vat=9), element("FLAT", 1)], "idle": {"per_min": 1}},
+            "idle: the elements have several tax rates",
+        ),
     ],
 )
 def test_refusals_name_their_place(data, problem):
