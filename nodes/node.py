@@ -29,6 +29,7 @@ from nodes.domain.point import PointSpec
 from nodes.errors import RecargaError, StoreError
 from nodes.node_events import NodeBusListener, NodeEvents
 from nodes.ocpp.gateway import StationGateway
+from nodes.points._catalog import TariffCatalog
 from nodes.points._sites import SiteEntry, import_sites
 from nodes.points.importer import PointsImporter
 from nodes.points.index import Filters, PointIndex, PointSearch
@@ -123,6 +124,7 @@ class Node:
             transactions=transactions,
         )
         self.sites = SiteRegistry(self.actor)
+        self.tariffs = TariffCatalog(self.actor, store, clock, self.sites)
 
         # Other nodes
         self.fencing = FencingState(node_id, events.fenced)
@@ -229,6 +231,7 @@ class Node:
         """Resume trips, connect to the broker and begin to publish. Does nothing when the node is forked."""
         if self.forked is not None:
             return
+        await self.tariffs.start()
         self.trips.start()
         self.stations.start()
         self.power.start()

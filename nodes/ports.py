@@ -17,7 +17,7 @@ from nodes.domain.bill import Bill, BillQuery, BillTotals, DueBill
 from nodes.domain.catalog import GroupVersion, TariffVersion
 from nodes.domain.events import Event
 from nodes.domain.frozen import statically_frozen
-from nodes.domain.point import Point
+from nodes.domain.point import Point, PointSpec
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.site import Site
@@ -153,6 +153,10 @@ class Recovered:
     bill_number: int = 0
     """That of the last bill."""
     due_bills: list[DueBill] = field(default_factory=list)
+    tariffs: list[TariffVersion] = field(default_factory=list)
+    """The last version of each tariff, and the versions that the points, their bookings and these name."""
+    groups: list[GroupVersion] = field(default_factory=list)
+    """The last version of each."""
 
 
 class Store(Protocol):
@@ -196,6 +200,15 @@ class Store(Protocol):
 
     async def find_signed_values(self, session_id: str) -> list[SignedValue]:
         """Return a session's durable signed values, oldest first."""
+
+    async def find_settings(self, point_id: str, at_ms: int) -> PointSpec | None:
+        """Return a point's settings at a time. This and the next two are used only by a node that has tariffs."""
+
+    async def list_tariff_versions(self, name: str, up_to: int, limit: int) -> list[TariffVersion]:
+        """Return up to ``limit`` versions of a tariff with numbers up to ``up_to``, newest first."""
+
+    async def find_group(self, name: str, at_ms: int) -> GroupVersion | None:
+        """Return the version of a group that was in force at a time."""
 
     async def find_trip(self, trip_id: str) -> Trip | None:
         """Return the durable state of a trip that this node coordinates."""

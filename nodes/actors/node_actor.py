@@ -12,6 +12,7 @@ from nodes.actors.point_actor import ActorContext, PointActor
 from nodes.actors.strategies import RESERVING, TRANSACTIONS, MakeTransactions
 from nodes.actors.timers import PointTimers
 from nodes.config import NodeConfig, Strategy
+from nodes.domain.catalog import Catalog
 from nodes.domain.commands import CreatePoint
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_session_id
@@ -74,6 +75,7 @@ class NodeActor:
         """Trips that the previous process left without a decision, or whose decision not every owner has acknowledged."""
         self.recovered_stations, self.recovered_cards = recovered.stations, recovered.cards
         self.recovered_sites, self.recovered_allotments = recovered.sites, recovered.allotments
+        self.tariffs = Catalog(recovered.tariffs, recovered.groups)
         limits = config.limits
         self.journal = Journal(
             store,
@@ -110,6 +112,7 @@ class NodeActor:
         )
         for point_id, point in recovered.points.items():
             point.restored_ms = now_ms  # nobody could charge while the node was down
+            point.tariffs = self.tariffs
             self.actors[point_id] = PointActor(point, self._context)
 
     @property
@@ -227,7 +230,8 @@ class NodeActor:
         if actor is None and isinstance(request.action, CreatePoint):
             if len(self.actors) >= self.config.limits.points_max:
                 raise NodeBusy(f"this node owns {len(self.actors)} points, which is its limit")
-            actor = PointActor(Point(request.point_id, request.action.spec, self.epoch), self._context)
+            point = Point(request.point_id, request.action.spec, self.epoch, tariffs=self.tariffs)
+            actor = PointActor(point, self._context)
             self.actors[request.point_id] = actor
         return actor
 

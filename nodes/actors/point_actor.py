@@ -105,6 +105,16 @@ class PointActor:
         """Apply what is due by now. If the mailbox is full, the next command in it does the same."""
         self.mailbox.offer(_TICK)
 
+    def reprice(self) -> None:
+        """Make the tariff that is in force due: the point has it before it handles its next request."""
+        self._timer_ms = 0
+        self.wake()
+
+    @property
+    def is_repricing(self) -> bool:
+        """Whether ``reprice`` has yet to take effect."""
+        return self._timer_ms == 0
+
     def in_force(self, identifier: str) -> Reservation | Session | None:
         """Return a reservation or session of this point that is in force, or the session that ended last."""
         for session in (self.point.session, self.point.ended_session):

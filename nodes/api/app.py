@@ -18,8 +18,11 @@ from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
+from nodes.api.routes._groups import groups_router
+from nodes.api.routes._quotes import quotes_router
 from nodes.api.routes._readings import readings_router
 from nodes.api.routes._sites import sites_router
+from nodes.api.routes._tariffs import tariffs_router
 from nodes.api.routes.docs_page import docs_routes
 from nodes.api.routes.export import export_router
 from nodes.api.routes.health import health_router
@@ -52,6 +55,9 @@ _ROUTERS = (
     export_router,
     stations_router,
     sites_router,
+    quotes_router,
+    tariffs_router,
+    groups_router,
     readings_router,
 )
 """The busiest routes first, because they are tried in order."""

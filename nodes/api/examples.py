@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 _POINT, _RESERVATION, _TRIP = "server1.centro-01", "server1.centro-01.r2-17", "server1.trip.t2-5"
+_TARIFF = {"currency": "BRL", "energy": 1.899, "idle": {"after_min": 10, "per_min": 0.5}}
 _DRIVER = {"driver_id": "ana"}
 _HOUR_MS = 3_600_000
 _DAY_MS = 24 * _HOUR_MS
@@ -43,6 +44,9 @@ BODIES: dict[str, dict[str, Any]] = {
     "putCard": _DRIVER,
     "followPower": {"applied": 1, **_DRIVER},
     "putSite": {"limit_a": 63, "points": [_POINT], "meter": {"firm_limit_a": 16}},
+    "putTariff": _TARIFF,
+    "previewTariff": _TARIFF,
+    "putGroup": {"drivers": ["ana"]},
     "pushSiteMeter": {"currents_a": [21.5, 18.0, 24.2]},
     "criarPonto": {
         "nome": "Boa Vista",

@@ -28,6 +28,8 @@ class TariffVersion:
     """The tariff as JSON text. None: it was deleted."""
     groups: tuple[tuple[str, str], ...] = ()
     """Groups, each with the id of the version that its drivers pay by instead. A driver's first group counts."""
+    short_form: str | None = None
+    """The JSON text that it was made of, if that is in the short form: people edit it, and nothing is priced by it."""
     created_ms: Millis
     created_by: str | None = None
     file_digest: str | None = None

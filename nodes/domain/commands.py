@@ -35,6 +35,8 @@ class ChangePoint:
     spec: PointSpec | None = None
     """The complete description, from a points file. The other fields take precedence."""
     time_zone: Annotated[str | None, LATER] = None
+    tariff: Annotated[str | None, Layout(since=9)] = None
+    """See ``PointSpec.tariff``; empty: None."""
 
 
 @statically_frozen
@@ -199,6 +201,9 @@ class BeginTransaction:
     """See ``Session.start_key``."""
     reuses_id: bool = False
     """Whether it is another transaction than the closed one that had this id."""
+    tariff_id: str | None = None
+    """With ``price`` and ``time_zone``: the driver's tariff when it began, if the point had one."""
+    time_zone: str | None = None
 
 
 @statically_frozen

@@ -7,7 +7,7 @@ Rules for windows are in ``reservation_rules``, for trip stops in ``trip_stop_ru
 from collections.abc import Sequence
 from dataclasses import replace
 
-from nodes.domain import charging_rules, reservation_rules, transaction_rules, trip_stop_rules
+from nodes.domain import charging_rules, reservation_rules, tariff_rules, transaction_rules, trip_stop_rules
 from nodes.domain._usage_rules import priced_session, with_usage
 from nodes.domain.commands import (
     AbortStop,
@@ -41,7 +41,7 @@ from nodes.domain.events import (
     ReservationReleased,
     StationStateChanged,
 )
-from nodes.domain.point import Point
+from nodes.domain.point import Point, PointSpec
 from nodes.domain.refusals import PointExists, PointInvalid, Refusal, UnknownPoint
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import SessionStatus
@@ -79,7 +79,7 @@ def _by_rule(point: Point, command: Command, now_ms: int) -> Decision:
         case Meter():
             return charging_rules.meter(point, command, now_ms)
         case Tick():
-            return _tick(point, now_ms)
+            return _tick(point, now_ms) or _repriced(point, now_ms)
         case StartReservation():
             return charging_rules.start_reservation(point, command, now_ms)
         case PlugIn():
@@ -117,9 +117,9 @@ def _of_point(
 ) -> Decision:
     match command:
         case CreatePoint():
-            return PointExists(point.id) if point.seq else [PointCreated(command.spec)]
+            return PointExists(point.id) if point.seq else _create(point, command.spec, now_ms)
         case ChangePoint():
-            return _change(point, command)
+            return _change(point, command, now_ms)
         case ReportFault():
             return _report_fault(point, command, now_ms)
         case ClearFault():
@@ -128,20 +128,32 @@ def _of_point(
             return [] if command.station_state is point.station_state else [StationStateChanged(command.station_state)]
 
 
-def _change(point: Point, command: ChangePoint) -> Decision:
+def _create(point: Point, spec: PointSpec, now_ms: int) -> Decision:
+    is_of_file = spec.file_digest is not None  # checked with the file's sites, which come later
+    if not is_of_file and (reason := tariff_rules.why_not_in_force(point.tariffs, point.id, spec, None)):
+        return PointInvalid(f"tariff: {reason}")
+    return [PointCreated(tariff_rules.with_tariff_in_force(point, spec, now_ms))]
+
+
+def _repriced(point: Point, now_ms: int) -> Decision:
+    """Return the change of a point whose tariff has a new version, or another price at this time of day."""
+    spec = tariff_rules.with_tariff_in_force(point, point.spec, now_ms)
+    return [] if spec is point.spec or spec == point.spec else [PointChanged(spec, point.maintenance, point.fault)]
+
+
+def _change(point: Point, command: ChangePoint, now_ms: int) -> Decision:
     spec = point.spec if command.spec is None else command.spec
     try:
         spec = replace(
             spec,
             name=spec.name if command.name is None else command.name,
-            price_per_kwh_minor=(
-                spec.price_per_kwh_minor if command.price_per_kwh_minor is None else command.price_per_kwh_minor
-            ),
             terms=replace(spec.terms, **dict(command.terms)),
             time_zone=spec.time_zone if command.time_zone is None else command.time_zone,
         )
+        spec = tariff_rules.with_choice(point, spec, command.tariff, command.price_per_kwh_minor)
     except (ValueError, TypeError) as error:
         return PointInvalid(str(error))
+    spec = tariff_rules.with_tariff_in_force(point, spec, now_ms)
     maintenance = point.maintenance if command.maintenance is None else command.maintenance
     if spec == point.spec and maintenance == point.maintenance:
         return []

@@ -21,6 +21,7 @@ from nodes.domain.point import Point
 from nodes.domain.refusals import Refusal, UnknownSession
 from nodes.domain.session import Session
 from nodes.domain.station_meter import with_energy, with_register, with_stop
+from nodes.domain.tariff_rules import Offer, offer
 
 NOT_RESERVED = "not-reserved"
 """Reason of a session that a station ran although the point wasn't free for its driver."""
@@ -75,7 +76,8 @@ def _begin(point: Point, command: BeginTransaction, now_ms: int) -> Sequence[Eve
         started = plug_in(point, PlugIn(holder), now_ms)
         if not isinstance(started, Refusal):
             return _at_station(started, command, began_ms)
-    price_minor, currency = command.price or (point.spec.price_per_kwh_minor, point.spec.currency)
+    price = _offer(command) or offer(point.tariffs, point.spec, command.driver_id, began_ms)
+    price_minor, currency, tariff_id, zone, _ = price
     return [
         SessionRecorded(
             session_id=ids.session_id(point.id, point.epoch, point.seq + 1),
@@ -92,6 +94,8 @@ def _begin(point: Point, command: BeginTransaction, now_ms: int) -> Sequence[Eve
             meter_start_wh=command.meter_start_wh,
             reason=NOT_RESERVED,
             start_key=command.start_key,
+            tariff_id=tariff_id,
+            time_zone=zone,
         )
     ]
 
@@ -181,11 +185,22 @@ def _with_beginning(point: Point, session: Session, command: BeginTransaction, b
         return []
     began = command.station_id, command.transaction_id, whole.id_tag, start_wh, started_ms
     attached = SessionAttached(session.id, *began, whole.driver_id, session.start_key)
+    if whole.driver_id != session.driver_id and (price := _of_new_driver(point, session, command)) is not None:
+        attached = replace(attached, tariff_id=price.tariff_id, price_per_kwh_minor=price.price_per_kwh_minor)
     if whole.energy_wh == session.energy_wh:
         return [attached]
     if session is point.session:
         return [attached, _metered(whole, session.started_ms)]
     return [attached, _settled(whole, session.started_ms, session.stop_reason, None)]
+
+
+def _of_new_driver(point: Point, session: Session, command: BeginTransaction) -> Offer | None:
+    """Return the tariff of a driver whose card came after the plug, if it is another. One that was reserved stays."""
+    price, held = _offer(command), point.reservations.get(session.reservation_id)
+    if price is None or session.tariff_id is None or price.tariff_id in (None, session.tariff_id):
+        return None
+    is_comparable = (price.currency, price.time_zone) == (session.currency, session.time_zone)
+    return price if is_comparable and (held is None or held.open_ended) else None
 
 
 def _new_start(session: Session, read: Session) -> list[Event]:
@@ -227,7 +242,7 @@ def _at_station(started: Sequence[Event], command: BeginTransaction, began_ms: i
     beginning.
     """
     is_new = any(isinstance(event, ReservationReserved) for event in started)
-    price = command.price if is_new else None
+    price = _offer(command) if is_new else None
     return [_priced(_of_station(event, command, began_ms), price) for event in started]
 
 
@@ -246,10 +261,15 @@ def _of_station(event: Event, command: BeginTransaction, began_ms: int) -> Event
     )
 
 
-def _priced(event: Event, price: tuple[int, str] | None) -> Event:
+def _offer(command: BeginTransaction) -> Offer | None:
+    return None if command.price is None else Offer(*command.price, command.tariff_id, command.time_zone)
+
+
+def _priced(event: Event, price: Offer | None) -> Event:
     if price is None or not isinstance(event, (ReservationReserved, SessionStarted)):
         return event
-    return replace(event, price_per_kwh_minor=price[0], currency=price[1])
+    price_minor, currency, tariff_id, zone, _ = price
+    return replace(event, price_per_kwh_minor=price_minor, currency=currency, tariff_id=tariff_id, time_zone=zone)
 
 
 def _settled(read: Session, now_ms: int, stop_reason: str | None, ended_ms: int | None) -> SessionSettled:

@@ -30,6 +30,7 @@ from nodes.ocpp.messages import (
 from nodes.ocpp.pending import STANDBY_WH, authorizes, counted_wh, is_whole, joined, needs_no_card, with_pending
 from nodes.ocpp.registry import StationRegistry
 from nodes.ocpp.station_warnings import StationWarnings
+from nodes.points._catalog import offer_at
 from nodes.ports import Clock, Store
 
 _REFUSED_MS = 7 * 86_400_000
@@ -254,6 +255,8 @@ class Transactions:
             card = self._check(report, None)
         if known.refused_driver is not None:
             driver_id, card = known.refused_driver, None if report.id_tag is None else _blocked(card)
+        began_ms = min(known.began_ms, self._clock.now_ms())
+        offer = await offer_at(self._node_actor, self._store, point, driver_id, began_ms)
         wanted = BeginTransaction(
             station_id=self._id,
             transaction_id=known.id,
@@ -263,7 +266,9 @@ class Transactions:
             meter_start_wh=known.readings[0][1] if known.readings else None,
             is_permitted=card is not None and card.status is CardStatus.ACCEPTED,
             group=() if record is None else self._registry.group_of(record),
-            price=await self._price_at(point, min(known.began_ms, self._clock.now_ms())),
+            price=(offer.price_per_kwh_minor, offer.currency),
+            tariff_id=offer.tariff_id,
+            time_zone=offer.time_zone,
             start_key=start_key(report),
         )
         return wanted, card
@@ -324,11 +329,6 @@ class Transactions:
     def _point_of(self, known: PendingTransaction) -> Point | None:
         """Return a transaction's point. Without connector and readings, the driver hasn't chosen one yet."""
         return self._connectors.point(known.connector) if known.connector is not None or known.readings else None
-
-    async def _price_at(self, point: Point, at_ms: int) -> tuple[int, str]:
-        """Return what a point cost at a time; what it costs now, if it is younger."""
-        price = None if at_ms >= point.changed_ms else await self._store.find_price(point.id, at_ms)
-        return price or (point.spec.price_per_kwh_minor, point.spec.currency)
 
 
 def _with_known(report: TransactionReport, known: PendingTransaction) -> TransactionReport:

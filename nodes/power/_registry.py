@@ -8,6 +8,7 @@ from nodes.documents import Finding
 from nodes.documents.problems import suggestion
 from nodes.domain.fields import MS_MAX
 from nodes.domain.site import MeterValue, Site
+from nodes.domain.tariff_rules import why_not_in_force
 from nodes.power._limits import SiteLimits
 
 if TYPE_CHECKING:  # whoever only reads a points file needs no actors
@@ -69,6 +70,20 @@ class SiteRegistry:
             elif other != site.id and other not in replaced:
                 message = f"{wired.point_id} is in the site {other} already; take it out of that one first"
                 yield Finding(("points", index), message)
+        yield from self._tariff_conflicts(site)
+
+    def _tariff_conflicts(self, site: Site) -> Iterator[Finding]:
+        catalog = self._node_actor.tariffs
+        if site.tariff is None:
+            return
+        if catalog.current(site.tariff) is None:
+            near = suggestion(site.tariff, [version.name for version in catalog.all_current()])
+            yield Finding(("tariff",), f"there is no tariff {site.tariff}{near}")
+            return
+        for point in filter(None, (self._node_actor.point(each.point_id) for each in site.points)):
+            if reason := why_not_in_force(catalog, point.id, point.spec, site):
+                yield Finding(("tariff",), reason)
+                return
 
     def define(self, sites: Collection[Site], deleted: Collection[str] = ()) -> None:
         """Create or replace sites without ``conflicts``, and delete others, in one transaction. Grid limits stay."""

@@ -7,6 +7,8 @@ from typing import TypeVar, TypeVarTuple
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
 from nodes.domain.bill import Bill, BillQuery, BillTotals
+from nodes.domain.catalog import GroupVersion, TariffVersion
+from nodes.domain.point import PointSpec
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip
@@ -63,6 +65,18 @@ class DatabaseReads(ABC):
     async def find_signed_values(self, session_id: str) -> list[SignedValue]:
         """See ``Store.find_signed_values``."""
         return await self._read(self._database.find_signed_values, session_id)
+
+    async def find_settings(self, point_id: str, at_ms: int) -> PointSpec | None:
+        """See ``Store.find_settings``."""
+        return await self._read(self._database.find_settings, point_id, at_ms)
+
+    async def list_tariff_versions(self, name: str, up_to: int, limit: int) -> list[TariffVersion]:
+        """See ``Store.list_tariff_versions``."""
+        return await self._read(self._database.list_tariff_versions, name, up_to, limit)
+
+    async def find_group(self, name: str, at_ms: int) -> GroupVersion | None:
+        """See ``Store.find_group``."""
+        return await self._read(self._database.find_group, name, at_ms)
 
     async def find_trip(self, trip_id: str) -> Trip | None:
         """See ``Store.find_trip``."""

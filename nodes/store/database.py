@@ -15,6 +15,8 @@ from sqlmodel import col, func, insert, select, update
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
 from nodes.domain.bill import Bill, BillQuery, BillTotals
+from nodes.domain.catalog import GroupVersion, TariffVersion
+from nodes.domain.point import PointSpec
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.trip import Trip
@@ -22,7 +24,7 @@ from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, St
 from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
-from nodes.store import _bills, queries
+from nodes.store import _bills, _tariff_queries, queries
 from nodes.store._batch import BatchWriter, rows_of
 from nodes.store.export import ExportedTable, export_lines
 from nodes.store.medium import Medium
@@ -149,6 +151,18 @@ class Database:
         query = query.order_by(col(SignedValueRow.at_ms), col(SignedValueRow.digest))
         return self._read(lambda connection: [SignedValue(*row[2:]) for row in connection.execute(query)])
 
+    def find_settings(self, point_id: str, at_ms: int) -> PointSpec | None:
+        """See ``Store.find_settings``."""
+        return self._read(lambda connection: queries.settings_at(connection, point_id, at_ms))
+
+    def list_tariff_versions(self, name: str, up_to: int, limit: int) -> list[TariffVersion]:
+        """See ``Store.list_tariff_versions``."""
+        return self._read(lambda connection: _tariff_queries.tariff_versions(connection, name, up_to, limit))
+
+    def find_group(self, name: str, at_ms: int) -> GroupVersion | None:
+        """See ``Store.find_group``."""
+        return self._read(lambda connection: _tariff_queries.group_at(connection, name, at_ms))
+
     def find_trip(self, trip_id: str) -> Trip | None:
         """See ``Store.find_trip``."""
         return self._first(select(TripRow).where(TripRow.id == trip_id), queries.trip_from)
@@ -208,6 +222,8 @@ class Database:
             recovered = Recovered(epoch, ver, points, keys, trips, stations, cards, sites, allotments)
             recovered.bill_number = _bills.last_bill_number(connection)
             recovered.due_bills = _bills.load_due_bills(connection)
+            recovered.tariffs = _tariff_queries.load_tariffs(connection, points.values())
+            recovered.groups = _tariff_queries.load_groups(connection)
         return recovered
 
     def _create(self, connection: Connection, now_ms: int) -> None:

@@ -407,6 +407,7 @@ class TariffRow(Row, table=True):
     version: int
     definition: str | None = Field(default=None, sa_type=_JSON)
     groups: str = Field(sa_type=_JSON)
+    short_form: str | None = Field(default=None, sa_type=_JSON)
     created_ms: int = Field(sa_type=BigInteger)
     created_by: str | None = Field(default=None, sa_type=_STRING)
     file_digest: str | None = Field(default=None, sa_type=_STRING)

@@ -15,7 +15,7 @@ from nodes.domain.allotment import Allotment
 from nodes.domain.calendar import Calendar, Entry
 from nodes.domain.charging_rules import CLOSING_READING_MS
 from nodes.domain.events import PointChanged, PointCreated
-from nodes.domain.point import Point
+from nodes.domain.point import Point, PointSpec
 from nodes.domain.reservation import IN_FORCE, Reservation, ReservationStatus
 from nodes.domain.session import Session, SessionStatus
 from nodes.domain.site import Site
@@ -131,13 +131,19 @@ def in_force(connection: Connection, point_id: str) -> tuple[int, list[Reservati
 
 def price_at(connection: Connection, point_id: str, at_ms: int) -> tuple[int, str] | None:
     """Return a point's price per kWh and its currency at a time; None if there was no such point."""
+    spec = settings_at(connection, point_id, at_ms)
+    return None if spec is None else (spec.price_per_kwh_minor, spec.currency)
+
+
+def settings_at(connection: Connection, point_id: str, at_ms: int) -> PointSpec | None:
+    """Return a point's settings at a time; None if there was no such point."""
     settings = select(JournalRow).where(JournalRow.point_id == point_id, JournalRow.at_ms <= at_ms).filter(OF_SETTINGS)
     row = connection.execute(settings.order_by(col(JournalRow.ver).desc()).limit(1)).one_or_none()
     if row is None:
         return None
     event = decode_event(row.type, row.data)
     assert isinstance(event, (PointCreated, PointChanged))
-    return event.spec.price_per_kwh_minor, event.spec.currency
+    return event.spec
 
 
 def load_keys(connection: Connection, created_after_ms: int) -> list[str]:

@@ -163,7 +163,7 @@ async def _durably(
     async def flushed() -> Answer:
         with handler.node.actor.count_request():
             done = answer()
-            await handler.node.actor.flushed()
+            await handler.node.tariffs.settled()
         return done
 
     return await run_at(handler, http, operation, asked, flushed, body)

@@ -81,7 +81,7 @@ def points_router(handler: RequestHandler) -> APIRouter:
         operation_id="createPoint",
         summary="Create a point",
         openapi_extra=command_docs(),
-        responses=success(PointAnswer, 201, "Created") | problems("point-exists", command=True),
+        responses=success(PointAnswer, 201, "Created") | problems("point-exists", "point-invalid", command=True),
     )
     async def create_point(body: PointBody, http: HttpRequest) -> Response:
         """An `id` without a dot creates a point of this node; `server2.centro-01` creates one of `server2`."""
@@ -105,7 +105,7 @@ def points_router(handler: RequestHandler) -> APIRouter:
     @router.patch(
         "/{id}",
         operation_id="changePoint",
-        summary="Change price, maintenance, terms; report or clear a fault",
+        summary="Change price, tariff, maintenance, terms; report or clear a fault",
         openapi_extra=command_docs(),
         responses=success(ChangedPointAnswer)
         | problems(
@@ -131,6 +131,7 @@ def points_router(handler: RequestHandler) -> APIRouter:
                 tuple(sorted(terms.items())),
                 body.maintenance,
                 time_zone=body.time_zone,
+                tariff=body.tariff,
             )
         return await handler.ask(http, "changePoint", identifier, action)
 

@@ -1,5 +1,6 @@
 """Request bodies."""
 
+from collections.abc import Callable
 from datetime import datetime
 from typing import Annotated, Any, Literal
 
@@ -28,6 +29,7 @@ from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveNow
 from nodes.domain.fields import MAX_NAME_CHARS, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.point import Connector, Location, PointSpec, Terms
+from nodes.domain.tariff_rules import NO_OWN_PRICE, NO_TARIFF
 from nodes.requests.request import Nearby, PingPayload, PlanTrip, StopWish, coordinator_of
 from nodes.responses.record_models import ModelOf, field
 
@@ -92,7 +94,7 @@ def _point_field(member: Member) -> tuple[Any, Any] | None:
 
 
 class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
-    """A new charging point."""
+    """A new charging point. With a `tariff`, it needs no `price_per_kwh_minor`."""
 
     name: Name
     location: LocationBody = LocationBody()
@@ -100,6 +102,15 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
     connector_label: Annotated[Text, Field(max_length=MAX_NAME_CHARS)] | None = None
     terms: TermsBody = TermsBody()
     time_zone: TimeZone | None = None
+
+    @model_validator(mode="wrap")
+    @classmethod
+    def _with_only_a_tariff(cls, given: Any, validate: Callable[[Any], "PointBody"]) -> "PointBody":
+        if not isinstance(given, dict) or "price_per_kwh_minor" in given or given.get("tariff") in (None, NO_TARIFF):
+            return validate(given)
+        body = validate(given | {"price_per_kwh_minor": 0})
+        body.model_fields_set.remove("price_per_kwh_minor")
+        return body
 
     @model_validator(mode="after")
     def _describes_a_point(self) -> "PointBody":
@@ -111,14 +122,19 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
         given = {name: value for name, value in self if name != "id"}
         location = Location(self.location.lat, self.location.lon, self.location.address)
         given.update(location=location, terms=Terms(**self.terms.given()))
-        return PointSpec(**given)
+        has_price = "price_per_kwh_minor" in self.model_fields_set
+        return PointSpec(**given, own_price_minor=None if has_price else NO_OWN_PRICE)
 
 
 class PointPatchBody(Body):
     """Changes to a point. Missing members stay as they are."""
 
     name: Name | None = None
-    price_per_kwh_minor: PriceMinor | None = None
+    price_per_kwh_minor: PriceMinor | None = Field(default=None, description="without `tariff`, it replaces any tariff")
+    tariff: Annotated[str, Field(pattern=f"^$|{SLUG_PATTERN}")] | None = Field(
+        default=None,
+        description="a tariff's name; empty: that of its site, or else its own price; `none`: its own price",
+    )
     maintenance: StrictBool | None = None
     terms: TermsBody | None = None
     time_zone: TimeZone | None = None
@@ -129,7 +145,7 @@ class PointPatchBody(Body):
 
     @model_validator(mode="after")
     def _is_consistent(self) -> "PointPatchBody":
-        others = (self.name, self.price_per_kwh_minor, self.maintenance, self.terms, self.time_zone)
+        others = (self.name, self.price_per_kwh_minor, self.maintenance, self.terms, self.time_zone, self.tariff)
         if self.fault is not None and any(value is not None for value in others):
             raise ValueError("fault cannot be combined with other changes")
         if self.fault is None and all(value is None for value in others):

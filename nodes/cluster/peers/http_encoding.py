@@ -25,6 +25,7 @@ from nodes.domain.commands import (
     Stop,
 )
 from nodes.domain.fields import without_later
+from nodes.domain.tariff_rules import NO_OWN_PRICE
 from nodes.requests.request import (
     PING_PAYLOAD,
     CallApi,
@@ -223,6 +224,8 @@ def _of_operator(
     match action:
         case CreatePoint():
             spec = {name: value for name, value in spec_json(action.spec).items() if value is not None}
+            if action.spec.own_price_minor == NO_OWN_PRICE:
+                del spec["price_per_kwh_minor"]
             return "POST", "/v1/points", {"id": point_id, **spec}
         case ReportFault():
             return "PATCH", path, {"fault": action.description}
@@ -318,4 +321,5 @@ def _changes(change: ChangePoint) -> dict[str, Any]:
         "terms": dict(change.terms),
         "maintenance": change.maintenance,
         "time_zone": change.time_zone,
+        "tariff": change.tariff,
     }

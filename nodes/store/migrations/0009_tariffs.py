@@ -24,7 +24,11 @@ def _add_tariffs(op: Operations) -> None:
         op.add_column(table, Column("tariff_id", STRING))
         op.add_column(table, Column("time_zone", STRING))
     contents = {
-        "tariff": [Column("definition", JSON_TEXT), Column("groups", JSON_TEXT, nullable=False)],
+        "tariff": [
+            Column("definition", JSON_TEXT),
+            Column("groups", JSON_TEXT, nullable=False),
+            Column("short_form", JSON_TEXT),
+        ],
         "driver_group": [Column("drivers", JSON_TEXT)],
     }
     for table, content in contents.items():

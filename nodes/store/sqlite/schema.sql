@@ -308,6 +308,7 @@ CREATE TABLE tariff (
   version INTEGER NOT NULL,
   definition TEXT,
   groups TEXT NOT NULL,
+  short_form TEXT,
   created_ms BIGINT NOT NULL,
   created_by VARCHAR,
   file_digest VARCHAR,

@@ -15,6 +15,8 @@ listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip 
 listNodes ping removeNode getAttested getJournal getSnapshot
 putStation getStation listStations commandStation dismissUnassigned putCard listCards deleteCard deleteStation
 putSite getSite getSitePower listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
+previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
+putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""

@@ -1,0 +1,276 @@
+"""``/v1/tariffs``: a node's named tariffs with their versions."""
+
+import json
+from collections import Counter
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
+from datetime import UTC, datetime
+from functools import partial
+from typing import Annotated, Any, Literal
+
+import orjson
+from fastapi import APIRouter, Path, Query, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.documentation import problems, success
+from nodes.api.middleware.caller import identity_of
+from nodes.api.request_handler import RequestHandler
+from nodes.api.routes._at_node import AskedNode, run_at
+from nodes.api.routes._quotes import described, typical_charges
+from nodes.api.routes._sites import _invalid
+from nodes.api.schemas._tariffs import (
+    PreviewAnswer,
+    TariffAnswer,
+    TariffBody,
+    TariffList,
+)
+from nodes.api.schemas.fields import TimeZone
+from nodes.documents import Finding
+from nodes.documents.problems import suggestion
+from nodes.domain.catalog import TariffVersion, name_in
+from nodes.domain.ids import NODE_ID_PATTERN, SLUG_PATTERN
+from nodes.domain.pricing import write_tariff
+from nodes.node import Node
+from nodes.points._catalog import TariffEntry, read_entry
+from nodes.points.context import named
+from nodes.requests.principal import Role
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import problem
+
+_NAME_PATTERN = rf"^(?:{NODE_ID_PATTERN[1:-1]}\.)?{SLUG_PATTERN[1:-1]}$"
+_NAME_HELP = "for one of this node, its name; for one of any node, NODE.NAME"
+_TariffPath = Annotated[str, Path(pattern=_NAME_PATTERN, description=_NAME_HELP, examples=["standard"])]
+_VersionPath = Annotated[
+    str,
+    Path(
+        pattern=rf"{_NAME_PATTERN}|^{NODE_ID_PATTERN[1:-1]}\.{SLUG_PATTERN[1:-1]}\.v[0-9]{{1,9}}$",
+        description=f"{_NAME_HELP}; or the id of a version, such as a `tariff_id`",
+        examples=["standard"],
+    ),
+]
+_Form = Annotated[Literal["2.3.0", "2.2.1"], Query(description="the version of OCPI in which `tariff` is written")]
+_VERSION_MAX = 999_999_999
+
+
+def tariffs_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    router = APIRouter(prefix="/v1/tariffs", tags=["tariffs"])
+    node = handler.node
+    limits = node.config.limits
+    of_tariff = success(TariffAnswer, point=False) | problems("unknown-tariff")
+
+    @router.get(
+        "",
+        operation_id="listTariffs",
+        summary="List the tariffs of a node",
+        responses=success(TariffList, point=False) | problems(),
+    )
+    async def list_tariffs(http: HttpRequest, asked: AskedNode = None, form: _Form = "2.3.0") -> Response:
+        """Operators get all. Others get those in force at a point, and a driver also those of their groups."""
+
+        async def answer(_: str) -> Answer:
+            view = _View(node, http, form)
+            return _ok(
+                {"items": [view.json(each) for each in node.tariffs.catalog.all_current() if view.shows(each.name)]}
+            )
+
+        return await _at_owner(handler, http, "listTariffs", f"{asked or node.id}.", answer)
+
+    @router.post(
+        "/preview",
+        operation_id="previewTariff",
+        summary="Check a tariff, and price three typical charges",
+        responses=success(PreviewAnswer, point=False) | problems("body-too-large", forwarded=False),
+    )
+    async def preview_tariff(body: TariffBody, time_zone: Annotated[TimeZone, Query()] = "UTC") -> Response:
+        """Nothing is saved. The charges are on the next working day in `time_zone`."""
+
+        async def answer() -> Answer:
+            now_ms = node.clock.now_ms()
+            entry, warnings = _read("unsaved", body, None, now_ms)
+            assert entry.tariff is not None
+            more = {"tariff": write_tariff(entry.tariff), "warnings": warnings, "time_zone": time_zone}
+            return _ok(described(entry.tariff) | more | {"examples": typical_charges(entry.tariff, now_ms, time_zone)})
+
+        return await handler.run("previewTariff", answer)
+
+    @router.get(
+        "/{name}", operation_id="getTariff", summary="Get a tariff, or one of its versions", responses=of_tariff
+    )
+    async def get_tariff(http: HttpRequest, name: _VersionPath, form: _Form = "2.3.0") -> Response:
+        """`tariff` or `short_form` can be edited and sent back with `PUT`. Who may read a tariff: see the list."""
+        return await _at_owner(handler, http, "getTariff", name, partial(_get, node, http, form))
+
+    @router.get(
+        "/{name}/versions",
+        operation_id="listVersions",
+        summary="List the versions of a tariff",
+        responses=success(TariffList, point=False) | problems("unknown-tariff"),
+    )
+    async def list_versions(
+        http: HttpRequest,
+        name: _TariffPath,
+        up_to: Annotated[int, Query(ge=1, le=_VERSION_MAX, description="the newest version to list")] = _VERSION_MAX,
+        limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
+        form: _Form = "2.3.0",
+    ) -> Response:
+        """Newest first, also of a deleted tariff. A deletion has a number, but isn't listed."""
+        return await _at_owner(handler, http, "listVersions", name, partial(_versions, node, http, form, up_to, limit))
+
+    @router.put(
+        "/{name}",
+        operation_id="putTariff",
+        summary="Create a tariff, or its next version",
+        responses=success(TariffAnswer, point=False) | problems("body-too-large"),
+    )
+    async def put_tariff(http: HttpRequest, name: _TariffPath, body: TariffBody) -> Response:
+        """It is in force at once, for those who reserve or plug in from now on. An equal tariff makes no version. Without
+        `groups` or `currency`, those of the last version stay. Each entry of `errors` names a member that is wrong.
+        """
+        _check_forwardable(body)
+        return await _at_owner(handler, http, "putTariff", name, partial(_put, node, http, body), body)
+
+    @router.delete(
+        "/{name}",
+        operation_id="deleteTariff",
+        summary="Delete a tariff that nothing uses",
+        responses=success(TariffAnswer, point=False) | problems("unknown-tariff", "tariff-in-use"),
+    )
+    async def delete_tariff(http: HttpRequest, name: _TariffPath) -> Response:
+        """Returns it as it was. Its versions stay, for bookings and bills. One of the points file returns at the next start."""
+        return await _at_owner(handler, http, "deleteTariff", name, partial(_delete, node, http))
+
+    return router
+
+
+async def _get(node: Node, http: HttpRequest, form: str, own: str) -> Answer:
+    tariff_name, _, number = own.partition(".v")
+    view, catalog = _View(node, http, form), node.tariffs.catalog
+    if not view.shows(tariff_name):
+        return view.unknown(own)
+    version = catalog.versions.get(f"{node.id}.{own}") if number else catalog.current(own)
+    if version is None and number:
+        found = await node.store.list_tariff_versions(tariff_name, int(number), 1)
+        version = next((each for each in found if each.version == int(number)), None)
+    return view.unknown(own) if version is None or version.definition is None else _ok(view.json(version))
+
+
+async def _versions(node: Node, http: HttpRequest, form: str, up_to: int, limit: int, own: str) -> Answer:
+    view = _View(node, http, form)
+    if not view.shows(own):
+        return view.unknown(own)
+    await node.actor.flushed()
+    found = await node.store.list_tariff_versions(own, up_to, limit)
+    return _ok({"items": [view.json(each) for each in found if each.definition is not None]})
+
+
+async def _put(node: Node, http: HttpRequest, body: dict[str, Any], own: str) -> Answer:
+    known, now_ms = node.tariffs.catalog.current(own), node.clock.now_ms()
+    entry, warnings = _read(own, body, None if known is None else known.tariff.currency, now_ms)
+    assert entry.tariff is not None
+    if not entry.tariff.is_valid_at(now_ms):
+        is_early = (entry.tariff.valid_from_s or 0) * 1000 > now_ms
+        message = "a version is in force from the moment it is saved; save it when it is valid, or without this"
+        raise _invalid([Finding(("start_date_time" if is_early else "end_date_time",), message)])
+    if "groups" not in body:
+        entry = replace(entry, groups=node.tariffs.groups_of(own))
+    if findings := node.tariffs.conflicts(own, entry.tariff, entry.groups):
+        raise _invalid(findings)
+    node.tariffs.put([entry], _operator(http))
+    version = node.tariffs.catalog.last[own]
+    await node.tariffs.settled()
+    return _ok(_View(node, http).json(version) | {"warnings": warnings})
+
+
+async def _delete(node: Node, http: HttpRequest, own: str) -> Answer:
+    version, view = node.tariffs.catalog.current(own), _View(node, http)
+    if version is None:
+        return view.unknown(own)
+    if uses := node.tariffs.uses(own):
+        return problem(PROBLEM_TYPES["tariff-in-use"], f"{own} is used by {named(uses)}")
+    node.tariffs.put([TariffEntry(own, None)], _operator(http))
+    return _ok(view.json(version))
+
+
+class _View:
+    """What one caller may read of a node's tariffs. A tariff that it may not read doesn't exist for it."""
+
+    def __init__(self, node: Node, http: HttpRequest, form: str = "2.3.0") -> None:
+        identity, catalog = identity_of(http), node.tariffs.catalog
+        self._node = node
+        self._form = form
+        self._is_operator = identity is None or identity.principal.role is Role.OPERATOR
+        self._points = Counter(point.spec.tariff_id for point in node.actor.points())
+        in_force = [catalog.versions[each] for each in self._points if each is not None]
+        self._names = set(catalog.last) if self._is_operator else {each.name for each in in_force}
+        if identity is not None and identity.principal.role is Role.DRIVER:
+            of_groups = (each for version in in_force for each in version.groups)
+            driver_id = identity.principal.sub
+            self._names.update(name_in(id_) for group, id_ in of_groups if driver_id in catalog.groups.get(group, ()))
+
+    def shows(self, name: str) -> bool:
+        return name in self._names
+
+    def json(self, version: TariffVersion) -> dict[str, Any]:
+        updated = f"{datetime.fromtimestamp(version.created_ms // 1000, UTC):%Y-%m-%dT%H:%M:%SZ}"
+        public = {"id": version.id, "name": version.name, "version": version.version, "created_ms": version.created_ms}
+        public |= described(version.tariff)
+        public["tariff"] = write_tariff(version.tariff, self._form, id=version.id, last_updated=updated)
+        if not self._is_operator:
+            return public
+        return public | {
+            "groups": {group: name_in(tariff_id) for group, tariff_id in version.groups},
+            "short_form": None if version.short_form is None else json.loads(version.short_form),
+            "created_by": version.created_by,
+            "points": self._points[version.id],
+        }
+
+    def unknown(self, name: str) -> Answer:
+        near = "" if "." in name else suggestion(name, sorted(self._names - {name}))
+        return problem(PROBLEM_TYPES["unknown-tariff"], f"{self._node.id} has no tariff {name}{near}")
+
+
+async def _at_owner(
+    handler: RequestHandler,
+    http: HttpRequest,
+    operation: str,
+    name: str,
+    answer: Callable[[str], Awaitable[Answer]],
+    body: dict[str, Any] | None = None,
+) -> Response:
+    """Answer at the node that a name begins with, when all that the answer says is on disk. ``answer`` gets the rest."""
+    node = handler.node
+    owner, own = name.split(".", 1) if "." in name else (node.id, name)
+
+    async def flushed() -> Answer:
+        with node.actor.count_request():
+            done = await answer(own)
+            await node.actor.flushed()
+        return done
+
+    return await run_at(handler, http, operation, owner, flushed, body)
+
+
+def _read(name: str, body: dict[str, Any], currency: str | None, now_ms: int) -> tuple[TariffEntry, list[str]]:
+    entry, findings = read_entry(name, body, currency, now_ms)
+    if entry is None:
+        raise _invalid(findings)
+    return entry, [f"{'.'.join(map(str, each.path)) or 'tariff'}: {each.message}" for each in findings]
+
+
+def _check_forwardable(body: dict[str, Any]) -> None:
+    """Refuse what JSON between nodes can't carry: huge numbers, halves of surrogate pairs, deep nesting."""
+    try:
+        orjson.dumps(body)
+    except TypeError as error:
+        raise _invalid([Finding((), f"expected a tariff; {error}")]) from None
+
+
+def _operator(http: HttpRequest) -> str | None:
+    identity = identity_of(http)
+    return None if identity is None else identity.principal.sub
+
+
+def _ok(data: dict[str, Any]) -> Answer:
+    return Answer(200, orjson.dumps(data))
