@@ -143,13 +143,15 @@ class Database:
     def find_readings(self, session_id: str) -> list[Reading]:
         """See ``Store.find_readings``."""
         query = select(ReadingRow).where(ReadingRow.session_id == session_id).order_by(col(ReadingRow.at_ms))
-        return self._read(lambda connection: [Reading(*row[1:]) for row in connection.execute(query)])
+        rows: list[Any] = self._read(lambda connection: list(connection.execute(query)))
+        return [Reading(*row[1:]) for row in rows]
 
     def find_signed_values(self, session_id: str) -> list[SignedValue]:
         """See ``Store.find_signed_values``."""
         query = select(SignedValueRow).where(SignedValueRow.session_id == session_id)
         query = query.order_by(col(SignedValueRow.at_ms), col(SignedValueRow.digest))
-        return self._read(lambda connection: [SignedValue(*row[2:]) for row in connection.execute(query)])
+        rows: list[Any] = self._read(lambda connection: list(connection.execute(query)))
+        return [SignedValue(*row[2:]) for row in rows]
 
     def find_settings(self, point_id: str, at_ms: int) -> PointSpec | None:
         """See ``Store.find_settings``."""
