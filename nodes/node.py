@@ -31,6 +31,7 @@ from nodes.node_events import NodeBusListener, NodeEvents
 from nodes.ocpp.gateway import StationGateway
 from nodes.points._catalog import TariffCatalog
 from nodes.points._sites import SiteEntry, import_sites
+from nodes.points._tariffs import CatalogEntries
 from nodes.points.importer import PointsImporter
 from nodes.points.index import Filters, PointIndex, PointSearch
 from nodes.ports import Buggify, Bus, Clock, Peers, Store, never
@@ -64,7 +65,7 @@ class Node:
        open trips. Nothing runs yet.
     2. ``rollback_detector.check`` asks the configured peers whether they have seen a longer history of this node than its store holds.
        If so, the node is *forked*, see below.
-    3. ``import_points`` creates and changes points as the points file says, then ``import_sites`` its sites.
+    3. ``import_tariffs``, ``import_points`` and ``import_sites``, in this order, apply the points file.
     4. ``start`` resumes open trips, connects to the broker and begins to publish. It does not wait for the broker.
     5. ``start_probing`` begins to probe the other nodes. They probe back, so the node must be listening by then.
     6. ``handle`` answers requests until ``failed`` is done (the store failed) or the process is told to stop.
@@ -212,6 +213,14 @@ class Node:
     def forked(self) -> str | None:
         """The evidence that the node's database is an outdated copy; None: there is none."""
         return self.rollback_detector.forked
+
+    async def import_tariffs(self, entries: CatalogEntries) -> None:
+        """Make the versions that a points file asks for, before its points are imported. Raises ``DocumentError``. Does nothing
+        when the node is forked.
+        """
+        if (entries.tariffs or entries.groups) and self.forked is None:
+            entries.import_into(self.tariffs, self.id)
+            await self.actor.flushed()
 
     async def import_points(
         self, entries: Iterable[tuple[str, PointSpec]], former: Mapping[str, PointSpec] | None = None

@@ -17,6 +17,8 @@
 ``table_document``     a table's positions, for messages
 ``context``            the date whose prices are read, and the notes about what was rounded, assumed or left out
 ``_sites``             the sites of a file, and their import
+``_tariffs``           its tariffs and groups, and their import
+``_catalog``           changes a node's tariffs and groups
 ``importer``           creates and changes a node's points as its file says
 ``index``              search over the points of all nodes
 ``places``             the points by location, for that search

@@ -137,7 +137,8 @@ class TariffCatalog:
 
     def naming(self, name: str) -> list[TariffVersion]:
         """Return the tariffs that give this one to a group."""
-        return [each for each in self.catalog.all_current() if any(name_in(id_) == name for _, id_ in each.groups)]
+        with_groups = (each for each in self.catalog.last.values() if each.groups)
+        return [each for each in with_groups if any(name_in(tariff_id) == name for _, tariff_id in each.groups)]
 
     def uses(self, name: str) -> list[str]:
         """Return the points, sites and tariffs that name a tariff."""
@@ -163,11 +164,19 @@ class TariffCatalog:
             elif parent.tariff.currency != tariff.currency:
                 message = f"expected {parent.tariff.currency}, as in {parent.name}, which gives this tariff to a group"
                 findings.append(Finding(("currency",), message))
-        return findings or self.misfits(name, {name: tariff} | {other: tariffs[other] for other in groups.values()})
+        if findings:
+            return findings
+        used = {name: tariff} | {other: tariffs[other] for other in groups.values()}
+        return self.misfits(name, used, self.points_by_tariff())
 
-    def misfits(self, name: str, tariffs: Mapping[str, Tariff], without: Collection[str] = ()) -> list[Finding]:
+    def misfits(
+        self,
+        name: str,
+        tariffs: Mapping[str, Tariff],
+        by_tariff: Mapping[str, list[Point]],
+        without: Collection[str] = (),
+    ) -> list[Finding]:
         """Return the first reason why the points that ``name`` applies at, but for some, can't have one of the tariffs."""
-        by_tariff = self.points_by_tariff()
         names = (name, *(parent.name for parent in self.naming(name)))
         for point in (point for each in names for point in by_tariff.get(each, ()) if point.id not in without):
             zone = zone_of(point.spec, self._sites.site_of(point.id))

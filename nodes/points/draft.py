@@ -9,7 +9,7 @@ from decimal import ROUND_HALF_UP, Decimal
 
 from nodes.documents import Document, Path, Plain, Problem
 from nodes.documents.problems import found, suggestion
-from nodes.domain.fields import members
+from nodes.domain.fields import MAX_PRICE_MINOR, members
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector, PointSpec
 from nodes.domain.tariff import minor_digits
@@ -110,8 +110,8 @@ SAME_NAMES = tuple(
 )
 """Fields with the same name in all formats: a GeoJSON property, or a member beside OCPI's own."""
 NO_DEFAULTS = ("id", "name", "location")  # what makes a point this point
-
-
+_PRICE_DECIMALS = 6
+"""Further ones are a spreadsheet's binary rounding errors."""
 MAX_FOREIGN_ID_CHARS = 255  # of GeoJSON and OCPI, whose ids become slugs
 
 
@@ -139,6 +139,23 @@ class Draft:
     """Whether it comes from a public register, of which unusable entries are left out."""
     given_id: Plain = None
     """The id before it became a slug, if it is another format's."""
+    tariff: tuple[str, Plain, Path] | None = None
+    """The tariff that its price in another format stands for: a name for it, its data, and its place."""
+    tariff_name: str | None = None
+    """The tariff that another format names. It counts only if the file has it: earlier versions ignored it."""
+    has_own_price: bool = True
+
+    def give_price(self, price: float | Decimal, currency: str, origin: Path) -> None:
+        """Set the price per kWh, rounded half up to the minor unit. If that changes it, a tariff has the exact one."""
+        amount, digits = exact(price), minor_digits(currency)
+        price_minor = int((amount * 10**digits).to_integral_value(ROUND_HALF_UP))
+        self.give("price_per_kwh_minor", price_minor, origin)
+        if (
+            0 < amount * 10**digits < MAX_PRICE_MINOR
+            and (amount := round(amount, _PRICE_DECIMALS)) * 10**digits != price_minor
+        ):
+            text = f"{amount.normalize():f}"
+            self.tariff = f"{currency}-{text}", {"currency": currency, "energy": float(text)}, origin
 
     def give(self, name: str, value: Plain, origin: Path) -> None:
         """Set a native field that was read at that place."""

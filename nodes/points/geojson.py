@@ -8,8 +8,8 @@ from collections.abc import Callable
 from nodes.documents import Document, Path, Plain, Problem
 from nodes.documents.problems import found
 from nodes.documents.validation import mismatch
-from nodes.points.context import Context, Notes
-from nodes.points.draft import SAME_NAMES, Draft, rounded_minor_units, watts
+from nodes.points.context import Context
+from nodes.points.draft import SAME_NAMES, Draft, watts
 from nodes.points.free_text import connectors_in
 
 FEATURES_KEY = "features"
@@ -21,7 +21,7 @@ def read_geojson(
     document: Document, defaults: dict[str, Plain], problems: list[Problem], context: Context | None = None
 ) -> list[Draft]:
     """Return a draft per feature; adds problems of invalid features."""
-    notes = (context or Context()).notes
+    del context
     root = document.data
     assert isinstance(root, dict)
     if root.get("type") != "FeatureCollection":
@@ -35,7 +35,7 @@ def read_geojson(
     for index, feature in enumerate(features):
         at = (FEATURES_KEY, index)
         if isinstance(feature, dict) and feature.get("type") == "Feature":
-            drafts.append(_draft(document, at, feature, defaults, notes))
+            drafts.append(_draft(document, at, feature, defaults))
         elif isinstance(feature, dict):
             problems.append(document.problem((*at, "type"), f"expected 'Feature', found {found(feature.get('type'))}"))
         else:
@@ -43,7 +43,7 @@ def read_geojson(
     return drafts
 
 
-def _draft(document: Document, at: Path, feature: dict[str, Plain], defaults: dict[str, Plain], notes: Notes) -> Draft:
+def _draft(document: Document, at: Path, feature: dict[str, Plain], defaults: dict[str, Plain]) -> Draft:
     given = feature.get("properties")
     draft = Draft(document, (*at, "properties"))
     if not isinstance(given, dict):
@@ -62,15 +62,19 @@ def _draft(document: Document, at: Path, feature: dict[str, Plain], defaults: di
         draft.give("connector", names[0].value, (*draft.at, "connector"))
     else:
         _copy(draft, properties, "connector", draft.give_connector)
-    _amount(draft, properties, defaults, POWER_KEYS, watts)
-    currency = str(properties.get("currency", defaults.get("currency", "BRL")))
+    _amount(draft, properties, defaults, POWER_KEYS, lambda kw, origin: draft.give("max_power_w", watts(kw), origin))
+    currency = str(properties.get("currency", defaults.get("currency", "BRL"))).upper()
     _amount(
         draft,
         properties,
         defaults,
         PRICE_KEYS,
-        lambda price: rounded_minor_units(price, currency, notes, str(draft.fields.get("id"))),
+        lambda price, origin: draft.give_price(price, currency, origin),
     )
+    if isinstance(tariff := properties.get("tariff"), str):
+        draft.tariff_name = tariff
+    elif isinstance(tariff, dict) and not any(key in properties for key in PRICE_KEYS):
+        draft.give("tariff", tariff, (*draft.at, "tariff"))
     _location(draft, (*at, "geometry"), feature.get("geometry"), properties)
     return draft
 
@@ -89,7 +93,7 @@ def _amount(
     properties: dict[str, Plain],
     defaults: dict[str, Plain],
     keys: tuple[str, ...],
-    convert: Callable[[float], int],
+    give: Callable[[float, Path], None],
 ) -> None:
     """Set a native field from the one of ``keys`` that is present: the first is the field itself, others are converted."""
     key = _only_one(draft, properties, defaults, keys)
@@ -102,7 +106,7 @@ def _amount(
         draft.fault(keys[0], origin, mismatch(["a number"], value))
     else:
         try:
-            draft.give(keys[0], convert(value), origin)
+            give(value, origin)
         except ValueError as error:
             draft.fault(keys[0], origin, str(error))
 

@@ -1,6 +1,7 @@
 """Creates and changes a node's points as its points file says."""
 
 import asyncio
+import logging
 from collections.abc import Iterable, Mapping
 from dataclasses import fields, replace
 
@@ -9,10 +10,12 @@ from nodes.domain.commands import ChangePoint, CreatePoint
 from nodes.domain.ids import point_id
 from nodes.domain.point import PointSpec
 from nodes.errors import DeadlineExceeded, NodeBusy, PointBusy
+from nodes.points.context import named
 from nodes.ports import Clock
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 
+_log = logging.getLogger(__name__)
 _POINTS_AT_ONCE = 200
 """Commands in flight at once: fewer than a journal segment holds, so that one fsync serves many."""
 _TIMEOUT_MS = 60_000
@@ -39,6 +42,7 @@ class PointsImporter:
         """
         created = changed = 0
         todo: list[Request] = []
+        kept: list[str] = []
         for slug, spec in entries:
             identifier = point_id(self._node_actor.config.node_id, slug)
             point = self._node_actor.point(identifier)
@@ -49,6 +53,11 @@ class PointsImporter:
                 edit = ChangePoint(spec=_edited(slug, point.spec, spec, (former or {}).get(slug, spec)))
                 todo.append(Request(identifier, edit, timeout_ms=_TIMEOUT_MS))
                 changed += 1
+                if edit.spec is not None and spec.tariff is not None and edit.spec.tariff is None:
+                    kept.append(f"{identifier}: {spec.tariff}")
+        if kept:
+            advice = "give them their tariffs with 'recarga tariff assign'"
+            _log.warning("points keep the price per kWh that an earlier version read (%s); %s", named(kept), advice)
         at_once = min(_POINTS_AT_ONCE, self._node_actor.config.limits.requests_max)
         for start in range(0, len(todo), at_once):
             answers = await asyncio.gather(*map(self._import_one, todo[start : start + at_once]))
@@ -71,7 +80,8 @@ def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) ->
     """Return the description of a point whose entry was edited: the entry.
 
     If only the reading of the entry changed with the node's version, what was read differently is set, and the rest stays as
-    it is, including what the API changed. Files of OCPI had time zones before points did.
+    it is, including what the API changed. Files of OCPI had time zones before points did. A price that is now read as a
+    tariff stays: an upgrade must not change what drivers pay.
     """
     for reading in (former, replace(former, time_zone=None)):
         from nodes.points.points_file import digest_of  # the readers of all formats take long to import
@@ -79,6 +89,8 @@ def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) ->
         if known.file_digest == digest_of(slug, reading):
             names = (field.name for field in fields(PointSpec))
             changed = {name: value for name in names if (value := getattr(entry, name)) != getattr(reading, name)}
+            if changed.pop("tariff", None) and "price_per_kwh_minor" not in changed:
+                changed.pop("currency", None)
             changed["file_digest"] = entry.file_digest
             return replace(known, **changed)
     return entry

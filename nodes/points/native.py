@@ -87,6 +87,7 @@ class EntryModel(ModelOf[_Entry, PointSpec, _entry_field]):
 
 POINTS_KEY = "points"
 SITES_KEY = "sites"
+_KEYS = (POINTS_KEY, DEFAULTS_KEY, SITES_KEY, "tariffs", "groups")
 
 
 def read_native(document: Document, problems: list[Problem]) -> list[Draft]:
@@ -94,9 +95,8 @@ def read_native(document: Document, problems: list[Problem]) -> list[Draft]:
     root = document.data
     assert isinstance(root, dict)
     for key in root:
-        if key not in (POINTS_KEY, DEFAULTS_KEY, SITES_KEY):
-            near = suggestion(key, (POINTS_KEY, DEFAULTS_KEY, SITES_KEY))
-            message = f"unknown key {found(key)}{near or '; known keys: points, defaults, sites'}"
+        if key not in _KEYS:
+            message = f"unknown key {found(key)}{suggestion(key, _KEYS) or '; known keys: ' + ', '.join(_KEYS)}"
             problems.append(document.problem((key,), message, on_key=True))
     entries = root[POINTS_KEY]
     if not isinstance(entries, list):

@@ -124,6 +124,7 @@ def read_ocpi(
         connector_at, connector = _connector(draft, evse, context.notes)
         levels = [(connector_at, connector), (evse.at, evse.fields), (evse.location_at, evse.location)]
         if not _beside_ocpi(draft, levels):
+            tariffs.give_tariff(draft, connector, has_zone="time_zone" in draft.fields or "time_zone" in defaults)
             tariffs.give_price(draft, connector_at, connector, has_default="price_per_kwh_minor" in defaults)
         drafts.append(draft)
     return drafts
@@ -275,5 +276,7 @@ def _beside_ocpi(draft: Draft, levels: list[tuple[Path, dict[str, Plain]]]) -> b
         for at, fields in reversed(levels):
             if name in fields:
                 draft.give(name, fields[name], (*at, name))
+    names = (fields.get("tariff") for _, fields in levels)
+    draft.tariff_name = next((name for name in names if isinstance(name, str)), None)
     draft.drop_unknown_time_zone()
     return "price_per_kwh_minor" in draft.fields

@@ -1,4 +1,4 @@
-"""OCPI Tariffs: the price per kWh of a connector, before VAT."""
+"""OCPI Tariffs: the tariff of a connector, and its price per kWh before VAT."""
 
 from datetime import UTC, datetime
 from decimal import Decimal
@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 from nodes.documents import Document, Path, Plain, Problem
 from nodes.documents.problems import found
-from nodes.points.context import Context
+from nodes.domain.pricing import TariffReading, read_tariff
+from nodes.points.context import Context, Notes
 from nodes.points.draft import Draft, exact, minor_units, rounded_minor_units
 
 TARIFFS_KEY = "tariffs"
@@ -17,7 +18,7 @@ _FOR_EVERYBODY = (None, "REGULAR")  # OCPI's other TariffTypes are for some driv
 class TariffError(ValueError):
     """A tariff that is not a single price per kWh: it also charges for time, a start or parking, or depends on conditions.
 
-    Such a tariff is rejected, because showing only a part of it would mislead drivers.
+    A point gets such a tariff whole or not at all, because a part of it would mislead drivers.
     """
 
 
@@ -28,6 +29,7 @@ class Tariffs:
         given = document.data.get(TARIFFS_KEY, []) if isinstance(document.data, dict) else []
         self._context = context or Context()
         self._by_id: dict[str, tuple[Path, dict[str, Plain]]] = {}
+        self._readings: dict[Path, TariffReading] = {}
         if not isinstance(given, list):
             problems.append(document.problem((TARIFFS_KEY,), f"expected a list of tariffs, found {found(given)}"))
             return
@@ -38,12 +40,33 @@ class Tariffs:
             else:
                 problems.append(document.problem((TARIFFS_KEY, index), "expected a tariff with an id that is text"))
 
+    def give_tariff(self, draft: Draft, connector: dict[str, Plain], *, has_zone: bool) -> None:
+        """Give a draft its connector's tariff, if that can be read and is more than a price per kWh in whole minor units."""
+        if not (candidates := self._candidates(connector)):
+            return
+        at, data = next((each for each in candidates if is_valid(each[1], self._context.at)), candidates[0])
+        if at not in self._readings:
+            self._readings[at] = read_tariff(data, is_foreign=True)
+        tariff = self._readings[at].tariff
+        if tariff is None or (tariff.needs_time_zone and not has_zone):
+            return
+        try:
+            price_of(data)
+        except ValueError:
+            pass
+        else:
+            if not any(each.price and (each.tax_percent or each.step > 1) for each in tariff.components):
+                return
+        draft.tariff = str(data["id"]), data, at
+
+    def _candidates(self, connector: dict[str, Plain]) -> list[tuple[Path, dict[str, Plain]]]:
+        tariffs = [self._by_id[name] for name in _tariff_ids(connector) if name in self._by_id]
+        return [each for each in tariffs if each[1].get("type") in _FOR_EVERYBODY] or tariffs
+
     def give_price(self, draft: Draft, at: Path, connector: dict[str, Plain], *, has_default: bool) -> None:
         """Set a draft's price from its connector's tariff; add a problem if there is none, and no default either."""
-        ids = connector.get("tariff_ids") or [connector.get("tariff_id")]  # the latter in OCPI 2.1.1
-        names = [name for name in ids if isinstance(name, str)] if isinstance(ids, list) else []
-        tariffs = [self._by_id[name] for name in names if name in self._by_id]
-        if not tariffs:
+        names, candidates = _tariff_ids(connector), self._candidates(connector)
+        if not candidates:
             if not has_default:
                 lacking = f"; the file has no tariff {found(names[0])}" if names else ""
                 message = (
@@ -52,7 +75,6 @@ class Tariffs:
                 )
                 draft.lack("price_per_kwh_minor", (*at, "price_per_kwh_minor"), message)
             return
-        candidates = [each for each in tariffs if each[1].get("type") in _FOR_EVERYBODY] or tariffs
         valid = [each for each in candidates if is_valid(each[1], self._context.at)]
         tariff_at, tariff = (valid or candidates)[0]
         notes = self._context.notes
@@ -60,16 +82,20 @@ class Tariffs:
             notes.add(f"no tariff is valid on {self._context.at:%Y-%m-%d}; the first one is taken", str(tariff["id"]))
         try:
             price = energy_price(tariff)
-            price_minor = rounded_minor_units(price.amount, price.currency, notes, str(tariff["id"]))
-        except TariffError as error:
-            draft.lack("price_per_kwh_minor", tariff_at, str(error))
-            if has_default or self._context.assumes:
-                notes.add("tariffs that aren't a single price per kWh are ignored", str(tariff["id"]))
-            return
+            rounding = notes if draft.tariff is None else Notes()  # a tariff has the exact price
+            price_minor = rounded_minor_units(price.amount, price.currency, rounding, str(tariff["id"]))
         except ValueError as error:
-            draft.fault("price_per_kwh_minor", tariff_at, str(error))
+            if draft.tariff is not None:
+                draft.former["currency"] = draft.fields.get("currency", self._context.currency)
+                draft.give("currency", tariff["currency"], (*tariff_at, "currency"))
+            elif isinstance(error, TariffError):
+                draft.lack("price_per_kwh_minor", *self._why_unusable(tariff_at, error))
+                if has_default or self._context.assumes:
+                    notes.add("tariffs that can't be used are ignored", str(tariff["id"]))
+            else:
+                draft.fault("price_per_kwh_minor", tariff_at, str(error))
             return
-        if price.includes_tax:
+        if price.includes_tax and draft.tariff is None:
             notes.add(
                 "prices that include tax at a rate that the tariff doesn't give are taken as they are",
                 str(tariff["id"]),
@@ -77,6 +103,19 @@ class Tariffs:
         draft.give("price_per_kwh_minor", price_minor, tariff_at)
         draft.give("currency", price.currency, (*tariff_at, "currency"))
         _note_former_price(draft, candidates[0][1])
+
+    def _why_unusable(self, at: Path, error: TariffError) -> tuple[Path, str]:
+        reading = self._readings.get(at)
+        if reading is not None and reading.problems:
+            return (*at, *reading.problems[0].path), reading.problems[0].message
+        if reading is not None and reading.tariff is not None and reading.tariff.needs_time_zone:
+            return at, "the tariff has local times, so its Location needs a time_zone"
+        return at, str(error)
+
+
+def _tariff_ids(connector: dict[str, Plain]) -> list[str]:
+    ids = connector.get("tariff_ids") or [connector.get("tariff_id")]  # the latter in OCPI 2.1.1
+    return [name for name in ids if isinstance(name, str)] if isinstance(ids, list) else []
 
 
 def _note_former_price(draft: Draft, first: dict[str, Plain]) -> None:

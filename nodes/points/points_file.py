@@ -15,6 +15,7 @@ from nodes.documents.validation import split_field
 from nodes.domain.point import Connector, PointSpec
 from nodes.domain.tariff import NO_CURRENCY
 from nodes.points._sites import SiteEntry, read_sites
+from nodes.points._tariffs import CatalogEntries, TariffsReader
 from nodes.points.context import UNUSABLE, Context, named
 from nodes.points.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
 from nodes.points.geojson import FEATURES_KEY, read_geojson
@@ -61,6 +62,8 @@ class PointsFile:
     ignored_columns: list[str] = field(default_factory=list)
     """Of a table: the columns that nothing was taken from."""
     sites: list[SiteEntry] = field(default_factory=list)
+    catalog: CatalogEntries = field(default_factory=CatalogEntries)
+    """Its tariffs and groups."""
 
 
 def read_points(path: str | os.PathLike[str]) -> list[PointEntry]:
@@ -96,6 +99,8 @@ def _read(source: Source, context: Context) -> PointsFile:
     defaults = defaults_of(document, problems) | source.defaults(problems)
     currency = str(defaults.get("currency", context.currency)).upper()
     context = replace(context, near=source.near, currency=currency, is_currency_given="currency" in defaults)
+    own = _own_document(source)
+    tariffs = TariffsReader(document, own, defaults, problems, context)
     kind, found_drafts = _drafts(source, defaults, problems, context)
     drafts, count = [], 0
     for draft in found_drafts:
@@ -110,10 +115,12 @@ def _read(source: Source, context: Context) -> PointsFile:
         raise document.error((), message)
     lacking: dict[str, list[Draft]] = {}
     for draft in drafts:
+        tariffs.give(draft, defaults)
         draft.fill(defaults)
     drafts = [draft for draft in _without_repeats(drafts, context) if _complete(draft, lacking, context)]
     drafts = _without_few_lacking(drafts, lacking, context)
-    entries = _entries(drafts, problems, context)
+    entries = _entries(drafts, tariffs, problems, context)
+    catalog = tariffs.finish()
     problems += _lacking_problems(lacking)
     problems += _duplicates(drafts)
     if problems:
@@ -125,17 +132,18 @@ def _read(source: Source, context: Context) -> PointsFile:
     )
     of_table = document.table.warnings if isinstance(document, TableDocument) else ()
     warnings = [*of_table, *context.notes.texts(), *(warning for warning in unusual if warning)]
-    sites = _sites(source, entries, warnings)
-    return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns(), sites)
+    has_sites = own is not None and isinstance(own.data, dict) and SITES_KEY in own.data
+    sites = read_sites(own, tariffs.sites, {entry.slug for entry in entries}, warnings) if own and has_sites else []
+    return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns(), sites, catalog)
 
 
-def _sites(source: Source, entries: list[PointEntry], warnings: list[str]) -> list[SiteEntry]:
-    """Return the sites of the file that names another, or else of a file in Recarga's own format."""
+def _own_document(source: Source) -> Document | None:
+    """Return the document with sites, tariffs and groups: the file that names another, or one in Recarga's own format."""
     for document, key in ((source.adds, FILE_KEY), (source.document, POINTS_KEY)):
         root = None if document is None or isinstance(document, TableDocument) else document.data
-        if document is not None and isinstance(root, dict) and key in root and SITES_KEY in root:
-            return read_sites(document, root[SITES_KEY], {entry.slug for entry in entries}, warnings)
-    return []
+        if isinstance(root, dict) and key in root:
+            return document
+    return None
 
 
 _RARE_SHARE = 0.1
@@ -199,7 +207,9 @@ def _without_few_lacking(drafts: list[Draft], lacking: dict[str, list[Draft]], c
     return [draft for draft in drafts if id(draft) not in left_out]
 
 
-def _entries(drafts: list[Draft], problems: list[Problem], context: Context) -> list[PointEntry]:
+def _entries(
+    drafts: list[Draft], tariffs: TariffsReader, problems: list[Problem], context: Context
+) -> list[PointEntry]:
     """Return the entries of the valid drafts, and add the problems of the others.
 
     Faults in a public register only leave their entries out, unless none remains. Those of the user's defaults never do.
@@ -207,7 +217,7 @@ def _entries(drafts: list[Draft], problems: list[Problem], context: Context) -> 
     entries, unusable = [], list[Problem]()
     for draft in drafts:
         own = list[Problem]()
-        entry = _entry(draft, own)
+        entry = _entry(draft, tariffs, own)
         if own and draft.is_public and not any(problem.path.startswith(DEFAULTS_KEY) for problem in own):
             context.notes.add(UNUSABLE, f"line {own[0].line}: {own[0].message}")
             unusable += own
@@ -334,7 +344,7 @@ def _drafts(
     raise document.error((), message)
 
 
-def _entry(draft: Draft, problems: list[Problem]) -> PointEntry | None:
+def _entry(draft: Draft, tariffs: TariffsReader, problems: list[Problem]) -> PointEntry | None:
     problems += draft.problems
     result = check(EntryModel, draft.fields)
     if isinstance(result, list):
@@ -345,11 +355,12 @@ def _entry(draft: Draft, problems: list[Problem]) -> PointEntry | None:
         return None
     try:
         spec = result.spec()
+        digest = digest_of(result.id, spec)  # without the tariff's price, which changes with the time of day
+        spec = tariffs.checked(draft, spec)
     except ValueError as error:
         at, message = split_field(str(error))
         problems.append(draft.document.problem(draft.origin(at), message))
         return None
-    digest = digest_of(result.id, spec)
     return PointEntry(result.id, replace(spec, file_digest=digest), digest, _former(draft))
 
 

@@ -59,6 +59,8 @@ class SourceModel(_Strict):
     columns: dict[Option, str] = {}
     """Names of a table's columns, where they aren't recognised."""
     sites: list[object] = []
+    tariffs: object = None
+    groups: object = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ from nodes.documents import Document, Path, Plain
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
 from nodes.domain.point import Connector
 from nodes.points.context import Context
-from nodes.points.draft import Draft, rounded_minor_units
+from nodes.points.draft import Draft
 from nodes.points.free_text import Price, dollar_in, without_fraction
 
 MAX_PER_STATION = 1_000
@@ -104,7 +104,7 @@ def _draft(document: Document, station: Station, plug: Plug, number: int, contex
     if currency == "USD" and station.price is not None and "$" in station.price_text:
         currency = _dollar(draft, station.price, station.price_text, context)
     if station.price is not None:
-        _give_price(draft, station, currency or context.currency, context)
+        draft.give_price(station.price.amount, currency or context.currency, station.origins.get("price", station.at))
     if currency and station.price is not None:
         draft.give("currency", currency, station.origins.get("currency", station.at))
     draft.usual = {"currency": currency} if currency else {}
@@ -123,16 +123,6 @@ def _dollar(draft: Draft, price: Price, text: str, context: Context) -> str:
         cents = (price.amount * 100).to_integral_value(ROUND_HALF_UP)
         draft.former |= {"currency": "USD", "price_per_kwh_minor": int(cents)}
     return currency or "USD"
-
-
-def _give_price(draft: Draft, station: Station, currency: str, context: Context) -> None:
-    assert station.price is not None
-    origin = station.origins.get("price", station.at)
-    try:
-        price_minor = rounded_minor_units(station.price.amount, currency, context.notes, str(draft.fields.get("id")))
-        draft.give("price_per_kwh_minor", price_minor, origin)
-    except ValueError as error:
-        draft.fault("price_per_kwh_minor", origin, str(error))
 
 
 def _text(value: Plain) -> str:

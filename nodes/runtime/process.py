@@ -112,6 +112,7 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
             node.view.configure(peer_id, without_login(url))
         await node.rollback_detector.check()
         former = {entry.slug: entry.former for entry in file.entries if entry.former is not None}
+        await node.import_tariffs(file.catalog)
         await node.import_points(((entry.slug, entry.spec) for entry in file.entries), former)
         await node.import_sites(file.sites)
         await node.start()

@@ -124,6 +124,7 @@ def _kind_of_rows(table: "Table") -> _Kind:
 def _show_points(path: Path, *, json: bool) -> None:
     from rich.table import Table as Grid
 
+    from nodes.domain.pricing import summary_line
     from nodes.points import read_points_file
     from nodes.responses.record_json import spec_json
     from sim.report.wording import count
@@ -144,14 +145,19 @@ def _show_points(path: Path, *, json: bool) -> None:
         amperes = "" if site.limit_a is None else f"{numeral(site.limit_a)} A per phase at {site.voltage_v} V, "
         watts = "" if site.limit_w is None else f"{numeral(site.limit_w / 1000)} kW, "
         console().print(f"site {entry.slug}: {amperes}{watts}{count(len(site.points), 'charging point')}")
+    for name, tariff in file.catalog.tariffs.items():
+        if tariff.tariff is not None:
+            console().print(f"tariff {name}: {summary_line(tariff.tariff)}", markup=False)
     for meaning, column in file.columns.items():
         console().print(f"{meaning}: column {column}")
     if file.ignored_columns:
         console().print(f"ignored columns: {', '.join(file.ignored_columns)}")
     keys = ("id", "name", "max_power_w", "connector", "price_per_kwh_minor", "currency")
     rows = Grid(*keys, box=None)
+    if tariffs := file.catalog.points:
+        rows.add_column("tariff")
     for point in points[:_ROWS]:
-        rows.add_row(*(str(point[key]) for key in keys))
+        rows.add_row(*(str(point[key]) for key in keys), *([tariffs.get(point["id"], "")] if tariffs else ()))
     console().print(rows)
     if len(points) > _ROWS:
         console().print(f"… and {len(points) - _ROWS:,} more")

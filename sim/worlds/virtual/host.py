@@ -12,6 +12,7 @@ from nodes.domain.point import PointSpec
 from nodes.errors import StoreError
 from nodes.node import Node
 from nodes.points._sites import SiteEntry
+from nodes.points._tariffs import CatalogEntries
 from nodes.ports import Buggify, never
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
@@ -149,6 +150,8 @@ class Host:
         """The entries of the node's points file."""
         self.sites: Sequence[SiteEntry] = ()
         """Its sites."""
+        self.catalog = CatalogEntries()
+        """Its tariffs and groups."""
         self._shared = shared
         self._rng: Random = shared.randomness.stream("host", machine)
         self._process: SimulatedProcess | None = None
@@ -272,6 +275,7 @@ class Host:
                 node.view.configure(host.id, host.url)
         # The same order as in a real process: the node listens only once its points exist and its bus is started.
         await node.rollback_detector.check()
+        await node.import_tariffs(self.catalog)
         await node.import_points(self.entries)
         await node.import_sites(self.sites)
         await node.start()

@@ -75,8 +75,6 @@ def test_ids_of_other_formats_that_become_one_are_both_named(file: File) -> None
         ({"power_kw": "7.4 kW"}, "features[0].properties.power_kw: expected a number, found '7.4 kW'; write the number alone"),
         ({"power_kw": None}, "features[0].properties.max_power_w: required, but missing; give one of max_power_w, max_power_kw, power_kw here"),
         ({"max_power_w": 1}, "features[0].properties.power_kw: expected only one of max_power_w and power_kw"),
-        ({"price_per_kwh": 0.005}, "features[0].properties.price_per_kwh: expected a price with at most 2 decimals, as BRL has, found 0.005"),
-        ({"price_per_kwh": 1.5, "currency": "JPY"}, "features[0].properties.price_per_kwh: expected a price with at most 0 decimals, as JPY has"),
         ({"price_per_kwh": True}, "features[0].properties.price_per_kwh: expected a number, found true"),
         ({"price_per_kwh": -1}, "features[0].properties.price_per_kwh: expected at least 0, found -100"),
         ({"price_per_kwh": ...}, "features[0].properties.price_per_kwh_minor: required, but missing; give one of"),
@@ -165,23 +163,45 @@ def test_coordinates_out_of_range_are_found_in_the_text(file: File) -> None:
 @pytest.mark.parametrize(
     ("changes", "message"),
     [
-        ({"currency": None}, "the tariff has no currency"),
-        ({"min_price": {"excl_vat": 1}}, "the tariff has a min_price, which a point cannot express"),
-        ({"elements": []}, "the tariff has no prices of type ENERGY; a point has one"),
-        ({"elements": [{}]}, "the tariff has an element without price_components"),
-        ({"elements": [{"price_components": [{"type": "TIME", "price": 1}]}]}, "the tariff charges for 'TIME', which a point cannot express"),
-        ({"elements": [{"price_components": [{"type": "ENERGY", "price": 1}], "restrictions": {"start_time": "22:00"}}]}, "the tariff's price has restrictions"),
-        ({"elements": [{"price_components": [{"type": "ENERGY", "price": p} for p in (1, 2)]}]}, "the tariff has 2 prices of type ENERGY"),
-        ({"elements": [{"price_components": [{"type": "ENERGY", "price": "1"}]}]}, "expected the price of a component to be a number, found '1'"),
-        ({"elements": [{"price_components": [{"type": "ENERGY", "price": 0.0016}]}]}, "expected a price with at most 2 decimals, as BRL has, found 0.0016"),
+        ({"currency": None}, "currency: expected a currency's code"),
+        ({"elements": []}, "elements: expected a list with at least one item"),
+        ({"elements": [{}]}, "elements[0].price_components: is required"),
+        ({"elements": [{"price_components": [{"type": "ENERGY", "price": "x"}]}]}, "elements[0].price_components[0].price: expected"),
     ],
 )  # fmt: skip
-def test_a_tariff_that_is_not_one_price_for_a_kwh_is_refused(file: File, changes: dict[str, Any], message: str) -> None:
-    """A price that leaves out the parking fee is a wrong price."""
+def test_a_tariff_that_cannot_be_read_is_refused(file: File, changes: dict[str, Any], message: str) -> None:
+    """With the place in the tariff."""
     answer = evse(0)
     answer["tariffs"][0] |= changes
     [problem] = file.messages(answer)
-    assert problem.startswith(f"tariffs[0]: {message}")
+    assert problem.startswith(f"tariffs[0].{message}")
+
+
+@pytest.mark.parametrize(
+    ("changes", "price"),
+    [
+        ({"min_price": {"excl_vat": 1}}, 250),
+        ({"elements": [{"price_components": [{"type": "TIME", "price": 1}]}]}, 0),
+        ({"elements": [{"price_components": [{"type": "ENERGY", "price": 1}], "restrictions": {"max_kwh": 5}}]}, 100),
+        ({"elements": [{"price_components": [{"type": "ENERGY", "price": 1, "step_size": 1000}]}]}, 100),
+        ({"elements": [{"price_components": [{"type": "ENERGY", "price": 0.0016}]}]}, 0),
+    ],
+)  # fmt: skip
+def test_a_tariff_that_is_not_one_price_for_a_kwh_is_kept_whole(
+    file: File, changes: dict[str, Any], price: int
+) -> None:
+    """A price that leaves out the parking fee is a wrong price."""
+    answer = evse(0)
+    assert file.read(answer)[0].spec.tariff is None
+    answer["tariffs"][0] |= changes
+    [entry] = file.read(answer)
+    assert (entry.spec.tariff, entry.spec.price_per_kwh_minor) == ("t1", price)
+
+
+@pytest.mark.parametrize(("price", "currency", "name"), [(0.005, "BRL", "brl-0-005"), (1.5, "JPY", "jpy-1-5")])
+def test_a_price_between_minor_units_becomes_a_tariff(file: File, price: float, currency: str, name: str) -> None:
+    """It isn't rounded."""
+    assert file.read(feature(price_per_kwh=price, currency=currency))[0].spec.tariff == name
 
 
 def tariff(price: float = 2.5, kind: str = "ENERGY", vat: float | None = None, **fields: Any) -> dict[str, Any]:
@@ -194,7 +214,7 @@ def tariff(price: float = 2.5, kind: str = "ENERGY", vat: float | None = None, *
     ("tariffs", "price", "warnings"),
     [
         ([tariff(0, "FLAT")], 0, []),
-        ([tariff(0.4622)], 46, ["prices are rounded to 2 decimals, as BRL has (T1)"]),
+        ([tariff(0.4622)], 46, []),
         ([tariff(1.19, vat=19)], 119, []),
         ([tariff(1.19, vat=19, tax_included="YES")], 100, []),
         ([tariff(1.19, vat=19, tax_included="NO")], 119, []),
@@ -259,12 +279,12 @@ def test_the_address_stands_in_for_a_missing_name(file: File, name: str | None) 
     assert file.read(answer)[0].spec.name == "Praça da Sé, 1"
 
 
-def test_a_default_price_stands_in_for_a_tariff_that_a_point_cannot_express(file: File) -> None:
-    """An operator's export can't be edited to leave out its parking fees. Simulations go without a price."""
+def test_a_default_price_stands_in_for_a_tariff_that_cannot_be_read(file: File) -> None:
+    """An operator's export can't be edited to correct its tariffs. Simulations go without a price."""
     path = file.folder / "l.json"
-    answer = evse(0) | {"tariffs": [tariff(0.1, "PARKING_TIME")]}
+    answer = evse(0) | {"tariffs": [tariff(0.1, "PARKING")]}
     path.write_text(json.dumps(answer), encoding="utf-8")
-    ignored = "tariffs that aren't a single price per kWh are ignored (T1)"
+    ignored = "tariffs that can't be used are ignored (T1)"
     assumed = read_points_file(path, assumes=True)
     assert assumed.entries[0].spec.price_per_kwh_minor == 0
     assert assumed.warnings == [ignored, "the price isn't given, and assumed to be 0 (br-rec-e1)"]
