@@ -3,7 +3,6 @@
 The tariff: 1.00 to start, 0.50 per kWh, 0.01 per minute of charging, and 0.10 per idle minute after ten.
 """
 
-from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -13,6 +12,7 @@ from hypothesis import strategies as st
 from nodes.domain.catalog import Catalog, TariffVersion, definition_of
 from nodes.domain.commands import (
     BeginTransaction,
+    ChangePoint,
     Command,
     Meter,
     PlugIn,
@@ -42,9 +42,8 @@ class Charge:
         self.tariff = read
         version = TariffVersion(id="server1.t.v1", name="t", version=1, definition=definition_of(read), created_ms=0)
         self.at_point = new_point(spec(12_000))
-        point = self.at_point.point
-        point.tariffs = Catalog([version])
-        point.spec = replace(point.spec, tariff="t", tariff_id=version.id, own_price_minor=150, time_zone="UTC")
+        self.at_point.point.tariffs = Catalog([version])
+        self.do(ChangePoint(tariff="t", time_zone="UTC"), -60)
 
     @property
     def session(self) -> Session:

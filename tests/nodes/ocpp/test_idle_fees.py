@@ -173,6 +173,7 @@ def test_a_full_car_pays_on_when_its_site_has_taken_its_power_back(tmp_path: Pat
     at_site.play(tmp_path, story)
 
 
+@pytest.mark.long_for("ocpp2.0.1")
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("limit_w", [0, 4_200])
 def test_a_car_that_sleeps_after_a_pause_or_needs_more_current_pays_only_its_energy(
