@@ -16,7 +16,7 @@ from nodes._redaction import is_http_url, redacted_url
 from nodes.auth import commands as auth_commands
 from nodes.auth.permissions import LegacyApi
 from nodes.command_line import Json, checked_node_id, errors, say
-from nodes.config import Metering, NodeConfig, Strategy
+from nodes.config import Limits, Metering, NodeConfig, Strategy
 from nodes.errors import ConfigError
 from nodes.store import commands as store_commands
 from nodes.util.logs import LogFormat, set_up
@@ -154,6 +154,16 @@ def node(
             help="With --auth-keys: who reports energy. chargers: chargers and operators. drivers: drivers as well.",
         ),
     ] = Metering.CHARGERS,
+    bill_wait: Annotated[
+        int,
+        typer.Option(
+            envvar="RECARGA_BILL_WAIT",
+            metavar="SECONDS",
+            min=1,
+            max=31_622_400,
+            help="How long a bill waits for a station to report the end of a charge (docs/bills.md).",
+        ),
+    ] = Limits().bill_wait_s,
     station_ca: Annotated[
         Path | None,
         typer.Option(
@@ -199,6 +209,7 @@ def node(
                 cluster=checked_node_id(cluster, "--cluster"),
                 strategy=strategy,
                 metering=metering,
+                limits=Limits(bill_wait_s=bill_wait),
                 schedulers=_schedulers(scheduler or []),
             ),
             host=host,

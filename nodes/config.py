@@ -263,6 +263,12 @@ class Limits:
     query_bytes_max: int = 8_192
     """Size of a request's query; then 414. FastAPI reads all parameters, also unknown ones. RFC 9110 asks for 8,000."""
 
+    # Bills
+
+    bill_wait_s: int = 86_400
+    """How long after its last report a session is billed whose station doesn't report the end. Most outages are over by then,
+    and a later report costs a credit."""
+
     def wait_ms(self, timeout_ms: int | None) -> int:
         """Return how long to wait for a request with that timeout; None: the default."""
         return min(self.request_timeout_ms if timeout_ms is None else timeout_ms, self.request_timeout_ms_max)

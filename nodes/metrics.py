@@ -17,6 +17,7 @@ from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.rollback_detection import RollbackDetector
 from nodes.cluster.gossip.view import View
 from nodes.cluster.peers.circuit_breaker import BreakerState, CircuitBreakerPeers
+from nodes.domain.bill import BillCause
 from nodes.domain.point import PointStatus
 from nodes.ocpp.gateway import StationGateway
 from nodes.points.index import PointIndex
@@ -161,7 +162,18 @@ class _State(Collector):
         yield _gauge(
             "recarga_unassigned_reports",
             "Readings and stops of charging stations that fit no charge, and that no operator has dismissed",
-            sum(len(station.unassigned) for station in node.stations.registry.stations.values()),
+            sum(
+                each.bill_id is None
+                for station in node.stations.registry.stations.values()
+                for each in station.unassigned
+            ),
+        )
+        bills = CounterMetricFamily("recarga_bills", "Bills issued, without credits", labels=["cause"])
+        for cause in BillCause:
+            bills.add_metric([cause], node.billing.issuer.issued[cause])
+        yield bills
+        yield _gauge(
+            "recarga_bills_due", "Sessions that are over and wait for their bill", len(node.billing.issuer.due)
         )
         yield from self._sites()
         gossip = CounterMetricFamily("recarga_gossip_heard", "Gossip messages received", labels=["outcome"])

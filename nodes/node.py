@@ -11,6 +11,7 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.actors.strategies import MakeTransactions
+from nodes.billing._billing import Billing
 from nodes.cluster.event_stream import EventStream
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.publisher import GossipPublisher
@@ -186,6 +187,9 @@ class Node:
         self.stations.share_power(self.power)
         self.dispatcher.answer_with_power = self.power.answer
         self.driver_bookings = self.dispatcher.driver_bookings
+        self.billing = Billing(
+            self.actor, store, clock, self.sites, self.stations, self.tariffs.find, self.view, self.dispatcher.ask
+        )
 
         # Observation
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
@@ -244,6 +248,7 @@ class Node:
         self.trips.start()
         self.stations.start()
         self.power.start()
+        self.billing.issuer.start()
         if self.publisher is not None and self.bus is not None:
             self.publisher.start()
             self.anti_entropy.start()
@@ -257,6 +262,7 @@ class Node:
         """Stop in order: stations, requests, the journal, event streams, probes, the broker, connections, the store."""
         self.power.stop()
         self.stations.close()
+        await self.billing.issuer.stop()
         await self.trips.stop()
         if self._stopping_trips is not None:
             await self._stopping_trips
@@ -345,8 +351,9 @@ class Node:
             self.publisher.stop_sending()
 
     def _stop_changes(self) -> None:
-        """Let neither timers, trips nor sites change anything from now on."""
+        """Let neither timers, trips, sites nor bills change anything from now on."""
         self.power.stop()
+        self.billing.issuer.halt()
         self.actor.timers.stop()
         if self._stopping_trips is None:
             self._stopping_trips = asyncio.get_running_loop().create_task(self.trips.stop())

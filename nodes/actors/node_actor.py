@@ -18,6 +18,8 @@ from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_session_id
 from nodes.domain.point import Point
 from nodes.domain.refusals import UnknownPoint
+from nodes.domain.reservation import Reservation
+from nodes.domain.session import Session
 from nodes.errors import Draining, NodeBusy, PointBusy, StoreError
 from nodes.ports import Buggify, Clock, JournalEvent, Store
 from nodes.requests.request import Request
@@ -63,6 +65,8 @@ class NodeActor:
         """Returns why nothing can be started at a point's charging station although it is connected, if so."""
         self.on_start_repeated: Callable[[Point], None] = lambda _point: None
         """Called when a driver starts the session that a point already has."""
+        self.on_over: Callable[[Point, Reservation | Session, bool], None] = lambda *_: None
+        """See ``ActorContext.on_over``."""
         self._clock = clock
         self._deadlines = Deadlines(clock)
         self._store = store
@@ -76,6 +80,7 @@ class NodeActor:
         self.recovered_stations, self.recovered_cards = recovered.stations, recovered.cards
         self.recovered_sites, self.recovered_allotments = recovered.sites, recovered.allotments
         self.tariffs = Catalog(recovered.tariffs, recovered.groups)
+        self.recovered_bill_number, self.recovered_due_bills = recovered.bill_number, recovered.due_bills
         limits = config.limits
         self.journal = Journal(
             store,
@@ -108,6 +113,7 @@ class NodeActor:
             on_point=lambda point_id: self.on_point(point_id),  # noqa: PLW0108 - the index sets it later
             is_offline=lambda point_id: self.is_offline(point_id),  # noqa: PLW0108 - the gateway sets it later
             why_not_ready=lambda point: self.why_not_ready(point),  # noqa: PLW0108 - the gateway sets it later
+            on_over=lambda *what: self.on_over(*what),  # noqa: PLW0108 - billing sets it later
             on_start_repeated=lambda point: self.on_start_repeated(point),  # noqa: PLW0108 - the gateway sets it later
         )
         for point_id, point in recovered.points.items():

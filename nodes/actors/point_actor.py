@@ -66,6 +66,8 @@ class ActorContext:
     """Returns why nothing can be started at a point's charging station although it is connected, if so."""
     on_start_repeated: Callable[[Point], None] = lambda _point: None
     """Called when a driver starts the session that a point already has."""
+    on_over: Callable[[Point, Reservation | Session, bool], None] = lambda _point, _booking, _has_just_ended: None
+    """Called within the transaction in which a booking ends, or a session changes that is over."""
 
 
 class PointActor:
@@ -282,6 +284,9 @@ class PointActor:
             self._context.journal.add_readings(subject, (reading,), is_end=subject.ended_ms is not None)
         if ended:
             self._remember_ended(ended)
+            self._context.on_over(point, ended[0], True)  # a session comes before its reservation
+        elif isinstance(subject, Session) and subject.ended_ms is not None:
+            self._context.on_over(point, subject, False)
         if subject is point:
             self._context.on_point(point.id)
         return subject

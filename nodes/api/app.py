@@ -18,6 +18,7 @@ from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
+from nodes.api.routes._bills import bills_router
 from nodes.api.routes._groups import groups_router
 from nodes.api.routes._quotes import quotes_router
 from nodes.api.routes._readings import readings_router
@@ -55,6 +56,7 @@ _ROUTERS = (
     export_router,
     stations_router,
     sites_router,
+    bills_router,
     quotes_router,
     tariffs_router,
     groups_router,

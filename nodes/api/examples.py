@@ -25,7 +25,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "startReservation": _DRIVER,
     "plugIn": {**_DRIVER, "duration_s": 3_600},
     "meter": {"energy_wh": 0},
-    "stop": _DRIVER,
+    "stop": {**_DRIVER, "energy_wh": 0},
     "commitStop": {"trip_id": _TRIP},
     "abortStop": {"point_id": _POINT, "trip_id": _TRIP, "stop": 0},
     "ping": {
@@ -42,6 +42,8 @@ BODIES: dict[str, dict[str, Any]] = {
     "putStation": {"registration": "ACCEPTED", "connectors": {"1": _POINT}},
     "commandStation": {"action": "Reset", "payload": {"type": "Soft"}},
     "putCard": _DRIVER,
+    "correctBill": {"reason": "The meter was replaced", "energy_wh": 7_200},
+    "assignUnassigned": {"reason": "Seen on the camera", **_DRIVER},
     "followPower": {"applied": 1, **_DRIVER},
     "putSite": {"limit_a": 63, "points": [_POINT], "meter": {"firm_limit_a": 16}},
     "putTariff": _TARIFF,

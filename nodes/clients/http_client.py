@@ -219,7 +219,7 @@ class HttpClient:
         return await self._attempt(url, request, self.retry_policy.attempt_s)
 
     async def stream(self, url: str, path: str, headers: Mapping[str, str], silence_s: float) -> aiohttp.ClientResponse:
-        """Open an event stream at this node; the caller closes the response. ``silence_s``: read timeout.
+        """Open an event stream at this node, or one of the type in ``Accept``; the caller closes the response. ``silence_s``: read timeout.
 
         Raises ``Problem``, ``Unreachable``, ``InvalidResponse``.
         """
@@ -231,7 +231,7 @@ class HttpClient:
             )
         except (TimeoutError, aiohttp.ClientError, OSError) as error:
             raise Unreachable(f"{url}: {_text_of(error)}") from error
-        if response.status == 200 and response.content_type == "text/event-stream":
+        if response.status == 200 and response.content_type == all_headers["Accept"]:
             return response
         async with response:
             data = await _read_json(response, url)

@@ -126,12 +126,12 @@ class Bill:
     number: Annotated[int, Value("counts the node's bills and credits, without gaps", 17)] = 0
     kind: BillKind = BillKind.BILL
     cause: BillCause = BillCause.SESSION
-    session_id: SessionId | None
-    reservation_id: ReservationId | None
+    session_id: SessionId | None = None
+    reservation_id: ReservationId | None = None
     point_id: PointId
     site_id: str | None
     driver_id: str
-    id_tag: str | None
+    id_tag: str | None = None
     tariff_id: Annotated[str | None, Value("the tariff's version; null: only `price_per_kwh_minor` counts")]
     price_per_kwh_minor: PriceMinor
     time_zone: str | None
@@ -139,19 +139,21 @@ class Bill:
     started_ms: Millis
     ended_ms: Millis
     issued_ms: Millis = 0
-    energy_wh: int
-    excl_minor: int
-    incl_minor: int
+    energy_wh: int = 0
+    excl_minor: int = 0
+    incl_minor: int = 0
     """This and the one before: the totals with and without taxes, in the currency's minor unit."""
     credits: BillId | None = None
     replaces: BillId | None = None
-    issued_by: Annotated[str | None, Value("the operator; null: the node", "maria")] = None
+    issued_by: Annotated[str | None, Value("the operator; null: the node", "support")] = None
     reason: str | None = None
-    periods: tuple[BillPeriod, ...]
-    lines: tuple[Line, ...]
-    taxes: tuple[TaxAmount, ...]
+    periods: tuple[BillPeriod, ...] = ()
+    lines: tuple[Line, ...] = ()
+    taxes: tuple[TaxAmount, ...] = ()
     place: Place
     corrections: Corrections | None = None
+    has_net_prices: Annotated[bool, Value("whether the lines' unit prices are without taxes")] = False
+    session_seq: Annotated[int | None, Value("`seq` of the session's state that was priced", 18)] = None
 
 
 @statically_frozen

@@ -98,6 +98,8 @@ class UnassignedReport:
     ] = None
     last_wh: Annotated[int | None, Value("the register at its last reading", 1_213_000)] = None
     stop_reason: Annotated[str | None, Value("if it is a stop: why, in OCPP's word", "Local")] = None
+    bill_id: Annotated[str | None, INTERNAL] = None
+    """Set once an operator has assigned it. It is kept, so that a repeated report isn't billed again."""
 
     @property
     def energy_wh(self) -> int | None:

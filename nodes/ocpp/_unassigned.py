@@ -46,8 +46,13 @@ class Unassigned:
         entries = self._connectors.record.unassigned
         if any(_repeats(new, each) for each in entries):
             return
+        assigned = next((each for each in reversed(entries) if _repeats_part(each, new, report, former)), None)
+        if assigned is not None:
+            if (assigned.first_wh or 0) <= (new.last_wh or 0) <= (assigned.last_wh or 0):
+                return
+            new = replace(new, first_ms=min(new.last_ms, assigned.last_ms), first_wh=assigned.last_wh)
         draft = self._drafts.pop(new.connector, None)
-        earlier = (*entries, draft) if draft is not None else entries
+        earlier = [each for each in (*entries, draft) if each is not None and each.bill_id is None]
         before = next((each for each in reversed(earlier) if _goes_on(each, new, report, former)), None)
         entry = new if before is None else _joined(before, new)
         is_stored = before is not None and before is not draft
@@ -82,12 +87,23 @@ class Unassigned:
         left = [each for each in station.unassigned if not is_billed(each)]
         if len(left) < len(station.unassigned):
             self._store(left)
+            for bill_id in (each.bill_id for each in station.unassigned if each.bill_id and each not in left):
+                self._warnings.warn(
+                    f"session {session.id} now includes energy that {bill_id} has billed; correct that bill"
+                )
+
+    def mark_assigned(self, entry: UnassignedReport, bill_id: str) -> None:
+        """Note that a bill has an entry's energy. Doesn't wait for the disk."""
+        self._warnings.withdraw(_described(entry))
+        self._store(
+            [replace(each, bill_id=bill_id) if each == entry else each for each in self._connectors.record.unassigned]
+        )
 
     def dismiss(self, number: int) -> None:
         """Remove an entry that the operator has dealt with. Doesn't wait for the disk."""
         entries = self._connectors.record.unassigned
         for entry in entries:
-            if entry.number == number:
+            if entry.number == number and entry.bill_id is None:
                 self._store([each for each in entries if each is not entry])
                 _log.warning("station %s: dismissed: %r", self._connectors.id, _described(entry))
 
@@ -119,7 +135,7 @@ class Unassigned:
 
     def _store(self, entries: list[UnassignedReport]) -> None:
         if len(entries) > _ENTRIES_MAX:
-            least = min(entries[:-1], key=lambda each: each.energy_wh or 0)
+            least = min(entries[:-1], key=lambda each: (each.bill_id is None, each.energy_wh or 0))
             entries.remove(least)
             _log.error(
                 "station %s has %d unassigned reports; no longer kept: %r", self._connectors.id, _ENTRIES_MAX, least
@@ -145,6 +161,16 @@ def _goes_on(entry: UnassignedReport, new: UnassignedReport, report: Transaction
     if new.connector is None or entry.connector is None or report.phase is Phase.STARTED:
         return new.transaction_id is not None and new.transaction_id == entry.transaction_id
     return new.connector == entry.connector
+
+
+def _repeats_part(
+    entry: UnassignedReport, new: UnassignedReport, report: TransactionReport, former: Session | None
+) -> bool:
+    """Whether a report counts from where an entry began that an operator has assigned."""
+    if entry.bill_id is None or entry.last_wh is None or new.last_wh is None:
+        return False
+    has_same_start = bool(entry.first_wh) and new.first_wh == entry.first_wh
+    return _goes_on(replace(entry, stop_reason=None) if has_same_start else entry, new, report, former)
 
 
 def _joined(entry: UnassignedReport, new: UnassignedReport) -> UnassignedReport:

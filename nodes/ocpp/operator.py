@@ -292,7 +292,9 @@ class StationOperator:
             "meter_keys": station.meter_keys,
             "warning": None if actor is None else actor.warnings.last,
             "warning_ms": None if actor is None else actor.warnings.last_ms,
-            "unassigned": [record_json(each) | {"energy_wh": each.energy_wh} for each in station.unassigned],
+            "unassigned": [
+                record_json(each) | {"energy_wh": each.energy_wh} for each in station.unassigned if each.bill_id is None
+            ],
             "connectors": {
                 str(number): self._connector_json(station, number, status.get(number)) for number in numbers
             },

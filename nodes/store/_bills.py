@@ -2,8 +2,7 @@
 
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, case, exists
-from sqlalchemy.orm import aliased
+from sqlalchemy import ColumnElement, Connection, case
 from sqlmodel import col, func, select, tuple_
 
 from nodes.domain.bill import Bill, BillKind, BillQuery, BillTotals, DueBill
@@ -12,7 +11,10 @@ from nodes.store.models import BillRow, DueBillRow
 
 _bill_from = row_reader(Bill)
 _due_from = row_reader(DueBill)
-_FILTERS = ("number", "driver_id", "id_tag", "point_id", "site_id", "session_id")
+_FILTERS = ("number", "session_id", "id_tag", "driver_id", "point_id", "site_id")
+"""The narrowest first."""
+_LATER = BillRow.__table__.alias("later")
+_REPLACING = select(_LATER.c.id).where(_LATER.c.replaces == BillRow.id)
 
 
 def last_bill_number(connection: Connection) -> int:
@@ -27,10 +29,12 @@ def load_due_bills(connection: Connection) -> list[DueBill]:
 
 def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str | None]]:
     """Return a page of bills, each with the id of the one that has replaced it."""
-    later = aliased(BillRow)
-    replaced_by = select(later.id).where(later.replaces == BillRow.id).scalar_subquery().label("replaced_by")
     order = _time(query), col(BillRow.number)
-    page = select(BillRow, replaced_by).where(*_conditions(query)).limit(query.limit)
+    page = (
+        select(BillRow.__table__, _REPLACING.scalar_subquery().label("replaced_by"))
+        .where(*_conditions(query))
+        .limit(query.limit)
+    )
     if query.after is not None:
         page = page.where(tuple_(*order) > query.after if query.is_oldest_first else tuple_(*order) < query.after)
     page = page.order_by(*(each if query.is_oldest_first else each.desc() for each in order))
@@ -59,13 +63,15 @@ def _time(query: BillQuery) -> Any:
 
 
 def _conditions(query: BillQuery) -> list[ColumnElement[bool]]:
-    wanted = {name: getattr(query, name) for name in _FILTERS}
-    found = [getattr(BillRow, name) == value for name, value in wanted.items() if value is not None]
+    found: list[ColumnElement[bool]] = []
+    for name in _FILTERS:
+        if (value := getattr(query, name)) is not None:
+            # Without statistics SQLite may take the index of the widest filter. An expression leaves it only the first.
+            found.append((getattr(BillRow, name).concat("") if found else getattr(BillRow, name)) == value)
     if query.from_ms is not None:
         found.append(_time(query) >= query.from_ms)
     if query.until_ms is not None:
         found.append(_time(query) < query.until_ms)
     if query.is_current:
-        later = aliased(BillRow)
-        found += [BillRow.kind == BillKind.BILL.value, ~exists().where(col(later.replaces) == BillRow.id)]
+        found += [BillRow.kind == BillKind.BILL.value, ~_REPLACING.exists()]
     return found

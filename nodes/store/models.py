@@ -262,6 +262,8 @@ class BillRow(Row, table=True):
     taxes: str = Field(sa_type=_JSON)
     place: str = Field(sa_type=_JSON)
     corrections: str | None = Field(default=None, sa_type=_JSON)
+    has_net_prices: bool
+    session_seq: int | None = Field(default=None, sa_type=BigInteger)
 
 
 class DueBillRow(Row, table=True):

@@ -103,6 +103,10 @@ _COMMANDS = {
         "nodes.clients.commands._site:site",
         "Sites, whose points share a grid connection: define them, limit them, watch them. For operators.",
     ),
+    "bills": (
+        "nodes.clients.commands._bills:bills",
+        "Bills: list, show and export them. Operators also correct and refund them, and assign energy.",
+    ),
     "web": (
         "nodes.cli:web",
         "Serve the web client, and forward its requests to the first node that responds. (Every node also serves it at /ui.)",

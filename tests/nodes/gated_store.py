@@ -6,6 +6,7 @@ from typing import Any
 
 from nodes.domain.allotment import Allotment
 from nodes.domain.apply import apply
+from nodes.domain.bill import Bill, BillQuery, DueBill
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
@@ -82,6 +83,8 @@ class GatedStore:
             if isinstance(record, Card):
                 self.disk.cards[record.id_tag] = record
                 continue
+            if isinstance(record, Bill | DueBill):
+                continue  # ``batches`` has them
             table: Any = {Station: self.disk.stations, Site: self.disk.sites, Allotment: self.disk.allotments}[
                 type(record)
             ]
@@ -118,6 +121,9 @@ class GatedStore:
 
     async def list_bookings(self, query: ReadBookings) -> list[DriverBooking]:
         raise NotImplementedError
+
+    async def list_bills(self, query: BillQuery) -> list[tuple[Bill, str | None]]:
+        return []
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         self._check_open()

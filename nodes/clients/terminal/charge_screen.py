@@ -1,4 +1,4 @@
-"""Dialog that shows the progress of a charging session: energy, cost, time left."""
+"""Dialog that shows the progress of a charging session: energy, cost, time left; and its bill."""
 
 import asyncio
 from contextlib import aclosing
@@ -9,13 +9,16 @@ from textual.containers import Horizontal, Vertical
 from textual.screen import ModalScreen
 from textual.widgets import Button, Digits, ProgressBar, Static
 
+from nodes.clients._bill_api import Bills, receipt
 from nodes.clients.api import Network, new_key
-from nodes.clients.errors import ClientError
+from nodes.clients.errors import ClientError, NotFound
 from nodes.clients.event_stream import follow
 from nodes.clients.objects import Reservation, Session, is_unfinished
 from nodes.clients.output import Localizer, cost_so_far, idle_note, plain, price_of, session_status
 from nodes.clients.terminal.forms import ConfirmScreen
 from nodes.clients.times import now_ms
+
+_BILL_POLL_S = 3.0
 
 
 class ChargeScreen(ModalScreen[None]):
@@ -36,6 +39,7 @@ class ChargeScreen(ModalScreen[None]):
         self._localizer = localizer
         self._stop_key = new_key()
         self._message = ""
+        self._receipt: str | None = None
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
@@ -93,7 +97,13 @@ class ChargeScreen(ModalScreen[None]):
                     self._session = session
                     self._show()
                     if not is_unfinished(session):
-                        return
+                        break
+            while (bill := await Bills(self._network).of_session(self._session.id)) is None:  # noqa: ASYNC110 - no event tells
+                await asyncio.sleep(_BILL_POLL_S)
+            self._receipt = receipt(bill, self._localizer)
+            self._show()
+        except NotFound:
+            pass  # an older node, which has no bills
         except ClientError as error:  # one that doesn't pass by itself, such as an expired token
             self._message = self._localizer.explain(error, now_ms())
             self._show()
@@ -131,6 +141,9 @@ class ChargeScreen(ModalScreen[None]):
             lines.append(localizer("no_reading"))
         if session.station_id is not None:
             lines.append(localizer("measured_by", station=plain(session.station_id)))
+        if self._receipt is not None:
+            lines = [*lines[1:2], self._receipt]  # how it ended, and its bill
         self.query_one("#charge-facts", Static).update("\n".join(lines))
+        self.query_one("#energy").display = self._receipt is None
         self.query_one("#message", Static).update(self._message)
         self.query_one("#stop", Button).display = session.is_open

@@ -111,6 +111,8 @@ def _add_bills(op: Operations) -> None:
         Column("taxes", JSON_TEXT, nullable=False),
         Column("place", JSON_TEXT, nullable=False),
         Column("corrections", JSON_TEXT),
+        Column("has_net_prices", Boolean, nullable=False),
+        Column("session_seq", BigInteger),
     )
     summed = ["currency", "kind", "energy_wh", "excl_minor", "incl_minor"]
     op.create_index("bill_issued", "bill", ["issued_ms", "number", *summed])

@@ -40,6 +40,8 @@ CREATE TABLE bill (
   taxes TEXT NOT NULL,
   place TEXT NOT NULL,
   corrections TEXT,
+  has_net_prices BOOLEAN NOT NULL,
+  session_seq BIGINT,
   PRIMARY KEY (number)
 );
 

@@ -10,18 +10,18 @@ IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s
 ORDER = """
 createPoint criarPonto listPoints getPoint changePoint getCalendar listarPontos reservar
 reserve getReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
-getReadings getSignedValues
+getReadings getSignedValues listBills getBill correctBill
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
 listNodes ping removeNode getAttested getJournal getSnapshot
-putStation getStation listStations commandStation dismissUnassigned putCard listCards deleteCard deleteStation
+putStation getStation listStations commandStation assignUnassigned dismissUnassigned putCard listCards deleteCard deleteStation
 putSite getSite getSitePower listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""
-REFUSED = {"abortStop": 404, "removeNode": 409, "commandStation": 409}
-"""The stop is confirmed by then, a node doesn't remove itself, and no station is connected."""
+REFUSED = {"abortStop": 404, "removeNode": 409, "commandStation": 409, "assignUnassigned": 409}
+"""The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""
 
 
 async def test_every_example_works_as_it_is(client: Client) -> None:

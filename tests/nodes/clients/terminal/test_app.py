@@ -130,6 +130,10 @@ async def test_a_session_is_started_followed_and_stopped(nodes: Nodes) -> None:
         await terminal.press("enter")
         await terminal.shows("finished")
         assert (await charger.session(session.id)).status == "COMPLETED"
+        await charger.client.ask(
+            "POST", f"/v1/sessions/{session.id}/meter", body={"energy_wh": 2}
+        )  # the closing reading
+        await terminal.shows("Bill server1.b", "Total")
         await terminal.press("escape", "2", "o")
         await terminal.shows("finished")
 

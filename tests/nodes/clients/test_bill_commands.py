@@ -1,0 +1,55 @@
+"""``recarga bills``, run against real nodes. The bills are at another node than the one that is asked."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from nodes.requests.principal import Role
+from tests.nodes.clients.command_runner import CommandRunner
+from tests.nodes.clients.processes import NodeProcess
+from tests.nodes.clients.protected_node import ProtectedNode
+
+pytestmark = [pytest.mark.system, pytest.mark.long]
+
+
+def test_a_bill_is_shown_corrected_refunded_and_exported(
+    nodes: tuple[NodeProcess, NodeProcess], tmp_path: Path
+) -> None:
+    client, bills = CommandRunner(nodes[:1]), CommandRunner(nodes[:1], "bills")
+    session = client.one("start", "server2.a")
+    assert "has no bill" in bills.run("show", session["id"], code=2).stderr
+    client.run("stop", session["id"], "--kwh", "0")
+    assert bills.one("show", session["id"])["id"] == "server2.b1"
+    _, corrected = bills.lines("correct", "server2.b1", "--kwh", "12,5", "--reason", "Meter replaced")
+    assert corrected["incl_minor"] == (12_500 * session["price_per_kwh_minor"] + 500) // 1000
+    assert "replaced by server2.b3" in bills.run("refund", "server2.b1", "all", "--reason", "x", code=4).stderr
+    refunded = bills.run("refund", "server2.b3", "2.50", "--reason", "Cabo preso", "--language", "pt").stdout
+    assert "Energia 12,5 kWh" in refunded and "R$ -2,50" in refunded and "Reembolso: operator: Cabo preso" in refunded
+    assert f"R$ {(corrected['incl_minor'] - 250) / 100:.2f} (" in bills.run("list", "--from", "yesterday").stdout
+    assert "no bills at server1, server2" in bills.run("list", "--until", "2020-12").stdout
+    assert "02/11/2026 is no day" in bills.run("list", "--from", "02/11/2026", code=2).stderr
+
+    bills.run("export", str(tmp_path / "bills.csv"), "--locale", "de-DE")
+    assert ";12,500;BRL;" in (tmp_path / "bills.csv").read_text(encoding="utf-8")
+    bills.run("export", str(tmp_path / "cdrs.json"))
+    assert len(json.loads((tmp_path / "cdrs.json").read_text())) == 5
+    bills.run("export", str(tmp_path / "none.csv"), "--server", "server9", code=5)
+    assert sorted(each.name for each in tmp_path.iterdir()) == ["bills.csv", "cdrs.json"]
+
+
+def test_drivers_read_only_their_own_bills_and_correct_none(protected: ProtectedNode) -> None:
+    def run(role: Role, sub: str, *arguments: str, group: str = "bills") -> tuple[int, list[Any]]:
+        result = protected.run(*arguments, role=role, sub=sub, group=group)
+        return result.exit_code, [json.loads(line) for line in result.stdout.splitlines()]
+
+    _, (session,) = run(Role.DRIVER, "ana", "start", "server1.a", group="client")
+    run(Role.OPERATOR, "support", "stop", session["id"], "--kwh", "0", "--driver", "ana", group="client")
+    assert [each["id"] for each in run(Role.DRIVER, "ana", "list")[1]] == ["server1.b1"]
+    assert run(Role.DRIVER, "bia", "list", "--point", "server1.a") == (0, [])
+    assert run(Role.DRIVER, "bia", "list", "--driver", "ana")[0] == 3
+    assert run(Role.DRIVER, "bia", "show", "server1.b1")[0] == 5
+    correction = ("correct", "server1.b1", "--kwh", "1", "--reason", "why")
+    assert run(Role.DRIVER, "ana", *correction)[0] == 3
+    assert [each["issued_by"] for each in run(Role.OPERATOR, "support", *correction)[1]] == ["support", "support"]
