@@ -70,3 +70,7 @@ RESTRICTED: dict[type, tuple[str, ...]] = {
     TripCancelEnded: ("outcomes",),
 }
 """Further members for the node's operators, and for the driver whom the event names or whose trip it is."""
+
+OF_TARIFF = ("price_per_kwh_minor", "cost_minor", "idle_fee_from_ms")
+"""Members that are null for the public if a booking has a tariff: they would show a group's prices, and that its driver is in
+one. That they are null shows neither."""

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from dataclasses import field
 from functools import partial
 
-from nodes.cluster._event_members import PUBLIC, RESTRICTED
+from nodes.cluster._event_members import OF_TARIFF, PUBLIC, RESTRICTED
 from nodes.cluster.gossip.view import NodeView
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.frozen import statically_frozen
@@ -161,7 +161,8 @@ def missed_item(node_id: str, ver: int) -> StreamItem:
 def own_event_item(node_id: str, journal_event: JournalEvent) -> StreamItem:
     """Return the public stream item of an event of this node. That of a trip doesn't say which trip it is."""
     subject = None if is_trip_id(journal_event.point_id) else journal_event.point_id
-    return _event_item(node_id, journal_event, subject, PUBLIC.get(type(journal_event.event), ()))
+    blank = () if getattr(journal_event.event, "tariff_id", None) is None else OF_TARIFF
+    return _event_item(node_id, journal_event, subject, PUBLIC.get(type(journal_event.event), ()), blank)
 
 
 def restricted_event_item(node_id: str, journal_event: JournalEvent) -> StreamItem:
@@ -170,9 +171,11 @@ def restricted_event_item(node_id: str, journal_event: JournalEvent) -> StreamIt
     return _event_item(node_id, journal_event, journal_event.point_id, PUBLIC.get(kind, ()) + RESTRICTED.get(kind, ()))
 
 
-def _event_item(node_id: str, journal_event: JournalEvent, subject: str | None, names: Sequence[str]) -> StreamItem:
+def _event_item(
+    node_id: str, journal_event: JournalEvent, subject: str | None, names: Sequence[str], blank: Sequence[str] = ()
+) -> StreamItem:
     event = journal_event.event
-    shown = {name: getattr(event, name) for name in names}
+    shown = {name: None if name in blank else getattr(event, name) for name in names}
     if isinstance(event, (PointCreated, PointChanged)):
         shown["spec"] = spec_json(event.spec)
     if isinstance(event, PointChanged):

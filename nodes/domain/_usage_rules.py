@@ -64,14 +64,16 @@ def with_usage(point: Point, session: Session, command: Command, events: Sequenc
         if isinstance(event, (SessionMetered, SessionStopped, SessionSettled)):
             session = _after(session, event, points)
             cost = cost_of(session, point, now_ms)
-            done.append(replace(event, curve=points, cost_minor=cost, **_idle(point, session, event, now_ms)))
+            idle = _idle(point, session, event, now_ms)
+            done.append(replace(event, curve=points, cost_minor=cost, tariff_id=session.tariff_id, **idle))
         else:
             done.append(event)
     for report in _reported_states(session, command, events):
         if (entry := new_state(session, report, now_ms)) is not None:
             session = replace(session, states=(*session.states, entry))
             cost = cost_of(session, point, now_ms)
-            done.append(SessionStateChanged(session.id, entry[1], entry[0], cost, *idle_times(session, point, now_ms)))
+            times = idle_times(session, point, now_ms)
+            done.append(SessionStateChanged(session.id, entry[1], entry[0], cost, *times, session.tariff_id))
     return done
 
 

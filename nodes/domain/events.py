@@ -211,6 +211,7 @@ class SessionMetered:
     idle_since_ms: int | None = None
     idle_fee_from_ms: int | None = None
     """These three: of a session under a tariff."""
+    tariff_id: str | None = None
 
 
 @statically_frozen
@@ -226,6 +227,7 @@ class SessionStateChanged:
     """The cost so far."""
     idle_since_ms: int | None = None
     idle_fee_from_ms: int | None = None
+    tariff_id: str | None = None
 
 
 @statically_frozen
@@ -251,6 +253,7 @@ class SessionStopped:
     stopped_ms: int | None = None
     """When the session ended, if that was before ``end_ms``: the station reported it later."""
     curve: tuple[tuple[int, int], ...] = ()
+    tariff_id: str | None = None
 
 
 @statically_frozen
@@ -270,6 +273,7 @@ class SessionSettled:
     ended_ms: int | None = None
     """The session's end; None in events of earlier versions, which didn't change it."""
     curve: tuple[tuple[int, int], ...] = ()
+    tariff_id: str | None = None
 
 
 Event = (

@@ -39,8 +39,10 @@ def offer(
     if spec.tariff_id is None:
         return Offer(spec.price_per_kwh_minor, spec.currency)
     groups = catalog.groups if groups is None else groups
-    choices = () if driver_id is None else catalog.versions[spec.tariff_id].groups
-    group, tariff_id = next((each for each in choices if driver_id in groups.get(each[0], ())), (None, spec.tariff_id))
+    choices = catalog.versions[spec.tariff_id].groups
+    group, tariff_id = next(
+        (each for each in choices if driver_id and driver_id in groups.get(each[0], ())), (None, spec.tariff_id)
+    )
     price_minor = catalog.price_minor(tariff_id, at_ms, spec.time_zone, spec.max_power_w)
     return Offer(price_minor, spec.currency, tariff_id, spec.time_zone, group)
 

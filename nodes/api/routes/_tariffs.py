@@ -173,11 +173,10 @@ async def _put(node: Node, http: HttpRequest, body: dict[str, Any], own: str) ->
         is_early = (entry.tariff.valid_from_s or 0) * 1000 > now_ms
         message = "a version is in force from the moment it is saved; save it when it is valid, or without this"
         raise _invalid([Finding(("start_date_time" if is_early else "end_date_time",), message)])
-    if "groups" not in body:
-        entry = replace(entry, groups=node.tariffs.groups_of(own))
-    if findings := node.tariffs.conflicts(own, entry.tariff, entry.groups):
+    groups = entry.groups if "groups" in body else node.tariffs.groups_of(own)
+    if findings := node.tariffs.conflicts(own, entry.tariff, groups):
         raise _invalid(findings)
-    node.tariffs.put([entry], _operator(http))
+    node.tariffs.put([replace(entry, groups=groups)], _operator(http))
     version = node.tariffs.catalog.last[own]
     await node.tariffs.settled()
     return _ok(_View(node, http).json(version) | {"warnings": warnings})
