@@ -13,6 +13,10 @@ from sqlalchemy import BigInteger, Table
 from sqlalchemy.types import TypeEngine
 
 from nodes.domain._readings import Reading
+from nodes.domain.allotment import Allotment
+from nodes.domain.bill import DueBill
+from nodes.domain.site import Site
+from nodes.domain.station import Station
 from nodes.domain.trip import TRIP_EVENTS
 from nodes.ports import Batch, JournalEvent, Snapshot
 from nodes.responses.answer import CachedResponse
@@ -145,7 +149,7 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     rows: Rows = defaultdict(list)
     states = _last_states(batch.events)
     for record in batch.registered.values():
-        if type(record) in _DELETE and getattr(record, "is_deleted", False):  # a deleted card keeps its row
+        if isinstance(record, (Station, Site, Allotment, DueBill)) and record.is_deleted:  # a card keeps its row
             rows[_DELETE[type(record)]].append((record.id,))
         else:
             states.append(snapshot(record))
