@@ -9,6 +9,7 @@ from typing import Any, TypeVar, get_args, get_type_hints
 
 import orjson
 
+from sim.audit._bill_rows import BillRow, Books, DueRow, GroupRow, TariffRow
 from sim.audit.rows import (
     SCHEMA_VERSIONS,
     AnswerRow,
@@ -172,7 +173,20 @@ def _expect(where: str, data: Any, members: dict[str, tuple[type, ...]]) -> None
             raise AuditError(f"{where}: {name} is missing or wrong: {data.get(name)!r}")
 
 
-T = TypeVar("T", NodeRow, PointRow, ReservationRow, SessionRow, TripRow, JournalRow, AnswerRow)
+T = TypeVar(
+    "T",
+    NodeRow,
+    PointRow,
+    ReservationRow,
+    SessionRow,
+    TripRow,
+    JournalRow,
+    AnswerRow,
+    TariffRow,
+    GroupRow,
+    BillRow,
+    DueRow,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -189,6 +203,7 @@ class Database:
     answers: list[AnswerRow]
     trips: dict[str, TripRow] = field(default_factory=dict)
     """Trips that this node coordinates."""
+    books: Books = field(default_factory=lambda: Books({}, [], None, {}))
 
     def owns(self, point_id: str) -> bool:
         """Whether the point is this node's."""
@@ -234,21 +249,34 @@ def _read(path: Path, connection: sqlite3.Connection) -> Database:
         raise AuditError(f"{path}: schema {node.schema_version}; this audit knows schema {SCHEMA_VERSIONS[-1]}")
     if node.id != path.stem:
         raise AuditError(f"{path}: belongs to node {node.id}; expected {path.stem}")
+    tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master WHERE type = 'table'")}
     return Database(
         path,
         node,
         {row.id: row for row in _table(path, connection, "charging_point", PointRow)},
         {row.id: row for row in _table(path, connection, "reservation", ReservationRow)},
         {row.id: row for row in _table(path, connection, "session", SessionRow)},
-        _journal(path, connection),
+        _journal(path, connection, tables),
         _table(path, connection, "idempotency_key", AnswerRow),
         {row.id: row for row in _table(path, connection, "trip", TripRow)} if node.schema_version > 1 else {},
+        _books(path, connection, tables),
     )
 
 
-def _journal(path: Path, connection: sqlite3.Connection) -> list[Event]:
+def _books(path: Path, connection: sqlite3.Connection, tables: set[str]) -> Books:
+    def rows(name: str, row_type: type[T]) -> list[T]:
+        return _table(path, connection, name, row_type) if name in tables else []
+
+    return Books(
+        {row.id: row for row in rows("tariff", TariffRow)},
+        rows("driver_group", GroupRow),
+        rows("bill", BillRow) if "bill" in tables else None,
+        {row.id: row for row in rows("bill_due", DueRow)},
+    )
+
+
+def _journal(path: Path, connection: sqlite3.Connection, tables: set[str]) -> list[Event]:
     """Return all events. One that is named after a table which the audit doesn't read, ``<table>.<verb>``, has no data."""
-    tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master WHERE type = 'table'")}
     unread = tables - _READ_TABLES
     return [
         Event(row.ver, row.node, row.epoch, row.point_id, row.point_seq, row.type, row.at_ms, data={})

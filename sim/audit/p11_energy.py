@@ -47,6 +47,12 @@ def check_energy(audit_input: AuditInput, findings: Findings) -> None:
         findings.notes.append(f"firmware withheld the stop, or may have lost it, in {without_stop} of the transactions")
 
 
+def sessions_by_transaction(audit_input: AuditInput) -> dict[Transaction, list[SessionRow]]:
+    """Return the sessions of the transactions that the run's stations have measured."""
+    sessions = [row for row in audit_input.sessions.values() if row.station_id is not None]
+    return {} if audit_input.stations is None else _matched(audit_input.stations, sessions)[0]
+
+
 def _matched(
     stations: Stations, sessions: list[SessionRow]
 ) -> tuple[dict[Transaction, list[SessionRow]], list[SessionRow]]:

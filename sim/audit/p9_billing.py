@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from sim._wording import count
+from sim.audit._p9_bills import check_bills
 from sim.audit.audit_input import AuditInput
 from sim.audit.p5_explanations import SETTLED
 from sim.audit.point_model import PointLog
@@ -39,6 +40,7 @@ def check_billing(audit_input: AuditInput, findings: Findings) -> None:
                     f"{anomaly.kind}-differs", log.point_id, anomaly.text, operations=asked, events=events
                 )
     _check_sum(audit_input, findings)
+    check_bills(audit_input, findings)
 
 
 def cost_minor(energy_wh: int, price_per_kwh_minor: int) -> int:

@@ -26,14 +26,14 @@ def wrong_prices(events: Sequence[Event]) -> Iterator[tuple[Event, str, tuple[st
         if event.type in ("point.created", "point.changed"):
             prices.append((event.at_ms, _price_in(event.data["spec"])))
         elif prices and (event.type in _RESERVED or event.type == "session.recorded"):
-            began_ms = _began_ms(event, events[number + 1] if number + 1 < len(events) else None)
+            began_ms = began_ms_of(event, events[number + 1] if number + 1 < len(events) else None)
             due, found = _price_at(prices, began_ms), _price_in(event.data)
             if found != due and event.data.get("tariff_id") is None:
                 name = event.data["reservation_id"]
                 yield event, f"{name} costs {_text(found)}, but the point's price is {_text(due)}", (name,)
 
 
-def _began_ms(event: Event, following: Event | None) -> int | None:
+def began_ms_of(event: Event, following: Event | None) -> int | None:
     """Return when the charge began with which a reservation was made, if a station reported it."""
     began_ms = event.data.get("began_ms")
     if following is not None and following.type == "session.started":

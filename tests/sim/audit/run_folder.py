@@ -31,12 +31,14 @@ TRIP = "trip"
 
 @cache
 def schema() -> list[str]:
-    """Return the statements that make a real node's tables."""
+    """Return the statements that make a real node's tables, without those of bills: scripted nodes issue none."""
     assert SCHEMA_VERSIONS[-1] == SCHEMA_VERSION, "add the new columns to sim.audit.rows"
     engine = create_engine("sqlite://")
     Model.metadata.create_all(engine)
     with engine.connect() as connection:
-        found = connection.exec_driver_sql("SELECT sql FROM sqlite_master WHERE sql IS NOT NULL ORDER BY type DESC")
+        found = connection.exec_driver_sql(
+            "SELECT sql FROM sqlite_master WHERE sql IS NOT NULL AND tbl_name NOT LIKE 'bill%' ORDER BY type DESC"
+        )
         statements = [str(row[0]) for row in found]
     engine.dispose()
     return statements

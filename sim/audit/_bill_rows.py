@@ -1,0 +1,111 @@
+"""Rows of the tables of tariffs and bills, and ``bills.jsonl``: what the operator of a virtual run asked and was shown.
+
+A line of that file has a ``type``:
+
+``bill``        ``bill``, as a response had it
+``correction``  ``reason``, which no other has; ``asked``, the other members of the request. Written before it is sent
+``tariff``      ``id`` of a version that was acknowledged; ``ver``, the head of its node's journal by then
+"""
+
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import orjson
+
+from sim.errors import AuditError
+
+Json = dict[str, Any]
+
+FILE = "bills.jsonl"
+
+
+class TariffRow(NamedTuple):
+    """A version of a tariff."""
+
+    id: str
+    name: str
+    version: int
+    definition: str | None
+    """JSON. None: it was deleted."""
+    groups: str
+    """JSON: pairs of a group and the version that its drivers pay by."""
+
+
+class GroupRow(NamedTuple):
+    """A version of a group of drivers."""
+
+    version: int
+    name: str
+    drivers: str | None
+    """JSON. None: it was deleted."""
+    created_ms: int
+
+
+class BillRow(NamedTuple):
+    """A bill or a credit. Periods, lines, taxes and corrections are JSON."""
+
+    number: int
+    id: str
+    kind: str
+    session_id: str | None
+    reservation_id: str | None
+    point_id: str
+    driver_id: str
+    tariff_id: str | None
+    price_per_kwh_minor: int
+    time_zone: str | None
+    currency: str
+    started_ms: int
+    ended_ms: int
+    issued_ms: int
+    energy_wh: int
+    excl_minor: int
+    incl_minor: int
+    credits: str | None
+    replaces: str | None
+    issued_by: str | None
+    reason: str | None
+    periods: str
+    lines: str
+    taxes: str
+    corrections: str | None
+
+
+class DueRow(NamedTuple):
+    """A session that waits for its next bill."""
+
+    id: str
+    due_ms: int
+    awaits_station: bool
+
+
+class Books(NamedTuple):
+    """What a node's database has of tariffs and bills."""
+
+    tariffs: dict[str, TariffRow]
+    groups: list[GroupRow]
+    """Older versions first."""
+    bills: list[BillRow] | None
+    """By number. None: the node is of a version that issues none."""
+    due: dict[str, DueRow]
+
+
+def parsed(name: str, text: str | None) -> Any:
+    """Return a JSON column of the row with that name. Raises ``AuditError``."""
+    try:
+        return None if text is None else orjson.loads(text)
+    except orjson.JSONDecodeError as error:
+        raise AuditError(f"{name}: a column of its row is no JSON ({error})") from error
+
+
+def read_operator_log(path: Path) -> dict[str, list[Json]] | None:
+    """Return the lines by type, without a truncated last one; None if there is no file. Raises ``AuditError``."""
+    found: dict[str, list[Json]] = {"bill": [], "correction": [], "tariff": []}
+    try:
+        for line in map(orjson.loads, path.read_bytes().split(b"\n")[:-1]):
+            found[line["type"]].append(line)
+    except FileNotFoundError:
+        return None
+    except (OSError, ValueError, TypeError, KeyError) as error:
+        raise AuditError(f"{path}: {type(error).__name__}: {error}") from error
+    return found
