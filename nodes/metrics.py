@@ -11,6 +11,7 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Histo
 from prometheus_client.registry import Collector
 
 from nodes.actors.node_actor import NodeActor
+from nodes.billing._billing import Billing
 from nodes.cluster.event_stream import EventStream
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.publisher import GossipPublisher
@@ -41,6 +42,7 @@ class _Components(Protocol):
 
     actor: NodeActor
     anti_entropy: AntiEntropy
+    billing: Billing
     clock: Clock
     event_stream: EventStream
     peers: CircuitBreakerPeers

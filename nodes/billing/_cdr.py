@@ -5,7 +5,7 @@ from fractions import Fraction
 from hashlib import sha256
 
 from nodes.domain._bill_rules import REFUND
-from nodes.domain.bill import Bill, BillKind
+from nodes.domain.bill import Bill, BillKind, BillPeriod
 from nodes.domain.pricing import Period, Priced, Tariff, cdr_members, simple_tariff, write_tariff
 from nodes.domain.pricing._calendar import instant_text
 from nodes.domain.pricing._tariff import Limit
@@ -33,12 +33,7 @@ class CdrFormat:
         """Return the CDR of a bill's JSON. A credit has its bill's data, with only ``total_cost`` negated."""
         bill: Bill = decoder(Bill)({name: json[name] for name in Bill.__dataclass_fields__})
         is_credit = bill.kind is BillKind.CREDIT
-        periods = tuple(
-            Period(
-                each.start_s, each.duration_s, each.state, each.energy_wh, *map(_exact, (each.power_w, each.current_a))
-            )  # type: ignore[arg-type] # as the calculator made them
-            for each in bill.periods
-        )
+        periods = tuple(map(_period, bill.periods))
         priced = Priced(bill.currency, bill.excl_minor, bill.incl_minor, bill.lines, bill.taxes, periods)
         priced = priced.negated() if is_credit else priced
         country_code, _, party_id = self.party.partition("-")
@@ -92,8 +87,12 @@ class CdrFormat:
         }
 
 
-def _exact(texts: tuple[str, ...] | None) -> tuple[Fraction, ...] | None:
-    return None if texts is None else tuple(map(Fraction, texts))
+def _period(period: BillPeriod) -> Period:
+    power_w, current_a = (
+        None if texts is None else (Fraction(texts[0]), Fraction(texts[1]))
+        for texts in (period.power_w, period.current_a)
+    )
+    return Period(period.start_s, period.duration_s, period.state, period.energy_wh, power_w, current_a)
 
 
 def _id(text: str) -> str:

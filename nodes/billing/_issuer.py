@@ -24,8 +24,10 @@ from nodes.power._registry import SiteRegistry
 from nodes.util.tasks import end
 
 FindTariff = Callable[[str], Awaitable[Tariff]]
-_CLOSING_READING_MS = 60_000
-"""How long the bill of a session without a station waits for its closing reading. Its driver is waiting for the receipt."""
+_STOPPED_MS = 60_000
+"""How long the bill of a session without a station waits for its closing reading, if its driver has stopped it."""
+_UNNOTICED_MS = 900_000
+"""The same if the node has ended it: the charger learns of that only with its next reading."""
 _RECONNECT_MS = 900_000
 """After a node's start, stations have that long to connect and report before a wait ends."""
 
@@ -133,8 +135,8 @@ class BillIssuer:
         elif booking.status is SessionStatus.INVALID:
             pass
         elif not rules.is_closed(booking):
-            wait_ms = self._wait_ms if booking.is_open else min(self._wait_ms, _CLOSING_READING_MS)
-            self._set_due(booking, wait_ms)
+            closing_ms = _STOPPED_MS if booking.reason == "driver" else _UNNOTICED_MS
+            self._set_due(booking, self._wait_ms if booking.is_open else min(self._wait_ms, closing_ms))
         elif has_just_ended:
             own = None if booking.tariff_id is None else point.tariffs.tariff(booking.tariff_id)
             self.issue(rules.session_bill(booking, point, self.site_id(point), own), BillCause.SESSION)

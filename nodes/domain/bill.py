@@ -8,6 +8,7 @@ from nodes.domain.fields import IN_MEMORY, Currency, Millis, PointId, PriceMinor
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import NODE_ID_PATTERN
 from nodes.domain.pricing import Line, TaxAmount
+from nodes.domain.pricing._periods import State
 
 BILL_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\.b[1-9][0-9]{0,14}$"
 BillId = Annotated[str, Value(example="server1.b17", pattern=BILL_ID_PATTERN)]
@@ -50,8 +51,7 @@ class BillPeriod:
 
     start_s: int
     duration_s: int
-    state: str
-    """``reserved``, ``expired``, ``charging``, ``paused``, ``grace`` or ``idle``."""
+    state: State
     energy_wh: int
     power_w: tuple[str, ...] | None = None
     current_a: tuple[str, ...] | None = None

@@ -31,7 +31,8 @@ def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str
     """Return a page of bills, each with the id of the one that has replaced it."""
     order = _time(query), col(BillRow.number)
     page = (
-        select(BillRow.__table__, _REPLACING.scalar_subquery().label("replaced_by"))
+        BillRow.__table__.select()
+        .add_columns(_REPLACING.scalar_subquery().label("replaced_by"))
         .where(*_conditions(query))
         .limit(query.limit)
     )
@@ -73,5 +74,5 @@ def _conditions(query: BillQuery) -> list[ColumnElement[bool]]:
     if query.until_ms is not None:
         found.append(_time(query) < query.until_ms)
     if query.is_current:
-        found += [BillRow.kind == BillKind.BILL.value, ~_REPLACING.exists()]
+        found += [col(BillRow.kind) == BillKind.BILL.value, ~_REPLACING.exists()]
     return found

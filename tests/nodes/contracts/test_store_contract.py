@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from nodes.domain.allotment import Allotment, Grant
+from nodes.domain.bill import Bill, BillKind, BillQuery, BillTotals, DueBill, Place
 from nodes.domain.commands import (
     BeginTransaction,
     Cancel,
@@ -454,3 +455,36 @@ async def test_a_store_that_is_open_is_not_opened_again(world: StoreWorld) -> No
     recovered = second.open(NOW)
     assert (recovered.epoch, recovered.ver) == (2, 3)
     await second.close()
+
+
+@on_disk
+@played
+async def test_bills_come_back_by_their_filters(world: StoreWorld) -> None:
+    first = Bill(
+        id="server1.b1", number=1, session_id="server1.a.s1-2", point_id="server1.a", site_id="server1.depot",
+        driver_id="joão\\", tariff_id=None, price_per_kwh_minor=189, time_zone=None, currency="BRL", started_ms=NOW,
+        ended_ms=NOW, issued_ms=NOW, energy_wh=5, incl_minor=2**40, place=Place("A", None, None, None, None, 22_000, None),
+    )  # fmt: skip
+    credit = replace(first, id="server1.b2", number=2, kind=BillKind.CREDIT, energy_wh=-5, incl_minor=-(2**40))
+    again = replace(first, id="server1.b3", number=3, replaces=first.id, incl_minor=7)
+    other = replace(first, id="server1.b4", number=4, point_id="server1.b", currency="EUR", issued_ms=NOW + 1)
+    due, store, batch = DueBill("server1.a.s1-5", NOW, True), world.new(), Batch()
+    store.open(NOW)
+    for record in (first, credit, again, other, due):
+        batch.register(record)
+    await store.append(batch)
+    await store.close()
+
+    store = world.new()
+    recovered = store.open(NOW)
+    assert (recovered.bill_number, recovered.due_bills) == (4, [due])
+    query = BillQuery(driver_id=first.driver_id, point_id="server1.a", site_id="server1.depot", limit=9)
+    assert await store.list_bills(query) == [(again, None), (credit, None), (first, again.id)]
+    assert await store.list_bills(replace(query, after=(NOW, 2))) == [(first, again.id)]
+    assert await store.list_bills(replace(query, is_current=True)) == [(again, None)]
+    assert await store.list_bills(BillQuery(from_ms=NOW + 1, limit=9)) == [(other, None)]
+    assert await store.sum_bills(BillQuery()) == [
+        BillTotals("BRL", 2, 1, 5, 0, 7),
+        BillTotals("EUR", 1, 0, 5, 0, 2**40),
+    ]
+    await store.close()
