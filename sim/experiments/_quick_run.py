@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 from simpy import Environment
 from simpy.events import Event
 
+from nodes.domain.bill import Bill
 from sim._power_log import PowerLog
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet
@@ -61,6 +62,7 @@ def _play(loaded: LoadedScenario, command: str) -> QuickRun:
     scenario, environment = loaded.scenario, Environment()
     lines: list[Json] = []
     power: list[Json] = []
+    bills: list[Bill] = []
     fleet = Fleet(scenario, loaded.problem)
     client = QuickClient(
         scenario=scenario,
@@ -74,7 +76,8 @@ def _play(loaded: LoadedScenario, command: str) -> QuickRun:
         closing=environment.event(),
         scale=1.0,
         fleet_size=fleet.numbers,
-        points=ModelPoints(fleet.city.files, int(scenario.time.start.timestamp() * 1000), lambda _: None),
+        points=ModelPoints(fleet.city.files, int(scenario.time.start.timestamp() * 1000), lambda _: None, bills.append),
+        bills=bills,
         power_log=PowerLog(power.append) if has_sites(scenario) else PowerLog(),
     )
     record = RunRecord(loaded, fleet, client)

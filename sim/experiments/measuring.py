@@ -66,6 +66,8 @@ class Measure:
 WAITING, LATENCY = "waiting_s", "reserve_ms"
 """Names of a replication's histograms."""
 
+_TOO_DEAR = "too_expensive_share"
+"""Only of scenarios in which drivers have a highest price."""
 _ALL = (
     Measure("offered_per_h", "vehicles that came", PER_HOUR, 0, "Vehicles that decided to charge, per hour."),
     Measure("served_per_h", "vehicles that charged", PER_HOUR, 1, "Vehicles that charged, per hour."),
@@ -76,6 +78,9 @@ _ALL = (
         SHARE,
         1,
         "Share of the vehicles that left with the energy that they wanted.",
+    ),
+    Measure(
+        _TOO_DEAR, "share too expensive", SHARE, -1, "Share of the vehicles whose drivers found the price too high."
     ),
     Measure("energy_share", "share of wanted energy", SHARE, 1, "Delivered, of the energy that all vehicles wanted."),
     Measure(
@@ -306,6 +311,8 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         "energy_kwh_per_h": _delivered_wh(records, span) / 1_000 / hours,
         REVENUE: None if currency is None else revenue_minor / hours,
     }
+    if vehicles and any(kind.accepted_price_per_kwh is not None for kind in records.scenario.fleet.classes):
+        figures[_TOO_DEAR] = sum(vehicle.is_too_expensive for vehicle in vehicles) / len(vehicles)
     of_sites, currency = power_figures(sites_power(records.scenario, records.power, from_s), currency)
     figures |= of_sites
     years = sites_economics(records.scenario, records.recording, records.databases, records.power, from_s)

@@ -34,6 +34,7 @@ from sim.experiments.limits_answer import _have_one_name, _titled
 from sim.experiments.measuring import (
     _MARGIN,
     _OF_A_YEAR,
+    _TOO_DEAR,
     _YEARLY_REVENUE,
     MEASURES,
     MILLISECONDS,
@@ -59,7 +60,7 @@ _FIRST_MAX = 4
 """Charts that are visible without a click."""
 _OF_DRIVERS = ("served_share", "waiting_mean_s", "waiting_p90_s", "busy_share", "satisfied_share", "energy_share")
 _OF_SERVERS = ("reserve_p99_ms", "granted_per_h", "unanswered_share", "refused_share")
-_OF_POINTS = ("charging_share", "idle_share", "served_per_h", "energy_kwh_per_h", REVENUE)
+_OF_POINTS = ("charging_share", "idle_share", "served_per_h", "energy_kwh_per_h", REVENUE, _TOO_DEAR)
 _OF_SHARING = ("satisfied_share", "energy_share", "energy_cost_minor", "vehicles_without_energy", "peak_15min_w")
 """What comes first if a setting of a site's power varies."""
 _SERVER_SETTINGS = ("virtual.", "client.", "faults", "random_faults.", "network.strategy")
@@ -67,6 +68,7 @@ _SERVER_SETTINGS = ("virtual.", "client.", "faults", "random_faults.", "network.
 _TABLE = (
     "offered_per_h",
     "served_share",
+    _TOO_DEAR,
     "satisfied_share",
     "energy_share",
     "waiting_mean_s",
@@ -116,6 +118,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
     verdicts = sum((Counter(cell.verdicts) for cell in report.cells), Counter[str]())
     without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
     without |= set() if report.measured(_OF_A_YEAR) else set(_OF_A_YEAR)
+    without |= set() if report.measured([_TOO_DEAR]) else {_TOO_DEAR}
     return {
         "report": report,
         "ranking": ranking(report.cells),
@@ -159,7 +162,8 @@ def _by_interest(report: SweepReport) -> list[str]:
     if any(".power." in axis.path for axis in report.axes):
         names = [*_OF_SHARING, *names]
     asked = {figure.name for limit in limits for figure in limit.figures}
-    asked |= {REVENUE} if any("price" in axis.path for axis in report.axes) else set()
+    if any("price" in axis.path or "tariff" in axis.path for axis in report.axes):
+        asked |= {REVENUE, _TOO_DEAR}
     return sorted(
         dict.fromkeys([_MARGIN, _YEARLY_REVENUE, *names, *OF_POWER, *_OF_POINTS]),
         key=lambda name: name not in {_MARGIN, *asked},

@@ -7,6 +7,7 @@ from nodes.documents.problems import found
 from nodes.documents.tables import (
     DateOrder,
     DateOrderUnknownError,
+    DecimalMark,
     Row,
     TimeZoneUnknownError,
     date_order,
@@ -62,6 +63,7 @@ _UNITS_S = (
     ("s", 1),
 )
 """How names of columns with durations end, and the seconds in that unit."""
+_DURATIONS: tuple[Meaning, ...] = ("duration", "charging_duration")
 
 
 class SessionTimes:
@@ -88,15 +90,13 @@ class SessionTimes:
         self._first_on: dict[date, int] = {}
         """The line of the first arrival of each day."""
         self._last_year = datetime.now(UTC).year + 1
-        self._unit_s: float | None = None
-        self._decimal = None
-        if "duration" in cells.indices:
-            name = simplified(cells.name("duration"))
-            self._unit_s = next((unit_s for ending, unit_s in _UNITS_S if name.endswith(ending)), None)
-            if self._unit_s is not None:
-                self._decimal = decimal_mark(cells.texts("duration")) or decimal_mark(
-                    cells.texts("energy_kwh", "energy_wh")
-                )
+        self._units: dict[Meaning, tuple[int, DecimalMark | None]] = {}
+        """Seconds in the unit, and the decimal mark, of columns with durations that have a unit."""
+        for meaning in _DURATIONS:
+            name = simplified(cells.name(meaning)) if meaning in cells.indices else ""
+            if name and (unit_s := next((unit for ending, unit in _UNITS_S if name.endswith(ending)), known.unit_s)):
+                mark = decimal_mark(cells.texts(meaning)) or decimal_mark(cells.texts("energy_kwh", "energy_wh"))
+                self._units[meaning] = unit_s, mark
 
     def arrival(self, row: Row) -> datetime:
         """Return when the vehicle came, in the zone in which the row gives that."""
@@ -133,6 +133,25 @@ class SessionTimes:
         if end - start >= _STAY_OF_SWAPPED:
             self._note(_MONTH_LONG, row)
         return start, end
+
+    def charging_s(self, row: Row, start: datetime, end: datetime) -> float | None:
+        """Return for how long the vehicle took power during its stay; None if the row doesn't say."""
+        if self._cells.text(row, "done_charging"):
+            done = self._later_time(row, "done_charging", start)
+            charging = _with_offset(done if _with_offset(done) > start else done.replace(fold=1)) - start
+        elif self._cells.text(row, "charging_duration"):
+            charging = self._duration(row, "charging_duration")
+        else:
+            return None
+        return min(charging, end - start).total_seconds() if charging > timedelta(0) else None
+
+    def _later_time(self, row: Row, meaning: Meaning, start: datetime) -> datetime:
+        """Return a time after the arrival. Without a date, it is the first such time."""
+        text = self._text(row, meaning)
+        if not TIME_OF_DAY.fullmatch(text):
+            return self._time(row, meaning, text)
+        time = self._time(row, meaning, f"{start.date()} {text}")
+        return time if time >= start else time + _DAY
 
     def check_dates(self) -> None:
         """Add notes about what only all rows together show."""
@@ -235,31 +254,32 @@ class SessionTimes:
             raise Flaw("duration", f"expected more than nothing, found {found(self._cells.text(row, 'duration'))}")
         return start + duration
 
-    def _duration(self, row: Row) -> timedelta:
-        text = self._cells.text(row, "duration")
+    def _duration(self, row: Row, meaning: Meaning = "duration") -> timedelta:
+        text = self._cells.text(row, meaning)
         parts = _HOURS_MINUTES.fullmatch(text) or _WITH_UNITS.fullmatch(text)
         if parts is not None and any(parts.groups()):
             amounts = (float((each or "0").replace(",", ".")) for each in parts.groups())
             seconds = sum(amount * unit_s for amount, unit_s in zip(amounts, _SECONDS, strict=True))
         else:
-            seconds = self._seconds(text)
+            seconds = self._seconds(text, meaning)
         if abs(seconds) > _STAY_MAX.total_seconds():
-            raise Flaw("duration", f"expected at most {_STAY_MAX.days} days, found {found(text)}")
+            raise Flaw(meaning, f"expected at most {_STAY_MAX.days} days, found {found(text)}")
         return timedelta(seconds=seconds)
 
-    def _seconds(self, text: str) -> float:
+    def _seconds(self, text: str, meaning: Meaning) -> float:
         """Return a duration that is a number in the unit of its column."""
-        decimal = decimal_mark([text]) or self._decimal
-        if decimal is None and self._unit_s == 3_600 and "," in text:  # 2,735 as thousands is more than any stay
+        unit_s, usual_mark = self._units.get(meaning, (None, None))
+        decimal = decimal_mark([text]) or usual_mark
+        if decimal is None and unit_s == 3_600 and "," in text:  # 2,735 as thousands is more than any stay
             decimal = ","
         try:
             value = number(text, decimal)
         except ValueError as error:
-            raise Flaw("duration", f"expected a duration such as 1:30:00: {error}") from error
-        if self._unit_s is None:
-            message = f"{found(text)} has no unit; name the column duration_min, duration_s or duration_h"
-            raise self._table.error(self._table.header_line, self._cells.column("duration"), message)
-        return value * self._unit_s
+            raise Flaw(meaning, f"expected a duration such as 1:30:00: {error}") from error
+        if unit_s is None:
+            message = f"{found(text)} has no unit; name the column {meaning}_min, {meaning}_s or {meaning}_h"
+            raise self._table.error(self._table.header_line, self._cells.column(meaning), message)
+        return value * unit_s
 
 
 def _swap_hint(start: datetime, end: datetime) -> str:

@@ -1,6 +1,6 @@
 """A vehicle of the fleet at a simulated OCPP station: the station gives the power, and reports it to the node."""
 
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from math import ceil, inf
 from typing import Any
 
@@ -37,9 +37,15 @@ class StationStay:
         """What the vehicle has taken."""
         return min(self._vehicle.charged_mj // MJ_PER_WH, self._wanted_wh)
 
-    def run(self, leaves_s: float, *, when_full: bool) -> Generator[Event, Any, None]:
-        """Plug in, and stay until that time, until the vehicle is full if ``when_full``, or until the run closes. Unplug."""
+    def run(
+        self, leaves_s: float, *, when_full: bool, leaves_idle_s: Callable[[float], float] | None = None
+    ) -> Generator[Event, Any, None]:
+        """Plug in, and stay until that time, until the vehicle is full if ``when_full``, or until the run closes. Unplug.
+
+        ``leaves_idle_s`` returns when to leave instead, from the time at which the vehicle was full.
+        """
         driver, station, vehicle = self._driver, self._station, self._vehicle
+        when_full = when_full or leaves_idle_s is not None
 
         def stays() -> bool:
             return driver.now_s < leaves_s and not driver.client.closing.triggered
@@ -58,6 +64,8 @@ class StationStay:
             yield from driver.wait(min(max(_LOOK_S, soonest_s) if when_full else inf, leaves_s - driver.now_s))
         if self._missing_wh() <= 0 and vehicle.flows:
             self.full_s = driver.now_s - (station.clock.now_ms() - vehicle.flows[-1].until_ms) / 1_000
+            if leaves_idle_s is not None:
+                yield from driver.wait(leaves_idle_s(self.full_s) - driver.now_s)
         station.unplug(_CONNECTOR)
         self._visitors.update((charge.transaction, driver.id) for charge in station.charges[before:])
 

@@ -3,6 +3,7 @@
 import math
 from collections.abc import Generator, Iterator
 from dataclasses import field
+from functools import partial
 from typing import Any
 
 from simpy.events import Event
@@ -82,6 +83,12 @@ def _whole_wh(intake: Intake, now_s: float) -> int:
     return int(min(intake.charged_wh(now_s) + _ROUNDING_WH, intake.target_wh))
 
 
+def _pauses(segments: list[Segment], from_s: float, until_s: float) -> list[tuple[float, float]]:
+    """Return the times between these two in which no power flowed."""
+    begins, ends = (from_s, *(each[1] for each in segments)), (*(each[0] for each in segments), until_s)
+    return [(begin_s, end_s) for begin_s, end_s in zip(begins, ends, strict=True) if end_s - begin_s >= _IDLE_MIN_S]
+
+
 class Stay:
     """Plugs in, charges and unplugs on behalf of a driver. The methods are parts of the vehicle's SimPy process."""
 
@@ -144,12 +151,21 @@ class Stay:
         if point_id in client.stations:
             return (yield from self._charge_at_station(session, window_end_s, leaves_s, leaves_when_full))
         intake = charge.intake(plugged_s)
-        supply = connect(driver, session, intake, window_end_s, tells_when_full=leaves_when_full)
-        yield from self._stay_plugged(session, intake, supply, window_end_s, leaves_s, leaves_when_full)
+        has_tariff = point_id in client.city.prices
+        tells_idle = has_tariff and plan.tells_idle and not leaves_when_full
+        until_full = leaves_when_full or tells_idle
+        supply = connect(driver, session, intake, window_end_s, tells_when_full=until_full)
+        yield from self._stay_plugged(session, intake, supply, window_end_s, leaves_s, until_full)
+        if tells_idle and intake.full_s <= driver.now_s < leaves_s:
+            leaves_s = self._leaves_idle_s(point_id, plugged_s, leaves_s, intake.full_s)
+            if driver.now_s < leaves_s and (yield from self._send_reading(session, intake, "idle")):
+                yield from self._stay_plugged(session, intake, supply, window_end_s, leaves_s, when_full=False)
         unplugged_s, energy_wh = driver.now_s, _whole_wh(intake, driver.now_s)
         if supply is not None:
             supply.unplug()
         intake.offer(unplugged_s, 0.0)
+        if has_tariff and supply is not None:
+            client.tell_pauses(point_id, _pauses(intake.segments, plugged_s, min(unplugged_s, intake.full_s)))
         self._note_stay(
             session, (plugged_s, window_end_s, leaves_s), energy_wh, intake.full_s, is_shared=supply is not None
         )
@@ -176,7 +192,9 @@ class Stay:
         came_s = min(plugged_s, plan.wished_s if self._came_s is None else self._came_s)
         visit = Visit(plan.vehicle, plan.class_name, charge.target_wh, came_s, window_end_s)
         stay = StationStay(driver, point_id, charge._battery, visit)  # noqa: SLF001 - of the same module
-        yield from stay.run(leaves_s, when_full=when_full)
+        avoids_fee = not when_full and plan.idle_fee_delay_s < math.inf and point_id in driver.client.city.prices
+        leaves_idle_s = partial(self._leaves_idle_s, point_id, plugged_s, leaves_s) if avoids_fee else None
+        yield from stay.run(leaves_s, when_full=when_full, leaves_idle_s=leaves_idle_s)
         is_shared = driver.client.city.power_site_of[point_id].definition is not None
         self._note_stay(session, (plugged_s, window_end_s, leaves_s), stay.energy_wh, stay.full_s, is_shared=is_shared)
         yield from stay.wait_for_bill()
@@ -187,6 +205,35 @@ class Stay:
             return outcome
         driver.limited_by.update(self._limits_of(session, outcome.body, driver.civil_ms(window_end_s)))
         return replaced(outcome, body=outcome.body | {"energy_wh": stay.energy_wh})
+
+    def _leaves_idle_s(self, point_id: str, plugged_s: float, leaves_s: float, full_s: float) -> float:
+        """Return when the driver of a full vehicle unplugs: at ``leaves_s``, or sooner because of an idle fee."""
+        sooner_s = full_s + self._tolerated_idle_s(point_id, plugged_s, full_s - plugged_s)
+        if sooner_s < leaves_s:
+            self.driver.limited_by.add("avoids_idle_fee_share")
+        return min(sooner_s, leaves_s)
+
+    def _tolerated_idle_s(self, point_id: str, plugged_s: float, charging_s: float) -> float:
+        """Return for how long the driver would leave the full vehicle at a point with a tariff."""
+        driver, plan = self.driver, self.driver.plan
+        if plan.idle_fee_delay_s == math.inf:
+            return math.inf
+        prices, energy_wh = driver.client.city.prices[point_id], self.charge_of(point_id).target_wh
+        free_s = prices.free_idle_s(plan.group, driver.civil_ms(plugged_s), charging_s, energy_wh)
+        return max(0.0, free_s + plan.idle_fee_delay_s)
+
+    def is_affordable(self, point_id: str) -> bool:
+        """Whether the driver accepts what the wished charge would probably cost at a point, with all of its power."""
+        driver, plan, city = self.driver, self.driver.plan, self.driver.client.city
+        if (prices := city.prices.get(point_id)) is None:
+            return city.by_id[point_id].price_per_kwh <= plan.accepted_price
+        charge, start_s = self.charge_of(point_id), plan.wished_s
+        stay_s = plan.end_of_stay_s(start_s) - start_s
+        charging_s = min(stay_s, charge.duration_s)
+        idle_s = 0.0 if plan.leaves_when_full else stay_s - charging_s
+        times_s = charging_s, idle_s and min(idle_s, self._tolerated_idle_s(point_id, start_s, charging_s))
+        start_ms, energy_wh = driver.civil_ms(start_s), charge.energy_wh(charging_s)
+        return prices.costs_at_most(plan.accepted_price, plan.group, start_ms, times_s, energy_wh)
 
     def _note_stay(
         self, session: Json, times_s: tuple[float, float, float], energy_wh: int, full_s: float, *, is_shared: bool
@@ -236,16 +283,30 @@ class Stay:
             is_done = driver.now_s >= done_s or (when_full and driver.now_s >= intake.full_s)
             return not is_done and not client.closing.triggered
 
+        every_s = client.scenario.fleet.meter_every_s if self._readings_count(session, intake, supply) else None
         while stays():
-            wait_s = min(client.reading_due_s(window_end_s - driver.now_s), done_s - driver.now_s)
+            wait_s = min(every_s or client.reading_due_s(window_end_s - driver.now_s), done_s - driver.now_s)
             yield from driver.wait(wait_s) if supply is None else supply.wait(wait_s)
-            if stays():
-                energy_wh = _whole_wh(intake, driver.now_s)
-                reading = {"id": session["id"], "energy_wh": energy_wh}
-                request = Request(session["point_id"], Meter(session["id"], energy_wh, driver.id), driver.new_key())
-                metered = yield from driver.request("meter", request, reading)
-                if metered.error == "session-over" or (metered.kind == "ok" and metered.body["status"] != "ACTIVE"):
-                    return
+            if stays() and not (yield from self._send_reading(session, intake)):
+                return
+
+    def _readings_count(self, session: Json, intake: Intake, supply: Supply | None) -> bool:
+        """Whether the readings from now on can change the bill: by when the energy flowed, or by showing pauses."""
+        driver = self.driver
+        if (prices := driver.client.city.prices.get(session["point_id"])) is None or driver.now_s >= intake.full_s:
+            return False
+        return supply is not None or prices.tariff_of(driver.plan.group).needs_curve
+
+    def _send_reading(self, session: Json, intake: Intake, state: str | None = None) -> Generator[Event, Any, bool]:
+        """Send the energy so far, and the vehicle's state if it has changed. Return whether the session goes on."""
+        driver = self.driver
+        energy_wh = _whole_wh(intake, driver.now_s)
+        reading = {"id": session["id"], "energy_wh": energy_wh} | ({} if state is None else {"state": state})
+        request = Request(
+            session["point_id"], Meter(session["id"], energy_wh, driver.id, state=state), driver.new_key()
+        )
+        metered = yield from driver.request("meter", request, reading)
+        return not (metered.error == "session-over" or (metered.kind == "ok" and metered.body["status"] != "ACTIVE"))
 
     def _log(
         self,

@@ -6,17 +6,23 @@ from datetime import datetime
 from itertools import accumulate
 from pathlib import Path
 from random import Random
+from typing import TYPE_CHECKING
 
 from nodes.documents import DocumentError
 from nodes.domain.ids import owner_of, point_id, slug_from
 from nodes.domain.point import Terms
+from nodes.domain.tariff import minor_digits
 from sim.engine.randomness import Randomness
 from sim.fleet._power_sites import PowerSite
+from sim.fleet._prices import PointPrices
 from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_kind, scattered_points
 from sim.fleet.popularity import PointGroup, choose
 from sim.history import Json
 from sim.scenario.schema import Area, Network
 from sim.scenario.sites import ChargerKind
+
+if TYPE_CHECKING:
+    from nodes.points import PointsFile
 
 _USUAL_TERMS = Terms()
 
@@ -31,6 +37,8 @@ class CityPoint:
     connector: str | None = None
     terms: Json = field(default_factory=dict, compare=False)
     """The terms that its entry in the points file has."""
+    price_per_kwh: float = field(default=0.0, compare=False)
+    """In the main unit of its currency; without meaning if ``City.prices`` has the point."""
 
     def term_ms(self, name: str) -> int:
         """Return one of its terms, such as ``late_stop_s``, in milliseconds."""
@@ -46,6 +54,10 @@ class CityStation:
     points: tuple[CityPoint, ...]
     ocpp: str | None = None
     """The version of a charger that the fleet's vehicles use. None: a station of ``network.stations``."""
+
+    def driver_id(self, number: int) -> str:
+        """Return the id of one of its own drivers."""
+        return f"{self.id}-driver{number}"
 
 
 @dataclass(slots=True)
@@ -67,6 +79,8 @@ class City:
     """The sites by which power is shared and counted: those of the scenario, and one for all other points."""
     power_site_of: dict[str, PowerSite] = field(default_factory=dict)
     """By point, also of stations."""
+    prices: dict[str, PointPrices] = field(default_factory=dict)
+    """Of the points that have a tariff."""
     by_id: dict[str, CityPoint] = field(init=False)
     by_owner: dict[str, list[str]] = field(init=False)
     """Ids of each node's points."""
@@ -137,15 +151,12 @@ def build_city(
         if node_id in network.points_files:
             file = network.points_files[node_id]
             from nodes.points import read_points_file  # the readers of all formats take long to import
-            from nodes.responses.record_json import spec_json
 
             read = read_points_file(Path(file), at=at, assumes=True)
             warnings += (f"{file}: {warning}" for warning in read.warnings)
             if read.sites:
                 warnings.append(f"{file}: its sites and their limits are not played; set power in the scenario instead")
-            files[node_id] = {
-                "points": [{"id": entry.slug, **_without_none(spec_json(entry.spec))} for entry in read.entries]
-            }
+            files[node_id] = _without_sites(read)
         elif stations:
             mine = stations[without_file.index(node_id) :: len(without_file)]
             slugs = [slug_from(station) for station in mine]
@@ -170,6 +181,22 @@ def build_city(
             for number, (point, ocpp) in enumerate(chargers, 1)
         )
     return city
+
+
+def _without_sites(read: "PointsFile") -> Json:
+    """Return a points file as data. Its points keep the tariffs of its sites, and the time zones that these need."""
+    from nodes.responses.record_json import spec_json
+
+    zones = {
+        each.point_id.rpartition(".")[2]: entry.site.time_zone for entry in read.sites for each in entry.site.points
+    }
+    points = []
+    for entry in read.entries:
+        item = {"id": entry.slug, **spec_json(entry.spec)}
+        if (tariff := read.catalog.points.get(entry.slug)) is not None:
+            item |= {"tariff": tariff, "time_zone": entry.spec.time_zone or zones.get(entry.slug)}
+        points.append(_without_none(item))
+    return {"points": points} | (read.catalog.plain() if read.catalog.tariffs else {})
 
 
 def kinds_of(network: Network, city: City, randomness: Randomness) -> Iterator[tuple[str, ChargerKind]]:
@@ -198,7 +225,7 @@ def _add_stations(network: Network, randomness: Randomness, files: dict[str, Jso
                 network.power is not None
             ):  # a site counts on what each point can give: the station gives its first one's
                 items = [item | {key: items[0][key] for key in ("max_power_w", "connector")} for item in items]
-            files[node_id] = {"points": [*files[node_id]["points"], *items]}
+            files[node_id] |= {"points": [*files[node_id]["points"], *items]}
             points = tuple(_city_point(node_id, item, network.area) for item in items)
             stations.append(CityStation(f"{node_id}-cp{number}", node_id, points))
     return stations
@@ -207,7 +234,8 @@ def _add_stations(network: Network, randomness: Randomness, files: dict[str, Jso
 def _city_point(node_id: str, item: Json, area: Area) -> CityPoint:
     """Return what vehicles know of an entry of a points file."""
     identifier, place = point_id(node_id, item["id"]), place_of(item, area)
-    return CityPoint(identifier, place, item["max_power_w"], item.get("connector"), item.get("terms", {}))
+    price = item.get("price_per_kwh_minor", 0) / 10 ** minor_digits(item.get("currency", "BRL"))
+    return CityPoint(identifier, place, item["max_power_w"], item.get("connector"), item.get("terms", {}), price)
 
 
 def _without_none(data: Json) -> Json:

@@ -1,7 +1,7 @@
 """The fleet's client: sends requests to the nodes, records them in the history, and holds what all vehicles share."""
 
 from collections import Counter
-from collections.abc import Coroutine, Generator
+from collections.abc import Coroutine, Generator, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
@@ -219,6 +219,9 @@ class FleetClient:
             woken.callbacks, timeout.callbacks = timeout.callbacks, []
             woken.succeed()
         self._pauses.clear()
+
+    def tell_pauses(self, point_id: str, pauses_s: Sequence[tuple[float, float]]) -> None:
+        """Say when the site gave nothing to the session at a point. Nodes know that themselves."""
 
     def reading_due_s(self, window_left_s: float) -> float:
         """Return the time until a vehicle's next meter reading. ``window_left_s``: until its window ends."""

@@ -1,6 +1,6 @@
 """The actions that all drivers share: request with retries, search, wait."""
 
-from collections.abc import Generator
+from collections.abc import Callable, Generator, Hashable, Iterable
 from functools import cached_property
 from math import inf
 from operator import itemgetter
@@ -35,7 +35,7 @@ class Driver:
     def __init__(self, plan: Plan, client: FleetClient) -> None:
         self.plan = plan
         self.client = client
-        self.id = f"driver-{plan.vehicle}{client.driver_suffix}"
+        self.id = plan.driver_id + client.driver_suffix
         self.attempts = 0
         """Number of reservations, trips or points tried."""
         self.barred_by = ""
@@ -50,6 +50,10 @@ class Driver:
         """Energy that the vehicle has left with."""
         self.has_charged = False
         """Whether the vehicle has been plugged in, so that the power log has its visit."""
+        self.judge_price: Callable[[str], bool] | None = None
+        """Whether the driver accepts the price at a point. None: any price."""
+        self._accepts: dict[Hashable, bool] = {}
+        """Its results so far, by what they depend on."""
         self._was_answered = True
         """Whether a server decided the last request."""
         self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle)
@@ -114,9 +118,40 @@ class Driver:
     def any_point(self) -> list[str]:
         """Draw a point by popularity that fits the vehicle, at the driver's site if there is one. Empty: none fits."""
         city, site = self.client.city, self.plan.site
+        if self.judge_price is not None and not self.plan.insists:
+            return city.choose(self.affordable(self._fitting_points()), 1, self.rng)
         if site is None and self.plan.connectors is None:
-            return [city.favourite(self.rng).id]
-        return city.group(site=site, connectors=self.plan.connectors).choose(1, self.rng)
+            return self.affordable([city.favourite(self.rng).id])
+        return self.affordable(city.group(site=site, connectors=self.plan.connectors).choose(1, self.rng))
+
+    def affordable(self, ids: list[str]) -> list[str]:
+        """Return the points whose price the driver accepts."""
+        if self.judge_price is None:
+            return ids
+        city, accepts, found = self.client.city, self._accepts, []
+        for each in ids:
+            offer = city.prices.get(each, city.by_id[each].price_per_kwh), city.first_alike[each]
+            if offer not in accepts:
+                accepts[offer] = self.judge_price(each)
+            if accepts[offer]:
+                found.append(each)
+        return found
+
+    def _fitting_points(self) -> list[str]:
+        """Return the points that fit the vehicle, at the driver's site if there is one."""
+        by_id, site, connectors = self.client.city.by_id, self.plan.site, self.plan.connectors
+        ids: Iterable[str] = by_id if site is None else site.points
+        return [each for each in ids if connectors is None or by_id[each].connector in connectors]
+
+    def _finds_too_expensive(self) -> bool:
+        """Whether the driver refuses the price at all points of the site, or without one at all that were considered."""
+        if (
+            self.judge_price is not None
+            and self.plan.site is not None
+            and (self.plan.walks_up or not self.plan.insists)
+        ):
+            return bool(fitting := self._fitting_points()) and not self.affordable(fitting)
+        return bool(self._accepts) and not any(self._accepts.values())
 
     def find_points(self, start_s: float | None, *, elsewhere: bool = False) -> Generator[Event, Any, list[str]]:
         """Search for points that the driver can use, nearest first: those that are free for the stay from ``start_s``, or
@@ -167,6 +202,7 @@ class Driver:
             ids = [each for each in ids if each in by_id and by_id[each].connector in plan.connectors]
         if plan.site is not None and (elsewhere or not plan.site.point_set.issuperset(ids)):
             ids = [each for each in ids if (each in plan.site.point_set) != elsewhere]
+        ids = self.affordable(ids)
         if client.has_nodes:
             now_ms, usable = client.civil_ms(), set(ids)
             self._observed = {
@@ -187,7 +223,10 @@ class Driver:
     def give_up(self, wanted_wh: int) -> None:
         """Record that the driver got no charger, and why."""
         client, facts = self.client, {"attempts": self.attempts, "wanted_wh": wanted_wh}
-        if self.barred_by:
+        if self._finds_too_expensive():
+            self.limited_by.add("accepted_price_per_kwh")
+            self.end("too_expensive", **facts)
+        elif self.barred_by:
             self.limited_by.add(TERMS_BY_ERROR[self.barred_by])
             self.end("not_allowed", error=self.barred_by, **facts)
         elif client.closing.triggered:

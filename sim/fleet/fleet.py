@@ -9,9 +9,12 @@ from typing import TYPE_CHECKING, Any
 
 from simpy.events import AllOf, Event, Process
 
+from nodes.documents import Problem
+from nodes.documents.problems import dotted
 from sim.engine.randomness import Randomness
 from sim.fleet._own_fleet import after, own_plans
 from sim.fleet._power_setup import Locate, add_power_sites
+from sim.fleet._tariff_setup import add_groups, add_tariffs
 from sim.fleet.arrivals import arrival_times, count_vehicles
 from sim.fleet.city import City, build_city
 from sim.fleet.far_points import far_points_warnings
@@ -19,6 +22,7 @@ from sim.fleet.outages import Outage, outages_of
 from sim.fleet.plan import Plan, draw_plan
 from sim.fleet.recorded_sessions import (
     RecordedSession,
+    _idle_warnings,
     check_replay,
     network_for,
     read_sessions,
@@ -26,6 +30,7 @@ from sim.fleet.recorded_sessions import (
     stations_of,
 )
 from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
+from sim.scenario._tariffs import uses_done_charging
 from sim.scenario._visits import VisitBounds
 from sim.scenario.schema import Scenario
 
@@ -43,7 +48,10 @@ class Fleet:
     def __init__(self, scenario: Scenario, locate: Locate | None = None) -> None:
         self._scenario = scenario
         self._randomness = Randomness(scenario.seed)
+        locate = locate or (lambda path, message: Problem(scenario.name, 1, 1, dotted(path), message))
         replay = scenario.fleet.replay
+        if replay is not None and uses_done_charging(scenario):
+            replay = replay.model_copy(update={"uses_done_charging": True})
         warnings: list[str] = []
         self._sessions: list[RecordedSession] = [] if replay is None else read_sessions(replay, warnings)
         stations = stations_of(self._sessions) if replay is not None and replay.site is None else []
@@ -56,6 +64,9 @@ class Fleet:
         self.city: City = build_city(network, zipf_s, self._randomness, stations, start)
         if replay is not None:
             check_replay(self._sessions, replay, scenario.time, self.city)
+        add_tariffs(self.city, scenario, locate)
+        if replay is not None and replay.site is None and self.city.prices:
+            warnings += _idle_warnings(self._sessions, replay)
         add_power_sites(self.city, scenario, self.end_s, locate)
         duration_s = scenario.time.duration_s
         count = len(self._sessions) or count_vehicles(scenario.fleet, duration_s, self._randomness)
@@ -63,6 +74,7 @@ class Fleet:
         drawn = count + sum(len(each.vehicles) for each in self._visitors)
         self._own = own_plans(scenario, self.city, self._randomness, drawn)
         self._count: int = drawn + len(self._own)
+        add_groups(self.city, scenario, self._plans())
         self.city.warnings += [*warnings, *warnings_of(scenario, self.city)]
         self.outages: list[Outage] = outages_of(scenario, self.city, self._randomness, self.end_s)
         """When chargers are out of service, in virtual runs and those without nodes."""

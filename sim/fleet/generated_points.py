@@ -105,7 +105,7 @@ def add_sites(network: Network, randomness: Randomness, files: dict[str, Json]) 
         else:
             entries = _site_points(network, randomness, site, slug)
             taken[node_id].update(entry["id"] for entry in entries)
-            files[node_id] = {"points": [*files[node_id]["points"], *entries]}
+            files[node_id] |= {"points": [*files[node_id]["points"], *entries]}
         place, *others = (place_of(entry, network.area) for entry in entries)
         radius_m = _SITE_RADIUS_M + max((place.distance_m(other) for other in others), default=0.0)
         points = tuple(point_id(node_id, entry["id"]) for entry in entries)
@@ -160,4 +160,6 @@ def _entry(network: Network, kind: ChargerKind, slug: str, name: str, location: 
         "price_per_kwh_minor": kind.price_per_kwh_minor,
         "terms": network.terms.model_dump(exclude_none=True),
     }
+    if kind.tariff is not None:
+        entry["tariff"] = kind.tariff
     return entry if network.currency is None else entry | {"currency": network.currency}

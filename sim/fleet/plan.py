@@ -78,12 +78,25 @@ class Plan:
     """Position in the queue, before drivers with a lower one."""
     own: str | None = None
     """Which of a site's own vehicles this is, such as ``Depot 7``: all its returns have that name."""
+    group: str | None = None
+    """The group of drivers whose prices apply."""
+    accepted_price: float = math.inf
+    """The most that the driver pays per kWh, all fees and taxes included, in the currency's main unit."""
+    idle_fee_delay_s: float = math.inf
+    """How long after an idle fee has begun the driver unplugs; below 0: before."""
+    tells_idle: bool = True
+    """Whether the node learns that the vehicle is full. False for a recorded session of which that isn't known."""
 
     def end_of_stay_s(self, start_s: float) -> float:
         """Return when a stay ends that starts then."""
         if self.leaves_s is None:
             return start_s + self.stay_s
         return max(self.leaves_s, start_s + min(_SHORTEST_STAY_S, self.stay_s))
+
+    @property
+    def driver_id(self) -> str:
+        """The driver's id at nodes that are the run's own."""
+        return f"driver-{self.vehicle}"
 
     @property
     def longest_wait_s(self) -> float:
@@ -159,7 +172,12 @@ def draw_visit(
         leaves_when_full=kind.ready_by is None if kind.leaves_when_full is None else kind.leaves_when_full,
         connectors=None if kind.connectors is None else frozenset(kind.connectors),
         priority=kind.priority,
+        group=kind.group,
     )
+    if kind.accepted_price_per_kwh is not None:
+        plan = replaced(plan, accepted_price=kind.accepted_price_per_kwh.draw(randomness.stream("price", stream)))
+    if _is_drawn(kind.avoids_idle_fee_share, randomness, "idle_fee", stream):
+        plan = replaced(plan, idle_fee_delay_s=kind.idle_fee_delay_s.draw(randomness.stream("idle_delay", stream)))
     if site is not None and plan.walks_up and plan.overstay_s:  # without a reservation there is no window to overstay
         plan = replaced(plan, overstay_s=0.0)
     wishes = (kind.battery.max_ac_power_w, kind.wanted_soc, kind.wanted_wh, kind.ready_by)

@@ -119,7 +119,8 @@ def network_for(sessions: list[RecordedSession], replay: Replay, network: Networ
     stays_s = [(session.departure - session.arrival).total_seconds() for session in sessions]
     changes: dict[str, object] = {}
     if not all("max_power_w" in kind.model_fields_set for kind in network.kinds):
-        most_w = max(session.energy_wh * 3_600 / stay_s for session, stay_s in zip(sessions, stays_s, strict=True))
+        both = zip(sessions, stays_s, strict=True)
+        most_w = max(session.energy_wh * 3_600 / (session.charging_s or stay_s) for session, stay_s in both)
         power = {"max_power_w": next((each for each in _USUAL_POWERS_W if each >= most_w), _USUAL_POWERS_W[-1])}
         changes["kinds"] = [
             kind if "max_power_w" in kind.model_fields_set else kind.model_copy(update=power) for kind in network.kinds
@@ -137,11 +138,26 @@ def network_for(sessions: list[RecordedSession], replay: Replay, network: Networ
 def _without_default_prices(network: Network) -> Network:
     """Return the network with the price 0 for kinds that have none; if none has one, without a currency too."""
     is_priced = ["price_per_kwh_minor" in kind.model_fields_set for kind in network.kinds]
+    has_tariff = any(network.tariff_at(("kinds",), kind) is not None for kind in network.kinds)
     kinds = [
         kind if has_price else kind.model_copy(update={"price_per_kwh_minor": 0})
         for kind, has_price in zip(network.kinds, is_priced, strict=True)
     ]
-    return network.model_copy(update={"kinds": kinds, "currency": network.currency if any(is_priced) else NO_CURRENCY})
+    currency = network.currency if has_tariff or any(is_priced) else NO_CURRENCY
+    return network.model_copy(update={"kinds": kinds, "currency": currency})
+
+
+def _idle_warnings(sessions: list[RecordedSession], replay: Replay) -> list[str]:
+    """Return a warning if a tariff has to take sessions for charging all the time."""
+    if not (unknown := sum(each.charging_s is None for each in sessions)):
+        return []
+    key = "columns.done_charging or columns.charging_duration" if replay.uses_done_charging else "uses_done_charging"
+    return [
+        (
+            f"{replay.path}: {unknown:,} of {len(sessions):,} sessions have no time of done charging, so their whole "
+            f"stay is billed as charging, without an idle fee; see fleet.replay.{key}"
+        )
+    ]
 
 
 def check_replay(sessions: list[RecordedSession], replay: Replay, time: Time, city: City) -> None:
@@ -177,6 +193,10 @@ def replay_plans(sessions: list[RecordedSession], replay: Replay, city: City, st
         arrival_s = (row.arrival - start).total_seconds()
         stay_s = (row.departure - row.arrival).total_seconds()
         decides_s = max(0.0, arrival_s - replay.reserve_ahead_s)
+        power_w = max(1_000.0, _HEADROOM * row.energy_wh / stay_s * 3600)
+        is_done_early = row.charging_s is not None and row.charging_s < stay_s and row.energy_wh >= 1
+        if row.charging_s is not None and is_done_early:
+            power_w = row.energy_wh / row.charging_s * 3600
         plans.append(
             Plan(
                 vehicle=vehicle,
@@ -195,12 +215,13 @@ def replay_plans(sessions: list[RecordedSession], replay: Replay, city: City, st
                 lateness_s=0.0,
                 overstay_s=0.0,
                 capacity_wh=max(1.0, row.energy_wh),
-                power_w=min(point.max_power_w, max(1_000.0, _HEADROOM * row.energy_wh / stay_s * 3600)),
+                power_w=min(point.max_power_w, power_w),
                 soc=0.0,
                 taper_from=1.0,
                 wanted_wh=row.energy_wh,
                 station=point.id,
                 leaves_when_full=False,
+                tells_idle=is_done_early,
             )
         )
     return plans if site is None else [_at_site(plan, site, replay, city) for plan in plans]
@@ -223,6 +244,7 @@ def _at_site(plan: Plan, site: CitySite, replay: Replay, city: City) -> Plan:
         queues=True,
         patience_s=min(plan.longest_wait_s, inf if replay.patience_s is None else replay.patience_s),
         leaves_when_full=replay.leaves_when_full,
+        tells_idle=True,
     )
 
 

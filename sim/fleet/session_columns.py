@@ -17,6 +17,8 @@ Meaning: TypeAlias = Literal[
     "arrival",
     "departure",
     "duration",
+    "done_charging",
+    "charging_duration",
     "energy_kwh",
     "energy_wh",
     "station",
@@ -53,6 +55,8 @@ class SessionFormat:
     """How it writes dates, if the column doesn't show it."""
     marks: tuple[str, ...] = ()
     """Columns of which a file has one at least, if the others have names that many formats use."""
+    unit_s: int | None = None
+    """The unit of durations that are plain numbers, in seconds, if their column doesn't name it."""
 
 
 ACN = SessionFormat(
@@ -60,6 +64,7 @@ ACN = SessionFormat(
     {
         "arrival": ("arrival", "connectionTime"),
         "departure": ("departure", "disconnectTime"),
+        "done_charging": ("doneChargingTime",),
         "energy_kwh": ("delivered_energy (kWh)", "delivered_energy", "kWhDelivered"),
         "station": ("station_id", "stationID"),
         "session": ("session_id", "sessionID"),
@@ -181,11 +186,13 @@ FORMATS = (
         {
             "arrival": ("UTCTransactionStart",),
             "departure": ("UTCTransactionStop",),
+            "charging_duration": ("ChargeTime",),
             "energy_kwh": ("TotalEnergy",),
             "station": ("ChargePoint",),
             "session": ("TransactionId",),
             "connector": ("Connector",),
         },
+        unit_s=3_600,
         time_zone="UTC",
     ),
     SessionFormat(
@@ -213,6 +220,7 @@ FORMATS = (
             ),
             "departure": (("End Date", "End Time"), "End Date", "End Date & Time", "Plug Disconnect Time", "End Time"),
             "duration": ("Total Duration (hh:mm:ss)",),
+            "charging_duration": ("Charging Time (hh:mm:ss)",),
             "energy_kwh": ("Energy (kWh)",),
             "station": ("Station Name",),
             "session": ("Plug In Event Id",),
@@ -254,6 +262,7 @@ FORMATS = (
                 )
                 for unit in _DURATION_UNITS
             ),
+            "done_charging": ("done charging", "done charging time"),
             "energy_kwh": (*_energy("kwh"), ColumnRule(_ENERGY, _DELIVERED), ColumnRule(_ENERGY, _TOTAL)),
             "energy_wh": _energy("wh"),
             "station": (
@@ -311,6 +320,8 @@ def take_columns(table: Table, given: ReplayColumns, formats: tuple[SessionForma
             indices.pop("energy_kwh", None)
         if "duration" in named and "departure" not in named:
             indices.pop("departure", None)
+        if "charging_duration" in named:
+            indices.pop("done_charging", None)
         if "station" in named and indices.get("site") == named["station"]:
             del indices["site"]
         taken = TakenColumns(known, indices | named)

@@ -56,6 +56,8 @@ class RecordedSession:
     station: str
     connector: str = ""
     """Number of the station's connector, if the file has it."""
+    charging_s: float | None = None
+    """For how long the vehicle took power, if the file has it and the replay ``uses_done_charging``."""
 
 
 @dataclass(slots=True)
@@ -163,7 +165,9 @@ class _RowReader:
         station = self._station(row)
         if energy_wh > 1000 * max(1, _POWER_KW_USUAL * hours):
             self._notes.add(_TOO_STRONG, self._cells.table.place(row.line))
-        return RecordedSession(arrival, departure, energy_wh, station, self._cells.identifier(row, "connector"))
+        charging_s = self.times.charging_s(row, arrival, departure) if replay.uses_done_charging else None
+        connector = self._cells.identifier(row, "connector")
+        return RecordedSession(arrival, departure, energy_wh, station, connector, charging_s)
 
     def why_no_session(self, row: Row) -> str | None:
         """Return a note if the row is one of OCPI's records that stand for no charge."""

@@ -1,6 +1,7 @@
 """One vehicle: search, reserve, drive, plug in, charge, leave; or give up on the way."""
 
 from collections.abc import Generator
+from math import inf
 from typing import Any
 
 from simpy.events import Event
@@ -36,6 +37,8 @@ class Vehicle:
         self._client = client
         self._driver = self._DRIVER(plan, client)
         self._stay = self._STAY(self._driver)
+        if plan.accepted_price < inf:
+            self._driver.judge_price = self._stay.is_affordable
 
     @property
     def energy_wh(self) -> int:

@@ -112,7 +112,8 @@ class WalkIn:
         site = driver.plan.site
         if wanted and site is not None and len(site.points) > len(wanted):  # a search returns 1,000 at most
             by_id, connectors = driver.client.city.by_id, driver.plan.connectors
-            return [each for each in site.points if connectors is None or by_id[each].connector in connectors]
+            fitting = [each for each in site.points if connectors is None or by_id[each].connector in connectors]
+            return driver.affordable(fitting)
         return wanted
 
     def _wait_in_queue(self, until_s: float) -> Generator[Event, Any, RequestOutcome | None]:

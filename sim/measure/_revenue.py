@@ -7,7 +7,7 @@ from sim.measure.intervals import Interval
 
 __all__ = ["KINDS", "Sale", "sales_of", "share_within"]
 
-KINDS = ("energy", "time", "idle", "start", "reservation", "limit")
+KINDS = ("energy", "time", "idle", "start", "reservation", "limit", "refund")
 """What drivers pay for. ``limit``: what a tariff's minimum or maximum price adds or takes."""
 
 

@@ -2,10 +2,12 @@
 
 import sqlite3
 from array import array
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
+
+import orjson
 
 from nodes.store.schema_version import SCHEMA_VERSION
 from sim.databases import DatabaseInUseError, open_read_only
@@ -128,8 +130,10 @@ def _read(path: Path, connection: sqlite3.Connection, drivers: str, unused: froz
         "SELECT point_id, start_ms, COALESCE(released_ms, end_ms), status = 'NO_SHOW' FROM reservation WHERE status <> 'REJECTED'"
         " AND (driver_id LIKE ?) = ? ORDER BY point_id, start_ms"
     )
+    has_bills = _has_bills(connection)
+    is_billed = "id IN (SELECT session_id FROM bill WHERE session_id IS NOT NULL)" if has_bills else "0"
     sessions = connection.execute(
-        "SELECT point_id, started_ms, ended_ms, energy_wh, cost_minor, currency, reason IS 'fault' FROM session"
+        f"SELECT point_id, started_ms, ended_ms, energy_wh, cost_minor, currency, reason IS 'fault', {is_billed} FROM session"  # noqa: S608 - our text
         " WHERE driver_id LIKE ? ORDER BY point_id, started_ms",
         (drivers,),
     )
@@ -143,7 +147,32 @@ def _read(path: Path, connection: sqlite3.Connection, drivers: str, unused: froz
         _logs(connection),
         sum(file.stat().st_size for file in (path, path.with_name(f"{path.name}-wal")) if file.exists()),
         [WindowRecord(*row) for row in connection.execute(windows, (drivers, False)) if row[0] not in unused],
+        list(_bills(connection, drivers)) if has_bills else [],
     )
+
+
+def _has_bills(connection: sqlite3.Connection) -> bool:
+    """Whether a database has the table of bills: those of older versions don't."""
+    return connection.execute("SELECT 1 FROM sqlite_master WHERE name = 'bill'").fetchone() is not None
+
+
+def _bills(connection: sqlite3.Connection, drivers: str) -> Iterator[Sale]:
+    query = (
+        "SELECT point_id, started_ms, ended_ms, currency, excl_minor, incl_minor, lines FROM bill"
+        " WHERE driver_id LIKE ? ORDER BY number"
+    )
+    for *columns, lines in connection.execute(query, (drivers,)):
+        kinds = _by_kind((each["kind"], each["excl_minor"], each["incl_minor"]) for each in orjson.loads(lines))
+        yield Sale._make((*columns, kinds))
+
+
+def _by_kind(lines: Iterable[tuple[str, int, int]]) -> dict[str, tuple[int, int]]:
+    """Add up a bill's lines, each a kind with net and gross."""
+    kinds: dict[str, tuple[int, int]] = {}
+    for kind, net, gross in lines:
+        before = kinds.get(kind, (0, 0))
+        kinds[kind] = before[0] + net, before[1] + gross
+    return kinds
 
 
 def _logs(connection: sqlite3.Connection) -> dict[str, PointLog]:

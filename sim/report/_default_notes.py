@@ -12,6 +12,7 @@ from sim._wording import numeral
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import count, duration, money, power, share
+from sim.scenario._tariffs import uses_done_charging
 from sim.scenario._visits import follows_the_clock
 from sim.scenario.schema import Scenario, Time
 from sim.scenario.vehicle_class import VehicleClass
@@ -146,6 +147,8 @@ def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> I
         rate = "1.25 times their mean power, 1 kW at least"
         rate = rate if scenario.network.power is None else "all the power that their charger and network.power allow"
         text = f"Replayed vehicles are taken to charge at {rate}, and then to stand idle."
+        if scenario.network.power is None and uses_done_charging(scenario):
+            text += " Those with a time of done charging charge evenly until then."
         yield Note(key="fleet.replay", text=text, is_warning=False)
         return
     for name, what in _DEFAULTS.items():
@@ -224,11 +227,16 @@ def _about_chargers(scenario: Scenario) -> Iterator[Note]:
     if scenario.fleet.replay is not None and scenario.fleet.replay.site is None:
         return
     has_scattered = network.points_per_node is not None and len(network.points_files) < len(network.node_ids)
-    kinds = [kind for path, kind in network.charger_kinds() if has_scattered or path[0] != "kinds"]
-    if (kind := next((each for each in kinds if "max_power_w" not in each.model_fields_set), None)) is not None:
+    kinds = {path: kind for path, kind in network.charger_kinds() if has_scattered or path[0] != "kinds"}
+    if (
+        kind := next((each for each in kinds.values() if "max_power_w" not in each.model_fields_set), None)
+    ) is not None:
         text = f"Chargers without max_power_w have the default of {power(kind.max_power_w)}."
         yield Note(key="max_power_w", text=text, is_warning=False)
-    if (kind := next((each for each in kinds if "price_per_kwh_minor" not in each.model_fields_set), None)) is not None:
+    simple = (kind for path, kind in kinds.items() if network.tariff_at(path, kind) is None)
+    if (
+        kind := next((each for each in simple if "price_per_kwh_minor" not in each.model_fields_set), None)
+    ) is not None:
         price = money({network.currency or "BRL": kind.price_per_kwh_minor})
         text = f"Chargers without price_per_kwh_minor have the default of {price} per kWh."
         yield Note(key="price_per_kwh_minor", text=text, is_warning=False)

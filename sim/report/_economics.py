@@ -21,6 +21,7 @@ _KINDS = {
     "start": "start fees",
     "reservation": "reservations",
     "limit": "minimum and maximum prices",
+    "refund": "refunds",
 }
 
 

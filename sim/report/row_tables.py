@@ -22,6 +22,7 @@ from sim.errors import LaboratoryError, ReportError
 from sim.history import FUNCTIONS, Json, read_history, select_history
 from sim.measure._power import QUARTER_S, has_sites, site_logs
 from sim.measure.columns import NO_COMPLETION, outcome_of
+from sim.measure.databases import _has_bills
 from sim.measure.recording import OBSERVERS
 from sim.measure.vehicle_outcomes import SERVED
 from sim.report.tables import write_csv
@@ -250,7 +251,9 @@ _DRIVER = "driver-"
 def _sessions(folder: RunFolder) -> Iterator[Row]:
     """Yield the run's sessions in the nodes' databases, by their start. Remote nodes have those of others, too."""
     suffix = next(read_history(folder.history))["value"].get("driver_suffix", "")
+    billed = _billed(folder)
     for started_ms, session, driver, point, ended_ms, *bill, status, reason in _read(folder, _SESSIONS):
+        bill[1] = billed.get(session, bill[1])
         if not driver.endswith(suffix):
             continue
         number = driver.removeprefix(_DRIVER).removesuffix(suffix)
@@ -259,6 +262,16 @@ def _sessions(folder: RunFolder) -> Iterator[Row]:
         if NO_CURRENCY in bill:
             bill[1:] = None, None, None  # all but the energy
         yield session, vehicle, driver, point, owner_of(point), started_ms, ended_ms, duration_s, *bill, status, reason
+
+
+def _billed(folder: RunFolder) -> dict[str, int]:
+    """Return what the sessions' bills less their credits come to."""
+    billed: dict[str, int] = {}
+    for path in folder.nodes.glob("*.db"):
+        with open_read_only(path) as connection:
+            if _has_bills(connection):
+                billed.update(connection.execute("SELECT session_id, SUM(incl_minor) FROM bill GROUP BY session_id"))
+    return billed
 
 
 def _read(folder: RunFolder, query: str) -> Iterator[tuple[Any, ...]]:

@@ -77,7 +77,7 @@ class ModelRun:
             infrequent_gc(),
             ExitStack() as at_end,
         ):
-            points = ModelPoints(city.files, start_ms, tables.add)
+            points = ModelPoints(city.files, start_ms, tables.add, tables.add)
             history = BufferedHistoryWriter(file, on_record=self._limits.on_record)
             at_end.callback(history.flush)
             client = self._client(history, points, power_log)

@@ -14,7 +14,7 @@ from nodes.domain.tariff import CURRENCY_PATTERN
 from nodes.responses.record_models import ModelOf
 from sim.scenario.power import NetworkPower, Power
 from sim.scenario.quantities import NOT_NODES, NodeId, ScenarioModel
-from sim.scenario.sites import ChargerKind, Site, SiteChargers, area_around
+from sim.scenario.sites import NO_TARIFF, ChargerKind, Site, SiteChargers, TariffRef, area_around
 from sim.scenario.stations import Stations
 
 
@@ -83,6 +83,9 @@ class Network(ScenarioModel):
     terms: TermsModel = TermsModel()
     currency: Annotated[str, Field(pattern="^[A-Za-z]{3}$"), BeforeValidator(_as_code)] | None = None
     """Currency of the prices of all generated points, ISO 4217, such as ``EUR``. Default: ``BRL``."""
+    tariff: TariffRef | None = None
+    """The tariff of all points that have none, also of points files and stations: the name of one of ``tariffs``, a
+    file, or a tariff in place. ``none`` leaves them their ``price_per_kwh_minor``."""
     area: Area = Area()
     strategy: Literal["mailbox", "row_lock", "optimistic", "none"] = "mailbox"
     """How nodes serialize concurrent requests for the same point (docs/concurrency.md). All but ``mailbox`` are for
@@ -110,6 +113,12 @@ class Network(ScenarioModel):
             for place, chargers in enumerate(site.charger_kinds):
                 listed = (place,) if isinstance(site.chargers, list) else ()
                 yield ("sites", number, "chargers", *listed), chargers
+
+    def tariff_at(self, path: tuple[str | int, ...], kind: ChargerKind) -> TariffRef | None:
+        """Return the tariff of one of ``charger_kinds``, if it has one."""
+        of_site = self.sites[int(path[1])].tariff if path[0] == "sites" else None
+        tariff = next((each for each in (kind.tariff, of_site, self.tariff) if each is not None), None)
+        return None if tariff == NO_TARIFF else tariff
 
     def power_sections(self) -> Iterator[tuple[tuple[str | int, ...], Power]]:
         """Yield every section ``power``, with its path in this section."""

@@ -25,6 +25,10 @@ class ReplayColumns(ScenarioModel):
     duration: ColumnName | None = None
     """How long it was plugged in, instead of ``departure``: ``h:mm:ss``, or a number whose unit is in the column's name, such
     as ``duration_min``."""
+    done_charging: ColumnNames | None = None
+    """When it stopped taking power; a list of two names if date and time of day have a column each."""
+    charging_duration: ColumnName | None = None
+    """How long it took power, instead of ``done_charging``; written as ``duration``."""
     energy_kwh: ColumnNames | None = None
     """Energy that was charged, in kWh; a list of two names for the meter's readings at the start and at the end."""
     energy_wh: ColumnNames | None = None
@@ -80,6 +84,9 @@ class Replay(ScenarioModel):
     """With ``site``: how long a driver waits for a charger. Default: until 10 minutes before the recorded departure."""
     leaves_when_full: bool = False
     """With ``site``: whether a vehicle frees its charger as soon as it has the recorded energy."""
+    uses_done_charging: bool | None = None
+    """Whether a vehicle at its recorded station is full when the file says that it was done charging. Default: true in a
+    scenario with tariffs."""
 
     @model_validator(mode="after")
     def _waits_at_a_site(self) -> "Replay":

@@ -169,3 +169,13 @@
     sites: [{name: Depot, chargers: 25, power: *power}]
     points_per_node: 4
 - network: {power: {limit_a: 63, per_node: true}, sites: [{name: Depot, chargers: 4, power: {limit_a: 63}}], points_per_node: 4}
+- time: {duration_s: 3600, time_zone: Europe/Lisbon}
+  tariffs: {standard: {energy: 0.59, idle: {after_min: 10, per_min: 0.1}, groups: {staff: cheap}}, cheap: {energy: 0.29}}
+  network:
+    tariff: standard
+    kinds: [{tariff: {energy: 0.69}}]
+    stations: {group: staff}
+    sites: [{name: Market, tariff: cheap, chargers: {tariff: none}}]
+  fleet:
+    classes: [{group: staff, accepted_price_per_kwh: {uniform: [0.5, 0.9]}, avoids_idle_fee_share: 0.7, idle_fee_delay_s: 300}]
+    replay: {path: sessions.csv, uses_done_charging: true, columns: {done_charging: Charge End, charging_duration: Charging Time}}

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from hashlib import sha256
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 import orjson
 
@@ -24,6 +24,8 @@ from nodes.documents import (
 from nodes.documents import Path as DataPath
 from nodes.documents.parsing import START
 from nodes.documents.problems import WHOLE_DOCUMENT, dotted, one_line
+from sim.scenario._tariff_files import with_tariff_files, with_tariff_paths
+from sim.scenario._tariffs import tariffs_of
 from sim.scenario.cpu import NAMED_PROFILES, read_profile
 from sim.scenario.plausibility import probable_mistakes
 from sim.scenario.power import with_files_in
@@ -75,10 +77,11 @@ class LoadedScenario:
 
 def scenario_from_data(data: dict[str, Any], name: str) -> LoadedScenario:
     """Validate plain data as a scenario. ``name`` stands for the file in error messages. Raises ``DocumentError``."""
+    data = _mapping(_with_tariff_files(parse_document("{}", name).with_data(data)))
     scenario = check(Scenario, data)
     if isinstance(scenario, list):
         raise DocumentError(Problem(name, 1, 1, dotted(each.path), one_line(each.message)) for each in scenario)
-    return _with_profile(LoadedScenario(scenario, Path(name), data))
+    return _completed(LoadedScenario(scenario, Path(name), data))
 
 
 def load_scenario(path: Path, overrides: Sequence[str] = ()) -> LoadedScenario:
@@ -90,15 +93,27 @@ def load_scenario(path: Path, overrides: Sequence[str] = ()) -> LoadedScenario:
     notes: list[str] = []
     path = _found(path, notes)
     document = _read_with_extends(path, (), notes)
-    stages = [document]
+    stages = [_with_tariff_files(document)]
     for text in overrides:
         data = _override(_mapping(stages[-1]), text)
-        stages.append(_OverriddenDocument(document, data, overrides[: len(stages)]))
+        stages.append(_with_tariff_files(_OverriddenDocument(document, data, overrides[: len(stages)])))
     try:
         scenario = _validate(stages)
     except DocumentError as error:
         raise DocumentError(map(_with_place_of_key, error.problems)) from error
-    return _with_profile(LoadedScenario(scenario, path, _mapping(stages[-1]), stages[-1], tuple(notes)))
+    return _completed(LoadedScenario(scenario, path, _mapping(stages[-1]), stages[-1], tuple(notes)))
+
+
+def _with_tariff_files(document: Document) -> Document:
+    document.data = with_tariff_files(document)
+    return document
+
+
+def _completed(loaded: LoadedScenario) -> LoadedScenario:
+    """Check what the schema leaves to the readers of tariffs and profiles."""
+    if problems := tariffs_of(loaded.scenario).problems:
+        raise DocumentError(loaded.problem(each.path, one_line(each.message), on_key=each.on_key) for each in problems)
+    return _with_profile(loaded)
 
 
 def _with_profile(loaded: LoadedScenario) -> LoadedScenario:
@@ -280,6 +295,7 @@ def _option(text: str) -> str:
 
 def with_absolute_paths(data: dict[str, Plain], folder: Path) -> dict[str, Plain]:
     """Return the data with absolute paths. Values of a wrong type are left for the schema to reject."""
+    data = cast("dict[str, Plain]", with_tariff_paths(data, folder))
     fleet, network = data.get("fleet"), data.get("network")
     if isinstance(fleet, dict) and isinstance(replay := fleet.get("replay"), dict):
         name = replay.get("path")

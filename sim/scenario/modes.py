@@ -10,6 +10,7 @@ from pydantic import BaseModel
 from nodes.documents import DocumentError
 from nodes.documents.problems import Problem
 from sim._wording import listed, numeral
+from sim.scenario._tariffs import tariff_keys
 from sim.scenario.faults import LOCAL_KINDS
 from sim.scenario.limits import OF_STATIONS
 from sim.scenario.load import LoadedScenario
@@ -23,6 +24,7 @@ _NO_REMOTE_FAULTS = "a remote run injects no faults: it has no control over the 
 _NO_REMOTE_LIMITS = (
     "a remote run sets no limits on the nodes' points; remove this key, or play the scenario in another mode"
 )
+_NO_REMOTE_TARIFFS = "a remote run leaves the nodes' tariffs as they are; remove this key"
 _NO_REMOTE_CHARGERS = "a remote run creates no chargers; list the nodes' own under points, instead of chargers"
 
 
@@ -48,19 +50,21 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("time", "start", _OWN_POINTS),
     **_each("time", "scale", _REAL),
     **_each("network", "nodes area points_files", _ALL),
-    **_each("network", "points_per_node terms currency", _OWN_POINTS),
+    **_each("network", "points_per_node terms currency tariff", _OWN_POINTS),
+    **_each("", "tariffs", _OWN_POINTS),
+    **_each("network.sites[]", "tariff", _OWN_POINTS),
     **_each("network", "strategy", _WITH_NODES - {"remote"}),
     **_each("network", "stations", _WITH_NODES),
     **_each("network.power", f"{_POWER_KEYS} per_node", _ALL),
     **_each("network.power", "reserved_w", _WITH_NODES),
     **_each("network.sites[].power", _POWER_KEYS, _ALL),
     **_each("network.sites[].power", "reserved_w", _WITH_NODES),
-    **_each("network.kinds[]", "max_power_w connector price_per_kwh_minor share", _OWN_POINTS),
+    **_each("network.kinds[]", "max_power_w connector price_per_kwh_minor tariff share", _OWN_POINTS),
     **_each("network.kinds[]", "mtbf_h repair_h", _SIMULATED),
     **_each("network.sites[]", "name node location points vehicles_per_day vehicles_per_h arrivals classes", _ALL),
     **_each("network.sites[]", "own_vehicles", _ALL),
     **_each("network.sites[]", "economics", _OWN_POINTS),
-    **_each("network.sites[].chargers", "max_power_w connector price_per_kwh_minor count", _OWN_POINTS),
+    **_each("network.sites[].chargers", "max_power_w connector price_per_kwh_minor tariff count", _OWN_POINTS),
     **_each("network.sites[].chargers", "mtbf_h repair_h out_of_service", _SIMULATED),
     **_each("network.kinds[]", "ocpp", _VIRTUAL),
     **_each("network.sites[].chargers", "ocpp", _VIRTUAL),
@@ -223,6 +227,7 @@ def check_remote(loaded: LoadedScenario) -> None:
         for path, power in scenario.network.power_sections()
         if power.has_limit
     ]
+    problems += [loaded.problem(path, _NO_REMOTE_TARIFFS, on_key=True) for path, _ in tariff_keys(scenario)]
     problems += _stations_problems(loaded)
     problems += _outage_problems(loaded)
     problems += _ocpp_problems(loaded)

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
 from sim._wording import count, numeral
+from sim.scenario._tariffs import tariff_mistakes
 from sim.scenario.limits import SCALARS, Comparison, Figure, Number
 from sim.scenario.schema import Scenario
 
@@ -33,6 +34,7 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     yield from _durations(scenario)
     yield from _places(scenario)
     yield from _beside_replay(scenario)
+    yield from tariff_mistakes(scenario)
     for number, limit in enumerate(scenario.slo):
         if (share := _share_in_percent(limit.comparison)) is not None:
             name, value = share

@@ -4,7 +4,7 @@ from typing import Annotated
 
 from pydantic import BaseModel, ConfigDict, Field, model_validator
 
-from nodes.domain.ids import NODE_ID_PATTERN
+from nodes.domain.ids import NODE_ID_PATTERN, SLUG_PATTERN
 
 
 class ScenarioModel(BaseModel):
@@ -34,6 +34,8 @@ PerHour = Annotated[float, Field(ge=0, le=36_000, allow_inf_nan=False)]
 """Events per hour of civil time, on average; at most ten a second."""
 NodeId = Annotated[str, Field(pattern=NODE_ID_PATTERN)]
 Name = Annotated[str, Field(pattern=r"^[a-z0-9][a-z0-9_-]{0,63}$")]
+Slug = Annotated[str, Field(pattern=SLUG_PATTERN)]
+"""A name that nodes get, too."""
 
 BROKER = "broker"
 VEHICLES = "vehicles"

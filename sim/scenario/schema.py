@@ -17,9 +17,9 @@ from sim.scenario._replay import ColumnName, ColumnNames, Replay, ReplayColumns
 from sim.scenario._time import Moment, Time
 from sim.scenario.faults import BaseFault, Fault
 from sim.scenario.limits import Limit
-from sim.scenario.quantities import NOT_NODES, Name, ScenarioModel, Share
+from sim.scenario.quantities import NOT_NODES, Name, ScenarioModel, Share, Slug
 from sim.scenario.random_faults import RandomFaults
-from sim.scenario.sites import Site
+from sim.scenario.sites import Site, TariffRef
 from sim.scenario.sweep import Sweep
 from sim.scenario.virtual import Virtual
 from sim.scenario.week import Step, daily_periods, mean_arrivals, steps_by_time
@@ -96,6 +96,9 @@ class Scenario(ScenarioModel):
     seed: Annotated[int, Field(ge=0, le=2**63 - 1)] = 1
     """Seed of all random draws: the same seed and settings give the same run."""
     time: Time
+    tariffs: Annotated[dict[Slug, TariffRef], Field(max_length=100)] = {}
+    """Tariffs by name, each in the short form or OCPI's (docs/tariffs.md), or in a .json or .yaml file. ``groups: {staff:
+    cheap}`` in one gives a group of drivers another tariff. They replace those of points files with the same name."""
     network: Network = Network()
     fleet: Fleet = Fleet()
     faults: Annotated[list[Fault], Field(max_length=10_000)] = []

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from datetime import datetime, tzinfo
 from math import ceil
-from typing import Annotated, Literal
+from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field, WithJsonSchema, model_validator
 
@@ -71,6 +71,11 @@ _Version = Annotated[
 ]
 
 
+TariffRef = Annotated[str, Field(min_length=1)] | dict[str, Any]
+"""The name of one of the scenario's ``tariffs``, a file, or a tariff in place."""
+NO_TARIFF = "none"
+
+
 class ChargerKind(ScenarioModel):
     """Power, connector and price of equal chargers."""
 
@@ -80,6 +85,8 @@ class ChargerKind(ScenarioModel):
     """Connector of a point: ``Type 2``, ``CCS2``, …, or its name in OCPI."""
     price_per_kwh_minor: Annotated[int, Field(ge=0, le=MAX_PRICE_MINOR)] = 189
     """Price per kWh in the minor unit of ``network.currency``, such as cents."""
+    tariff: TariffRef | None = None
+    """Instead of that price and of the site's tariff; written as ``network.tariff``."""
     mtbf_h: Annotated[float, Field(ge=1, le=1_000_000, allow_inf_nan=False)] | None = None
     """Mean time between failures of one charger, in hours. A failure ends its session. Default: none fails."""
     repair_h: Hours = Distribution(exponential=24)
@@ -156,6 +163,8 @@ class Site(ScenarioModel):
     """Instead of ``chargers``: ids of points in the node's points file (``network.points_files``)."""
     power: Power | None = None
     """The grid connection that the chargers share, and what its energy costs (docs/site_power.md). Default: no limit."""
+    tariff: TariffRef | None = None
+    """The tariff of its chargers, instead of the network's; written as ``network.tariff``."""
     vehicles_per_day: Amount | ByDay | None = None
     """Vehicles that come on a calendar day, on average; or by weekday, such as ``{Mo-Fr: 60, Sa: 90}``. Spread over the
     day by ``arrivals``."""

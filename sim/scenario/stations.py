@@ -5,7 +5,7 @@ from typing import Annotated
 from pydantic import Field
 
 from sim.scenario.distribution import Distribution, DurationS, WattHours
-from sim.scenario.quantities import PerHour, ScenarioModel, Seconds, Share
+from sim.scenario.quantities import PerHour, ScenarioModel, Seconds, Share, Slug
 from sim.scenario.quirks import Quirk
 
 
@@ -75,3 +75,10 @@ class Stations(ScenarioModel):
     """How long a driver waits for the energy at most. Default: until the car has it."""
     reaction_s: DurationS = Distribution(uniform=(10, 55))
     """Time from a new limit until the cars of a station follow it, drawn once per station of a site with a limit."""
+    group: Slug | None = None
+    """The group of drivers that those of the stations are in, for tariffs with prices of their own for it."""
+
+    @property
+    def driver_numbers(self) -> range:
+        """The numbers of a station's drivers."""
+        return range(1, 2 * self.connectors + 2)

@@ -4,10 +4,12 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
-from sim.scenario.distribution import Distribution, DurationS, ShareDrawn, StopCount, WattHours, Watts
-from sim.scenario.quantities import Name, ScenarioModel, Share
+from sim.scenario.distribution import Distribution, DurationS, ShareDrawn, StopCount, WattHours, Watts, Within
+from sim.scenario.quantities import Name, ScenarioModel, Share, Slug
 from sim.scenario.sites import ConnectorName
 from sim.scenario.week import DailyTimes
+
+_Price = Annotated[Distribution, Within(0)]
 
 
 class Battery(ScenarioModel):
@@ -85,6 +87,15 @@ class VehicleClass(ScenarioModel):
     """Arrival relative to the reserved start; below 0: early."""
     overstay_share: Share = 0.1
     """Share of sessions that last longer than the reserved window. Not of those who come to a site without a reservation."""
+    group: Slug | None = None
+    """The group of drivers that these are in, for tariffs with prices of their own for it."""
+    accepted_price_per_kwh: _Price | None = None
+    """The most that a driver pays, in the point's currency, such as 0.79: the probable cost of the whole charge, with fees
+    and taxes, divided by its energy. Drivers pass over dearer chargers. Default: any price. Not for classes with trips."""
+    avoids_idle_fee_share: Share = 0.0
+    """Share of drivers who come back to unplug when their full vehicle begins to cost an idle fee."""
+    idle_fee_delay_s: Distribution = Distribution(triangular=(-300, 0, 900))
+    """When these drivers unplug, relative to the beginning of the fee; below 0: before. Never before the vehicle is full."""
     battery: Battery = Battery()
     trip_share: Share = 0.0
     """Share of drivers who plan a trip: several stops, reserved all or none. They don't come without a reservation,
@@ -103,6 +114,10 @@ class VehicleClass(ScenarioModel):
     @model_validator(mode="after")
     def _has_simple_trips(self) -> "VehicleClass":
         given = next((key for key in ("connectors", "ready_by") if getattr(self, key) is not None), None)
+        if self.trip_share and self.accepted_price_per_kwh is not None:
+            raise ValueError(
+                "accepted_price_per_kwh: not possible in a class with trips; remove it, or set trip_share to 0"
+            )
         if self.trip_share and given is not None:
             raise ValueError(
                 f"{given}: not possible in a class with trips, which have times of their own and use all connectors; "

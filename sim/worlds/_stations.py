@@ -51,7 +51,7 @@ class StationAccount:
 def account_of(place: CityStation, settings: Stations) -> StationAccount:
     """Return the account of a station on nodes that are the run's own."""
     drivers = [
-        StationDriver(f"{place.id}-driver{number}", _card(place.id, number) if has_card(settings, number) else None)
+        StationDriver(place.driver_id(number), _card(place.id, number) if has_card(settings, number) else None)
         for number in (driver_numbers(settings) if place.ocpp is None else ())
     ]
     return StationAccount(place, drivers, place.id)
@@ -59,7 +59,7 @@ def account_of(place: CityStation, settings: Stations) -> StationAccount:
 
 def driver_numbers(settings: Stations) -> range:
     """Return the numbers of a station's drivers."""
-    return range(1, 2 * settings.connectors + 2)
+    return settings.driver_numbers
 
 
 def has_card(settings: Stations, number: int) -> bool:

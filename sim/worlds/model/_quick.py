@@ -1,16 +1,19 @@
 """The world of a quick run (``sim.experiments._quick_run``): points that only ever accept, and drivers who can rely on that.
 
 It knows the plain course of a visit: a free point, a window that the terms allow, a stop within the window. Anything else raises
-``NotQuick``, and the nodes' own rules (``ModelPoints``) play the run instead.
+``NotQuick``, and the nodes' own rules (``ModelPoints``) play the run instead. At points with a tariff those rules also follow
+each visit, for its bill.
 """
 
 from collections.abc import Collection, Generator, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
+from itertools import islice
 from typing import Any
 
 from simpy.events import Event
 
-from nodes.domain.commands import Reserve, StartReservation, Stop
+from nodes.domain.bill import Bill
+from nodes.domain.commands import Meter, PlugIn, Reserve, StartReservation, Stop
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Connector, Point
 from nodes.domain.reservation_rules import _against_terms
@@ -29,7 +32,7 @@ from sim.fleet.vehicle import Vehicle
 from sim.fleet.walk_in import WalkIn
 from sim.history import Json
 from sim.measure.columns import Operations, Outcome
-from sim.measure.databases import NodeDatabase, PointRecord, SessionRecord, WindowRecord
+from sim.measure.databases import NodeDatabase, PointRecord, Sale, SessionRecord, WindowRecord, _by_kind
 from sim.worlds.model.client import ModelClient
 
 _SIGHT_MARGIN = 1.1
@@ -62,10 +65,10 @@ class _QuickPoint:
     """A point, and what has happened at it."""
 
     state: Point
-    """Never changes."""
+    """Changes only under a tariff."""
     pool: _Pool | None = None
     windows: dict[str, _Window] = field(default_factory=dict)
-    """Those in force, by the driver's id, which also serves as that of reservation and session."""
+    """Those in force, by the driver's id, which without a tariff also serves as that of reservation and session."""
     ended: list[SessionRecord] = field(default_factory=list)
 
     def reserve(self, driver_id: str, start_ms: int, end_ms: int, now_ms: int) -> None:
@@ -99,6 +102,8 @@ class QuickClient(ModelClient):
     """The requests to reserve."""
     outcomes: list[Json] = field(default_factory=list)
     """The history's lines about the vehicles' outcomes, as far as measures read them."""
+    bills: list[Bill] = field(default_factory=list)
+    """Those that ``points`` has issued. A later one replaces that with its id."""
     _by_id: dict[str, _QuickPoint] = field(init=False)
     _occupied: set[str] = field(default_factory=set)
     _pools: dict[str | None, _Pool] = field(default_factory=dict)
@@ -140,7 +145,8 @@ class QuickClient(ModelClient):
         spec, site = point.spec, self.city.power_site_of[point.id]
         is_told_apart = site.power is not None and ":" in site.power.scheduler  # a user's scheduler may go by the id
         power = site.name, site.loads.get(point.id), site.min_w.get(point.id), point.id if is_told_apart else None
-        return spec.max_power_w, spec.connector, spec.price_per_kwh_minor, spec.currency, spec.terms, power
+        prices = self.city.prices.get(point.id)
+        return spec.max_power_w, spec.connector, spec.price_per_kwh_minor, spec.currency, spec.terms, power, prices
 
     def pool_of(self, plan: Plan) -> _Pool | None:
         """Return the points that a driver can use, if they are interchangeable."""
@@ -157,24 +163,43 @@ class QuickClient(ModelClient):
     def answer(self, request: Request, node_id: str, class_name: str) -> Json:
         """Carry out a request, and return the response's body. Raises ``NotQuick`` instead of refusing."""
         point, action, now_ms = self._by_id[request.point_id], request.action, self.civil_ms()
+        decided = None if point.state.spec.tariff_id is None else self._decide(request, now_ms)
         if type(action) is Stop:
-            return self._stop(point, action, now_ms)
-        if type(action) is StartReservation:
-            point.begin(action.reservation_id, now_ms)
-            return self._start(point, action.reservation_id, now_ms)
+            return self._stop(point, action, now_ms, decided)
+        if type(action) is StartReservation and action.driver_id is not None:
+            point.begin(action.driver_id, now_ms)
+            started = self._start(point, action.driver_id, now_ms)
+            return decided or started
         if type(action) is Reserve:
             start_ms, end_ms, time_ns = action.start_ms, action.end_ms, self.bridge.elapsed_ns()
             point.reserve(action.driver_id, start_ms, end_ms, now_ms)
             row = self.operations.send("reserve", node_id, request.point_id, time_ns, time_ns, class_name)
             self.operations.complete(row, Outcome.ACCEPTED, "", time_ns)
-            return {"id": action.driver_id, "point_id": request.point_id, "start_ms": start_ms, "end_ms": end_ms}
+            return decided or {
+                "id": action.driver_id,
+                "point_id": point.state.id,
+                "start_ms": start_ms,
+                "end_ms": end_ms,
+            }
+        if type(action) is Meter and decided is not None:
+            return decided
         raise NotQuick
+
+    def _decide(self, request: Request, now_ms: int) -> Json:
+        outcome = self.points.ask(request, now_ms)
+        if outcome.kind != "ok":
+            raise NotQuick
+        body: Json = outcome.body
+        return body
 
     def plug_in(self, point_id: str, driver_id: str, end_ms: int) -> Json:
         """Start the session of a driver without a reservation. Raises ``NotQuick``."""
         point, now_ms = self._by_id[point_id], self.civil_ms()
         point.reserve(driver_id, now_ms, end_ms, now_ms)
-        return self._start(point, driver_id, now_ms)
+        started = self._start(point, driver_id, now_ms)
+        if point.state.spec.tariff_id is None:
+            return started
+        return self._decide(Request(point_id, PlugIn(driver_id, end_ms)), now_ms)
 
     def _start(self, point: _QuickPoint, session_id: str, now_ms: int) -> Json:
         identifier = point.state.id
@@ -183,13 +208,16 @@ class QuickClient(ModelClient):
             del point.pool.free[identifier]
         return {"id": session_id, "point_id": identifier, "started_ms": now_ms}
 
-    def _stop(self, point: _QuickPoint, action: Stop, now_ms: int) -> Json:
-        identifier, spec, window = point.state.id, point.state.spec, point.windows.pop(action.session_id)
+    def _stop(self, point: _QuickPoint, action: Stop, now_ms: int, decided: Json | None) -> Json:
+        identifier, spec, window = point.state.id, point.state.spec, point.windows.pop(action.driver_id or "")
         started_ms, energy_wh = window.start_ms, action.energy_wh or 0
         if now_ms > window.end_ms or energy_wh > plausible_energy_wh(spec.max_power_w, now_ms - started_ms, None):
             raise NotQuick
-        cost = cost_minor(energy_wh, spec.price_per_kwh_minor)
-        point.ended.append(SessionRecord(identifier, started_ms, now_ms, energy_wh, cost, spec.currency))
+        is_billed = decided is not None
+        cost = cost_minor(energy_wh, spec.price_per_kwh_minor) if decided is None else decided["cost_minor"]
+        point.ended.append(
+            SessionRecord(identifier, started_ms, now_ms, energy_wh, cost, spec.currency, False, is_billed)
+        )
         self._occupied.discard(identifier)
         if point.pool is not None:
             point.pool.free[identifier] = None
@@ -210,6 +238,10 @@ class QuickClient(ModelClient):
             database.points.append(PointRecord(identifier, spec.name, spec.max_power_w, spec.connector, spec.currency))
             database.sessions.extend(point.ended)
             database.windows.extend([WindowRecord(identifier, each[1], each[2] or 0) for each in point.ended])
+        for bill in {each.id: each for each in self.bills}.values():
+            lines = ((line.kind, line.excl_minor, line.incl_minor) for line in bill.lines)
+            when = bill.point_id, bill.started_ms, bill.ended_ms, bill.currency
+            found[owner_of(bill.point_id)].bills.append(Sale(*when, bill.excl_minor, bill.incl_minor, _by_kind(lines)))
         return list(found.values())
 
 
@@ -230,7 +262,7 @@ class _QuickDriver(Driver):
 
 
 class _QuickStay(Stay):
-    """Sends no meter readings: within the window, none changes anything."""
+    """Sends only meter readings that a tariff needs: within the window, no other changes anything."""
 
     def _stay_plugged(
         self,
@@ -241,8 +273,10 @@ class _QuickStay(Stay):
         leaves_s: float,
         when_full: bool,
     ) -> Generator[Event, Any, None]:
-        del session, window_end_s
         driver, client = self.driver, self.driver.client
+        if client.city.prices and self._readings_count(session, intake, supply):
+            yield from super()._stay_plugged(session, intake, supply, window_end_s, leaves_s, when_full)
+            return
         if when_full and supply is None and intake.full_s < leaves_s:
             leaves_s = intake.full_s
         while (now_s := driver.now_s) < leaves_s and not (
@@ -262,6 +296,8 @@ class _QuickWalkIn(WalkIn):
         client = self._driver.client
         if (pool := client.pool_of(self._driver.plan)) is None:
             return (yield from super()._visible_points(start_s, position))
+        if self._driver.judge_price is not None and not self._driver.affordable(list(islice(pool.free, 1))):
+            return []
         for point_id in reversed(pool.free):
             if not client.queue.is_claimed_before(point_id):
                 return [point_id]
@@ -269,7 +305,9 @@ class _QuickWalkIn(WalkIn):
 
     def _acceptable_points(self) -> Generator[Event, Any, Collection[str]]:
         pool = self._driver.client.pool_of(self._driver.plan)
-        return (yield from super()._acceptable_points()) if pool is None else pool.points
+        if pool is None:
+            return (yield from super()._acceptable_points())
+        return pool.points if self._driver.affordable([next(iter(pool.points))]) else ()
 
     def _choose(self, free: list[str]) -> list[str]:
         return free if len(free) < 2 else super()._choose(free)

@@ -1,11 +1,13 @@
 """The fleet's client in a world without nodes: it answers every request at once, by the domain's rules."""
 
 import math
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from simpy.events import Event
 
+from nodes.domain.session import ChargeState
 from nodes.requests.request import CancelTrip, PlanTrip, Request
 from nodes.responses.answer import Answer
 from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
@@ -105,6 +107,13 @@ class ModelClient(FleetClient):
 
             self._shared[site.name] = SharedPower(self.environment, site, self.power_log)
         return self._shared[site.name]
+
+    def tell_pauses(self, point_id: str, pauses_s: Sequence[tuple[float, float]]) -> None:
+        """See ``FleetClient.tell_pauses``. The session gets the states that its node would have recorded."""
+        if (session := self.points[point_id].state.session) is not None:
+            for pause_s in pauses_s:
+                times_ms = (self.start_ms + int(at_s * 1000) for at_s in pause_s)
+                session.states += tuple(zip(times_ms, (ChargeState.LIMITED, ChargeState.OFFERED), strict=True))
 
     def reading_due_s(self, window_left_s: float) -> float:
         """Return the time until the first reading after the window's end: before, none changes anything.

@@ -8,6 +8,7 @@ import orjson
 
 from nodes.actors.answers import subject_id
 from nodes.domain.apply import Subject, apply
+from nodes.domain.bill import Bill
 from nodes.domain.commands import Cancel, ChangePoint, ClearFault, Command, ReportFault, Stop, Tick
 from nodes.domain.decide import decide
 from nodes.domain.events import Event, PointCreated, ReservationReleased, SessionStopped
@@ -16,12 +17,14 @@ from nodes.domain.point import Point
 from nodes.domain.refusals import Refusal, ReservationOver, SessionOver
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
+from nodes.domain.tariff_rules import with_tariff_in_force
 from nodes.points.native import EntryModel
 from nodes.requests.request import Request
 from nodes.responses.problems import type_of
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.target import PointSearch
 from sim.history import Json
+from sim.worlds.model._billing import ModelBills, catalog_of
 from sim.worlds.model.places import Places
 from sim.worlds.model.taken import TakenPoints
 
@@ -93,17 +96,22 @@ class ModelPoint:
 class ModelPoints:
     """All points by id. Answers requests about them as their node would, but at once."""
 
-    def __init__(self, files: Mapping[str, Json], now_ms: int, on_end: OnEnd) -> None:
+    def __init__(
+        self, files: Mapping[str, Json], now_ms: int, on_end: OnEnd, on_bill: Callable[[Bill], None] = lambda _: None
+    ) -> None:
         """Create the points. ``files`` are the nodes' points files as JSON data, by node."""
+        self._bills = ModelBills(on_bill)
         self._on_end = on_end
         self._ended: dict[str, Reservation | Session] = {}
         """What ended without its driver, oldest first."""
         self._by_id: dict[str, ModelPoint] = {}
         self._taken = TakenPoints()
         for node_id, file in files.items():
+            catalog = catalog_of(node_id, file, now_ms)
             for entry in file["points"]:
                 model = EntryModel.model_validate_json(orjson.dumps(entry))
-                state = Point(id=point_id(node_id, model.id), spec=model.spec(), epoch=1)
+                state = Point(id=point_id(node_id, model.id), spec=model.spec(), epoch=1, tariffs=catalog)
+                state.spec = with_tariff_in_force(state, state.spec, now_ms)
                 apply(state, PointCreated(state.spec), now_ms)
                 self._by_id[state.id] = ModelPoint(state, self._end, self._taken)
         self._places = Places(self)
@@ -179,6 +187,8 @@ class ModelPoints:
             if len(self._ended) > _ENDED_KEPT:
                 del self._ended[next(iter(self._ended))]
         self._on_end(ended)
+        if ended.tariff_id is not None:
+            self._bills.end(self._by_id[ended.point_id].state, ended, ended.tariff_id)
 
 
 def _accepted_change(point: Point, now_ms: int) -> RequestOutcome:

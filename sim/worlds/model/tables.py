@@ -9,6 +9,7 @@ from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
+from nodes.domain.bill import Bill
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
@@ -17,7 +18,7 @@ from nodes.store._rows import RowFormat
 from nodes.store.schema_version import SCHEMA_VERSION
 
 _ROWS_AT_ONCE = 5_000
-_TABLES = {Point: "charging_point", Reservation: "reservation", Session: "session"}
+_TABLES = {Point: "charging_point", Reservation: "reservation", Session: "session", Bill: "bill"}
 _OF_STATIONS = (
     "station_id",
     "transaction_id",
@@ -59,7 +60,7 @@ class ModelTables:
             for connection in tables._connections.values():
                 connection.close()
 
-    def add(self, record: Point | Reservation | Session) -> None:
+    def add(self, record: Point | Reservation | Session | Bill) -> None:
         """Write a record in its present state."""
         key = owner_of(record.id), type(record)
         waiting = self._waiting[key]

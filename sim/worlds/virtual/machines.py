@@ -177,7 +177,7 @@ class Machines:
         file = points_file_of(document)
         entries = [(entry.slug, entry.spec) for entry in file.entries]
         host = Host(config, entries, disk, clock, shared, machine=machine, url=url or url_of(machine))
-        host.sites = file.sites
+        host.sites, host.catalog = file.sites, file.catalog
         disk.on_commit = lambda takes_s: self._on_commit(host, takes_s)
         self.hosts[node_id] = self.all[machine] = host
         shared.addresses.assign(host.url, host)

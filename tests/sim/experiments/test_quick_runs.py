@@ -143,6 +143,23 @@ def test_random_scenarios_have_the_same_result_without_files(seed: int, tmp_path
     assert_same_as_with_files(task, tmp_path / "run")
 
 
+@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 24))])
+def test_random_scenarios_with_tariffs_have_the_same_result_without_files(seed: int, tmp_path: Path) -> None:
+    rng = Random(seed)
+    data = random_scenario(rng, tmp_path)
+    data["time"]["time_zone"] = "Europe/Lisbon"
+    data["network"]["tariff"] = {"energy": 0.289, "idle": {"after_min": 10, "per_min": 0.01}} | some(
+        rng, per_min=[0.01], times=[[{"from": "18:00", "until": "02:00", "energy": 0.5}]], reservation=[{"fee": 1}]
+    )
+    data["fleet"]["meter_every_s"] = 1_800
+    for kind in data["fleet"].get("classes", ()):
+        kind |= some(rng, avoids_idle_fee_share=[0.7], accepted_price_per_kwh=[{"uniform": [0.3, 0.8]}])
+    task = task_of(data)
+    assert is_quick(task)
+    (tmp_path / "run").mkdir()
+    assert_same_as_with_files(task, tmp_path / "run")
+
+
 @pytest.mark.parametrize("name", ["supermarket", "depot", pytest.param("schedulers", marks=pytest.mark.long)])
 def test_the_sweeps_that_come_with_the_package_are_quick(name: str, tmp_path: Path) -> None:
     task = task_of(load_scenario(SCENARIOS / f"{name}.yaml").resolved)
