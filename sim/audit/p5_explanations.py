@@ -340,6 +340,10 @@ def objection_to_repeat(
     earlier = next((event for event in events if is_made_by(event, operation)), None)
     if earlier is None or earlier.is_of_station:
         return None
+    last, asked = events[-1], request.attempts[0].asked
+    is_with_state = last.type == "session.state" and last.data["state"] == asked.get("state")
+    if is_with_state and last.seq == state.seq == earlier.seq + 1:
+        return None  # a reading with a state has two events, and the version of the second
     others = [caller for caller in audit_input.callers_of(earlier) if caller is not request]
     is_own = earlier.type in {"session.started", "session.metered", SETTLED} or earlier.data.get("reason") == "driver"
     if is_own and not others:

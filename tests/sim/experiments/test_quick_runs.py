@@ -153,7 +153,7 @@ def test_random_scenarios_with_tariffs_have_the_same_result_without_files(seed: 
     )
     data["fleet"]["meter_every_s"] = 1_800
     for kind in data["fleet"].get("classes", ()):
-        kind |= some(rng, avoids_idle_fee_share=[0.7], accepted_price_per_kwh=[{"uniform": [0.3, 0.8]}])
+        kind.update(some(rng, avoids_idle_fee_share=[0.7], accepted_price_per_kwh=[{"uniform": [0.3, 0.8]}]))
     task = task_of(data)
     assert is_quick(task)
     (tmp_path / "run").mkdir()

@@ -16,7 +16,9 @@ from sim.measure._revenue import sales_of
 from sim.measure.databases import NodeDatabase
 from sim.report.build import report_of
 from sim.report.files import read_report
+from sim.report.row_tables import _sessions
 from sim.report.run_files import read_run_files
+from sim.runs.run_folder import RunFolder
 from sim.scenario.load import scenario_from_data
 
 Data = dict[str, Any]
@@ -196,7 +198,7 @@ def test_a_credit_leaves_the_revenue_of_report_table_and_sweep(tmp_path: Path) -
         )
     assert sum(point.revenue_minor["EUR"] for point in report_of(read_run_files(run), {}).points) == before["net"] - 889
     assert 0 < (measure(read_records(run)).figures[REVENUE] or 0) < (per_h or 0)
-    assert sorted(recarga.open(run).sessions["cost_minor"])[:2] == [0, 889]
+    assert sorted(row[9] for row in _sessions(RunFolder(run)))[:2] == [0, 889]
 
 
 @pytest.mark.parametrize(

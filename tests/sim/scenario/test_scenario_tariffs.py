@@ -69,7 +69,7 @@ def test_points_files_keep_their_tariffs_unless_the_scenario_has_the_name(tmp_pa
     )
     found = prices(load(tmp_path, f"network.points_files.server1={tmp_path}/points.yaml"))
     assert [found[each] for each in "wxyz"] == [40, 40, 29, 59]
-    with pytest.raises(DocumentError, match=r"10:11: network.tariff: is in USD, but the point z is in EUR"):
+    with pytest.raises(DocumentError, match=r"5:10: tariffs.cheap: is in USD, but the point y is in EUR"):
         prices(load(tmp_path, f"network.points_files.server1={tmp_path}/points.yaml", old="EUR", new="USD"))
 
 
