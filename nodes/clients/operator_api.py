@@ -53,6 +53,8 @@ class PointChange:
     maintenance: bool | None = None
     terms: Mapping[str, int] = field(default_factory=dict)
     time_zone: str | None = None
+    tariff: str | None = None
+    """A tariff's name. Empty: that of the point's site; ``none``: its own price."""
 
     @property
     def is_empty(self) -> bool:
@@ -67,7 +69,7 @@ class PointChange:
             "maintenance": self.maintenance,
             "terms": dict(self.terms) or None,
             "time_zone": self.time_zone,
-        }
+        } | ({} if self.tariff is None else {"tariff": self.tariff})
 
 
 class Operator:

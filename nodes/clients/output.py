@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 import orjson
 from rich.text import Text
 
+from nodes.clients._tariff_line import tariff_line
 from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Problem, Undecided, Unreachable
 from nodes.clients.texts import find_text
 from nodes.clients.times import find_zone, local_time, midnight_ms, moments_of, next_minute_ms
@@ -93,6 +94,8 @@ class Localizer:
         assert language in LANGUAGES
         self.language = language
         self.zone = zone
+        self.tariffs: dict[str, dict[str, Any]] = {}
+        """The summaries of the versions that have been read, by id."""
 
     def __call__(self, key: str, /, **values: Any) -> str:
         """Return the text of a key with its placeholders filled in."""
@@ -188,6 +191,12 @@ class Localizer:
         """189, BRL -> R$ 1.89."""
         digits = minor_digits(currency)
         return f"{_CURRENCY_SIGNS.get(currency, plain(currency))} {self.number(minor / 10**digits, digits)}"
+
+    def tariff(self, summary: dict[str, Any]) -> str:
+        """Return a tariff's summary as one line: R$ 1.899/kWh; R$ 0.50/min idle after 10 min."""
+        sign = _CURRENCY_SIGNS.get(summary["currency"], summary["currency"])
+        line = tariff_line(summary, self, lambda text: f"{sign} {text.replace('.', self.separator)}")
+        return "; ".join(map(plain, line.split("; ")))
 
     def power(self, watts: int) -> str:
         """22000 -> 22 kW, 7360 -> 7.36 kW."""
@@ -339,8 +348,12 @@ def point_clock(point: "Point", localizer: Localizer, now_ms: int) -> str:
 
 
 def price_of(item: "Point | Reservation | Session", localizer: Localizer) -> str:
-    """Return a price per kWh: a point's present one, or the one that a reservation or session was made at."""
-    return localizer("per_kwh", price=localizer.money(item.price_per_kwh_minor, item.currency))
+    """Return a price per kWh, or a tariff's line: a point's present one, or the one that a booking was made at."""
+    price = localizer("per_kwh", price=localizer.money(item.price_per_kwh_minor, item.currency))
+    if item.tariff_id is None:
+        return price
+    summary = localizer.tariffs.get(item.tariff_id)
+    return localizer.tariff(summary) if summary else localizer("by_tariff", price=price, name=plain(item.tariff_id))
 
 
 def point_notes(point: "Point", localizer: Localizer, now_ms: int) -> Text:

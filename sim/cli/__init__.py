@@ -107,6 +107,14 @@ _COMMANDS = {
         "nodes.clients.commands._bills:bills",
         "Bills: list, show and export them. Operators also correct and refund them, and assign energy.",
     ),
+    "tariff": (
+        "nodes.clients.commands._tariffs:tariff",
+        "Tariffs: what a charge would cost; and for operators, their versions and their points.",
+    ),
+    "group": (
+        "nodes.clients.commands._tariffs:group",
+        "Groups of drivers, to which a tariff can give prices of their own. For operators.",
+    ),
     "web": (
         "nodes.cli:web",
         "Serve the web client, and forward its requests to the first node that responds. (Every node also serves it at /ui.)",

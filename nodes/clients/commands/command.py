@@ -34,7 +34,7 @@ from nodes.clients.times import now_ms
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network
-    from nodes.clients.objects import ApiObject
+    from nodes.clients.objects import ApiObject, Point, Reservation
 
 T = TypeVar("T", bound="ApiObject")
 P = ParamSpec("P")
@@ -247,6 +247,13 @@ class CommandContext:
     async def driver(self) -> str:
         """Return the driver's id: the option, else the token's driver, else the login name."""
         return await resolve_driver(self.settings.driver, self.network)
+
+    async def learn_tariff(self, item: "Point | Reservation") -> None:
+        """Read the tariff of an item that is about to be printed as text."""
+        from nodes.clients._tariff_api import learn_tariffs
+
+        if not self.json:
+            await learn_tariffs(self.network, self.localizer.tariffs, [item])
 
     def print_object(self, item: "ApiObject", text: str) -> None:
         """Print an object as JSON, or else ``text``."""

@@ -93,6 +93,7 @@ async def _print_reserved(context: CommandContext, reservation: "Reservation", r
     localizer = context.localizer
     zone_name = (await time_zones_of(context, [reservation.point_id])).get(reservation.point_id)
     window = localizer.window(reservation.start_ms, reservation.end_ms, context.now_ms, zone_name)
+    await context.learn_tariff(reservation)
     price = price_of(reservation, localizer)
     text = localizer("confirmed", point=plain(reservation.point_id), window=window, price=price)
     context.print_object(reservation, f"{text}\n{plain(reservation.id)}")

@@ -38,6 +38,7 @@ TermsOption = Annotated[
 async def show(context: CommandContext, point: PointArgument) -> None:
     """Show everything about a point, read from its own node. With --json, this includes its version (witness)."""
     found = await context.network.point(check_point_id(point), fresh=True)
+    await context.learn_tariff(found)
     context.print_object(found, point_sheet(found, context.localizer, context.now_ms).plain)
 
 

@@ -39,7 +39,7 @@ def points_table(points: "Iterable[Point]", localizer: Localizer, now_ms: int) -
             Text(f"{plain(point.id)}\n{plain(point.name)}{distance}"),
             point_status(point, localizer, now_ms),
             Text(f"{localizer.power(point.max_power_w)}\n{plug}"),
-            Text(localizer.money(point.price_per_kwh_minor, point.currency)),
+            _price(point, localizer),
         )
     return table
 
@@ -60,7 +60,7 @@ def reservations_table(
                 localizer.window(reservation.start_ms, reservation.end_ms, now_ms, time_zones.get(reservation.point_id))
             ),
             Text(localizer.reservation_status(status), style_of(status)),
-            Text(localizer.money(reservation.price_per_kwh_minor, reservation.currency)),
+            _price(reservation, localizer),
             Text(plain(reservation.driver_id)),
         )
     return table
@@ -134,6 +134,12 @@ def cards_table(cards: "Iterable[Card]", localizer: Localizer, now_ms: int) -> T
             Text(localizer("card_several") if card.concurrent else "1"),
         )
     return table
+
+
+def _price(item: "Point | Reservation", localizer: Localizer) -> Text:
+    """Return the price per kWh; below it, the name of the tariff, which may have further prices."""
+    name = "" if item.tariff_id is None else "\n" + plain(item.tariff_id.partition(".")[2].rpartition(".")[0])
+    return Text(localizer.money(item.price_per_kwh_minor, item.currency) + name)
 
 
 def _table(localizer: Localizer, first: str, *others: str) -> Table:

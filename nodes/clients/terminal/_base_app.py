@@ -38,6 +38,7 @@ class BaseApp(App[None]):
         self.localizer = localizer
         self.state = AppState()
         self.live = LiveUpdates(self.quick, self.state, self._state_changed)
+        self.live.tariffs = localizer.tariffs
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""

@@ -5,10 +5,11 @@ from collections.abc import Callable, Mapping
 from contextlib import aclosing, suppress
 from enum import Enum
 
+from nodes.clients._tariff_api import learn_tariffs
 from nodes.clients.api import ListResult, Network, look_up
 from nodes.clients.errors import ClientError, NotAllowed
 from nodes.clients.event_stream import Connected, Disconnected, EventStream, ReceivedEvent
-from nodes.clients.objects import Reservation, Session, is_unfinished
+from nodes.clients.objects import Json, Reservation, Session, is_unfinished
 from nodes.clients.terminal.state import POINTS_MAX, AppState
 from nodes.clients.times import now_ms
 from nodes.domain.ids import is_point_id
@@ -52,6 +53,8 @@ class LiveUpdates:
         """The error that interrupted the connection; None if there is one, or none was tried yet."""
         self.url: str | None = None
         """The node whose event stream is open."""
+        self.tariffs: dict[str, Json] = {}
+        """The summaries of the tariffs of the state's points and bookings, by id."""
         self._changed = changed
         self._changed_points: set[str] = set()
         self._all_changed = True
@@ -120,6 +123,7 @@ class LiveUpdates:
                 self._changed(StatePart.POINTS)
             if read_all or now_s >= self._bookings_due_s or any(map(self.state.is_mine, point_ids)):
                 await self._read_bookings()
+            await self._read_tariffs()
         except ClientError as error:
             self._all_changed = True
             self._set_disconnected(error, is_stream=False)
@@ -138,6 +142,12 @@ class LiveUpdates:
         self._points_due_s = asyncio.get_running_loop().time() + _POINTS_INTERVAL_S
         self._changed(StatePart.POINTS)
         await self._read_nodes()
+
+    async def _read_tariffs(self) -> None:
+        items = (*self.state.points.values(), *self.state.reservations.values(), *self.state.sessions.values())
+        if await learn_tariffs(self.network, self.tariffs, items):
+            self._changed(StatePart.POINTS)
+            self._changed(StatePart.MINE)
 
     async def _read_nodes(self) -> None:
         self.state.nodes, self.state.nodes_ms = await self.network.nodes(), now_ms()

@@ -253,7 +253,11 @@ class MinePane(Vertical):
             self._point_cell(reservation.point_id),
             Text(self._localizer.span(reservation.start_ms, reservation.end_ms, now_ms)),
             Text(self._localizer.reservation_status(status), style_of(status)),
-            Text(price_of(reservation, self._localizer)),
+            Text(
+                self._localizer(
+                    "per_kwh", price=self._localizer.money(reservation.price_per_kwh_minor, reservation.currency)
+                )
+            ),
             self._trip_cell(reservation),
         )
 

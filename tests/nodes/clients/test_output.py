@@ -142,7 +142,15 @@ def test_every_problem_type_has_a_translation(language: str) -> None:
         text = Localizer(language).explain(problem_from(kind.status, body, None), NOON)
         assert text not in ("price: too high", kind.title), kind.slug
         assert ("price: too high" in text) == (
-            kind.slug in ("invalid-request", "point-invalid", "station-refused", "reports-outstanding")
+            kind.slug
+            in (
+                "invalid-request",
+                "point-invalid",
+                "station-refused",
+                "reports-outstanding",
+                "tariff-in-use",
+                "group-in-use",
+            )
         ), kind.slug
 
 
