@@ -12,13 +12,19 @@ time:
   time_zone: Europe/Berlin
   duration_s: 604800                 # a week
 
+tariffs:                             # what drivers pay, per kWh and per minute that a charged car stands
+  low: {energy: 0.55, idle: {after_min: 10, per_min: 0.10}, vat: 19, tax_included: true}
+  standard: {energy: 0.65, idle: {after_min: 10, per_min: 0.10}, vat: 19, tax_included: true}
+  high: {energy: 0.79, idle: {after_min: 10, per_min: 0.10}, vat: 19, tax_included: true}
+
 network:
   currency: EUR
   sites:
     - name: Motorway
+      tariff: standard
       chargers:                      # a line for each kind; a driver takes the free one that gives most power
-        - {count: 2, max_power_w: 150000, connector: CCS2, price_per_kwh_minor: 55}
-        - {count: 2, max_power_w: 300000, connector: CCS2, price_per_kwh_minor: 55}
+        - {count: 2, max_power_w: 150000, connector: CCS2}
+        - {count: 2, max_power_w: 300000, connector: CCS2}
       vehicles_per_day: {Mo-Th: 35, Fr: 55, Sa: 45, Su: 55}      # the figure that matters most
       arrivals: {00:00-24:00: 1, 07:00-21:00: 6, 11:00-18:00: 10}  # weights: ten times as many at midday as at night
       power:
@@ -46,21 +52,23 @@ fleet:
       wanted_soc: 0.8
       stay_s: 3600                   # at most
       patience_s: {uniform: [300, 900]}     # then a driver who waits drives on
+      accepted_price_per_kwh: {triangular: [0.55, 0.8, 1.0]}     # above it a driver charges elsewhere
     - name: fast
       share: 35
       battery: {capacity_wh: {uniform: [75000, 105000]}, max_power_w: {uniform: [200000, 320000]}, soc_at_arrival: {uniform: [0.1, 0.35]}}
       wanted_soc: 0.8
       stay_s: 3600
       patience_s: {uniform: [300, 900]}
+      accepted_price_per_kwh: {triangular: [0.6, 0.9, 1.1]}
 
 # What has to hold: 'recarga run' reports FAIL if a limit doesn't.
 slo:
   - payback_years <= 8
-  - served_share >= 90 %
+  - served_share >= 80 %             # the others found no charger in time, or the price too high
 
-# Which numbers of chargers pay back first? 'recarga sweep' tries these; the investment follows.
+# Which tariff and which chargers pay back first? 'recarga sweep' tries these; the investment follows.
 sweep:
   set:
-    network.sites.0.chargers.1.count: 1..3      # of 300 kW
-    network.sites.0.chargers.0.count: [2, 4]    # of 150 kW
-  replications: 5
+    network.sites.0.tariff: [low, standard, high]
+    network.sites.0.chargers.1.count: 0..2      # of 300 kW, beside the two of 150 kW
+  replications: 10

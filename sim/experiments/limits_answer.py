@@ -38,6 +38,8 @@ def axis_title(path: str, scenario: Scenario) -> str:
     where = f" at {sites[int(site[1])].name}" if site is not None and len(sites) > 1 else ""
     if is_connection(path):
         return f"connection{where}"
+    if of_tariff := re.fullmatch(r"tariffs\.([^.]+)\.(.+)", path):
+        return f"{re.sub('[._]', ' ', of_tariff[2])} in the tariff {of_tariff[1]}"
     return setting_name(path).replace("_", " ") + _kind_of(path, scenario) + where
 
 
@@ -204,7 +206,8 @@ def _named(value: str, title: str) -> str:
     if title.partition(" ")[0] == "connection" and value.endswith(("kW", "A", ")")):
         return f"a connection of {value}{title.removeprefix('connection')}"
     if not title.startswith(_COUNTED):
-        return f"{title} {value}"
+        what, within, tariff = title.partition(" in the tariff ")
+        return f"{what} {value}{within}{tariff}"
     noun, space, rest = title.partition(" ")
     return f"{value} {noun.removesuffix('s') if value == '1' else noun}{space}{rest}"
 
