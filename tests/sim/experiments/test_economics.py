@@ -87,6 +87,22 @@ def test_a_year_is_what_a_spreadsheet_gives(yard: Path) -> None:
     assert "pays back EUR 6,000 in 4.0 years" in lines(report)[0]
 
 
+def test_revenue_is_without_tax_and_by_kind(yard: Path) -> None:
+    """A van is full after 42 of its 120 minutes: 70 cost 0.01 each without tax. 10 charges a week are 3,650 / 7 a year."""
+    tariff = "{energy: 0.60, start_fee: 1.68, idle: {after_min: 8, per_min: 0.012}, vat: 20, tax_included: true}"
+    report = report_with(yard, f"{SITE}.tariff={tariff}", "fleet.classes.0.leaves_when_full=false")
+    (site,) = report.economics
+    by_kind = {kind: minor for kind, minor in site.revenue_by_kind_minor.items() if minor}
+    assert by_kind == {"energy": 912_500, "start": 73_000, "idle": 36_500}
+    assert (site.revenue_per_year_minor, site.tax_per_year_minor) == (1_022_000, 204_400)
+    assert "No tax was billed" not in " ".join(report.assumptions)
+
+
+def test_a_revenue_from_the_default_price_is_a_warning(yard: Path) -> None:
+    report = report_with(yard, f"{SITE}.chargers.1={{max_power_w: 22000}}")
+    assert "rests on the default price" in report.warnings[0]
+
+
 def test_a_weekday_alone_counts_by_its_share_of_the_weeks_vehicles(yard: Path) -> None:
     report = report_with(yard, "time.duration_s=50000", f"{SITE}.economics.demand_charge_period=year")
     (site,) = report.economics
