@@ -71,4 +71,4 @@ sweep:
   set:
     network.sites.0.tariff: [low, standard, high]
     network.sites.0.chargers.1.count: 0..2      # of 300 kW, beside the two of 150 kW
-  replications: 10
+  replications: 5

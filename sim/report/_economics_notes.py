@@ -9,6 +9,7 @@ from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import duration, listed
 from sim.scenario._economics import Economics
+from sim.scenario._network import Network
 from sim.scenario.power import Power
 from sim.scenario.sites import Site
 
@@ -36,11 +37,23 @@ def economics_notes(files: RunFiles) -> Iterator[Note]:
         ):
             yield Note(key=f"network.sites.{number}.economics.{key}", text=where + text, is_warning=is_warning)
     key = f"network.sites.{sites[0][0]}.economics"
+    if _has_the_default_price(files.scenario.network):
+        text = "The revenue rests on the default price of chargers. Give them a tariff, or price_per_kwh_minor."
+        yield Note(key=f"{key}.price", text=text)
     if all(sale.net_minor == sale.gross_minor for sale in sales_of(files.databases)):
         text = "No tax was billed, so all that drivers paid counts as revenue. If the prices contain tax, give it in a tariff."
         yield Note(key=f"{key}.tax", text=text, is_warning=False)
     text = "Every year is like this one: no growth, seasons, interest, depreciation or tax on profit."
     yield Note(key=key, text=text, is_warning=False)
+
+
+def _has_the_default_price(network: Network) -> bool:
+    """Whether a site with ``economics`` has chargers for which the scenario gives no price."""
+    return any(
+        "price_per_kwh_minor" not in kind.model_fields_set and network.tariff_at(path, kind) is None
+        for path, kind in network.charger_kinds()
+        if path[0] == "sites" and network.sites[int(path[1])].economics is not None
+    )
 
 
 def _scaling(files: RunFiles, site: Site) -> Iterator[_Text]:
