@@ -143,7 +143,7 @@ def test_random_scenarios_have_the_same_result_without_files(seed: int, tmp_path
     assert_same_as_with_files(task, tmp_path / "run")
 
 
-@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 24))])
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(1, 24))])
 def test_random_scenarios_with_tariffs_have_the_same_result_without_files(seed: int, tmp_path: Path) -> None:
     rng = Random(seed)
     data = random_scenario(rng, tmp_path)
