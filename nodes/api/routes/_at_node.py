@@ -29,14 +29,18 @@ async def run_at(
     asked: str | None,
     answer: Callable[[], Awaitable[Answer]],
     body: dict[str, Any] | None = None,
+    *,
+    is_public: bool = False,
 ) -> Response:
     """Answer here, or have the node answer that is asked for.
 
     ``body`` is the request's. It must be given if that may have no query: ``DirectCalls`` has consumed it then.
+    ``is_public``: a token for other nodes gets an answer, too.
     """
     node = handler.node
     if asked is None or asked == node.id:
-        check_token_for(http, node.id)
+        if not is_public:
+            check_token_for(http, node.id)
         node.check_history()
         return await handler.run(operation, answer)
     path = "/v1/" + http.scope["raw_path"].decode("ascii").partition("/v1/")[2]

@@ -9,7 +9,7 @@ from fastapi import APIRouter, Query, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.documentation import problems, success
-from nodes.api.middleware.caller import driver_of, identity_of
+from nodes.api.middleware.caller import check_token_for, driver_of, identity_of
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._at_node import run_at
 from nodes.api.schemas._tariffs import QuoteAnswer
@@ -80,6 +80,8 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             return Answer(200, orjson.dumps(offered._asdict() | described(tariff) | stay | more))
 
         async def of_own() -> Answer:
+            if driver is not None:
+                check_token_for(http, node.id)
             point = node.actor.point(identifier)
             if point is None:
                 return refusal_answer(UnknownPoint(identifier), None)
@@ -93,7 +95,7 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
 
         known = None if owner_of(identifier) == node.id else node.point_index.foreign(identifier)
         if known is None or known.get("tariff_id") is not None:
-            return await run_at(handler, http, "getQuote", owner_of(identifier), of_own)
+            return await run_at(handler, http, "getQuote", owner_of(identifier), of_own, is_public=True)
 
         async def of_simple_price() -> Answer:  # needs no owner, which may be of a version without quotes
             offered = Offer(known["price_per_kwh_minor"], known["currency"])

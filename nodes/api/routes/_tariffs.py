@@ -13,7 +13,7 @@ from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.documentation import problems, success
-from nodes.api.middleware.caller import identity_of
+from nodes.api.middleware.caller import check_token_for, identity_of
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._at_node import AskedNode, run_at
 from nodes.api.routes._quotes import described, typical_charges
@@ -50,6 +50,7 @@ _VersionPath = Annotated[
     ),
 ]
 _Form = Annotated[Literal["2.3.0", "2.2.1"], Query(description="the version of OCPI in which `tariff` is written")]
+_PUBLIC = ("listTariffs", "getTariff")
 _VERSION_MAX = 999_999_999
 
 
@@ -83,10 +84,13 @@ def tariffs_router(handler: RequestHandler) -> APIRouter:
         summary="Check a tariff, and price three typical charges",
         responses=success(PreviewAnswer, point=False) | problems("body-too-large", forwarded=False),
     )
-    async def preview_tariff(body: TariffBody, time_zone: Annotated[TimeZone, Query()] = "UTC") -> Response:
+    async def preview_tariff(
+        http: HttpRequest, body: TariffBody, time_zone: Annotated[TimeZone, Query()] = "UTC"
+    ) -> Response:
         """Nothing is saved. The charges are on the next working day in `time_zone`."""
 
         async def answer() -> Answer:
+            check_token_for(http, node.id)
             now_ms = node.clock.now_ms()
             entry, warnings = _read("unsaved", body, None, now_ms)
             assert entry.tariff is not None
@@ -199,11 +203,14 @@ class _View:
         identity, catalog = identity_of(http), node.tariffs.catalog
         self._node = node
         self._form = form
-        self._is_operator = identity is None or identity.principal.role is Role.OPERATOR
+        role = Role.OPERATOR if identity is None else identity.principal.role
+        if identity is not None and identity.principal.nodes is not None and node.id not in identity.principal.nodes:
+            role = Role.READER
+        self._is_operator = role is Role.OPERATOR
         self._points = Counter(point.spec.tariff_id for point in node.actor.points())
         in_force = [catalog.versions[each] for each in self._points if each is not None]
         self._names = set(catalog.last) if self._is_operator else {each.name for each in in_force}
-        if identity is not None and identity.principal.role is Role.DRIVER:
+        if identity is not None and role is Role.DRIVER:
             of_groups = (each for version in in_force for each in version.groups)
             driver_id = identity.principal.sub
             self._names.update(name_in(id_) for group, id_ in of_groups if driver_id in catalog.groups.get(group, ()))
@@ -248,7 +255,7 @@ async def _at_owner(
             await node.actor.flushed()
         return done
 
-    return await run_at(handler, http, operation, owner, flushed, body)
+    return await run_at(handler, http, operation, owner, flushed, body, is_public=operation in _PUBLIC)
 
 
 def _read(name: str, body: dict[str, Any], currency: str | None, now_ms: int) -> tuple[TariffEntry, list[str]]:

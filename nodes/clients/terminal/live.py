@@ -9,7 +9,7 @@ from nodes.clients._tariff_api import learn_tariffs
 from nodes.clients.api import ListResult, Network, look_up
 from nodes.clients.errors import ClientError, NotAllowed
 from nodes.clients.event_stream import Connected, Disconnected, EventStream, ReceivedEvent
-from nodes.clients.objects import Json, Reservation, Session, is_unfinished
+from nodes.clients.objects import Json, Point, Reservation, Session, is_unfinished
 from nodes.clients.terminal.state import POINTS_MAX, AppState
 from nodes.clients.times import now_ms
 from nodes.domain.ids import is_point_id
@@ -144,7 +144,9 @@ class LiveUpdates:
         await self._read_nodes()
 
     async def _read_tariffs(self) -> None:
-        items = (*self.state.points.values(), *self.state.reservations.values(), *self.state.sessions.values())
+        state = self.state
+        items: list[Point | Reservation | Session] = [*state.points.values(), *state.reservations.values()]
+        items += state.sessions.values()
         if await learn_tariffs(self.network, self.tariffs, items):
             self._changed(StatePart.POINTS)
             self._changed(StatePart.MINE)

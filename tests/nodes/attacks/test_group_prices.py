@@ -35,5 +35,6 @@ async def test_only_its_drivers_and_operators_learn_of_a_groups_tariff(tmp_path:
             events = await events_of(await stream(net, who, f"&after_ver={ver}"))
             seen = str([*[(await other.get(path)).body for path in paths], [each["data"] for each in events]])
             assert [word for word in (": 7777,", "77.77", "secret", "staff", NAME) if word in seen] == [], who
-            assert (await other.get("/v1/tariffs/server1.secret.v1")).status in (403, 404)
+            assert (await other.get("/v1/tariffs/server1.secret.v1")).status == 404
+            assert (await other.get(QUOTE)).body["tariff_id"] == "server1.standard.v1"
             assert (await other.get(f"{QUOTE}?driver_id={NAME}")).status == 403

@@ -71,11 +71,21 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "pushSiteMeter": ("POST", f"{SITE}/meter", {"power_w": 0}),
     "putGridLimit": ("PUT", f"{SITE}/limits/a", {"limit_w": 0, **WINDOW}),
     "deleteGridLimit": ("DELETE", f"{SITE}/limits/a", None),
+    "listVersions": ("GET", "/v1/tariffs/server2.a/versions", None),
+    "previewTariff": ("POST", "/v1/tariffs/preview", {}),
+    "putTariff": ("PUT", "/v1/tariffs/server2.a", {}),
+    "deleteTariff": ("DELETE", "/v1/tariffs/server2.a", None),
+    "listGroups": ("GET", "/v1/groups?node=server2", None),
+    "getGroup": ("GET", "/v1/groups/server2.a", None),
+    "putGroup": ("PUT", "/v1/groups/server2.a", {"drivers": []}),
+    "deleteGroup": ("DELETE", "/v1/groups/server2.a", None),
+    "addToGroup": ("PUT", "/v1/groups/server2.a/drivers/ana", None),
+    "removeFromGroup": ("DELETE", "/v1/groups/server2.a/drivers/ana", None),
     "criarPonto": ("POST", "/", PONTO),
     "reservar": ("POST", "/reservar", {"server_id": 2, "nome_posto": POINT["name"], "nome_cliente": "ana"}),
 }
 """A request about server2 for each operation that not every role may use."""
-ABOUT_THE_NODE_ASKED = ("exportTable", "getMetrics", "criarPonto")
+ABOUT_THE_NODE_ASKED = ("exportTable", "getMetrics", "criarPonto", "previewTariff")
 
 
 async def test_every_operation_at_other_nodes_is_refused(net: Network) -> None:

@@ -137,6 +137,7 @@ async def test_no_route_tells_strangers_anything_of_her(story: Story, who: str, 
 async def test_a_charger_reads_a_session_without_its_driver(story: Story, at: str) -> None:
     path = f"/v1/sessions/{story.session_id}"
     whole, shown = (await story.caller("operator").get(path)).body, (await story.caller("charger", at).get(path)).body
+    del whole["tariff_id"], whole["time_zone"]  # a tariff's name may be a group's
     assert shown == whole | {"driver_id": "", "id_tag": None, "station_id": None, "transaction_id": None}
 
 

@@ -150,6 +150,8 @@ def test_every_problem_type_has_a_translation(language: str) -> None:
                 "reports-outstanding",
                 "tariff-in-use",
                 "group-in-use",
+                "bill-replaced",
+                "not-assignable",
             )
         ), kind.slug
 
