@@ -154,16 +154,6 @@ def node(
             help="With --auth-keys: who reports energy. chargers: chargers and operators. drivers: drivers as well.",
         ),
     ] = Metering.CHARGERS,
-    bill_wait: Annotated[
-        int,
-        typer.Option(
-            envvar="RECARGA_BILL_WAIT",
-            metavar="SECONDS",
-            min=1,
-            max=31_622_400,
-            help="How long a bill waits for a station to report the end of a charge (docs/bills.md).",
-        ),
-    ] = Limits().bill_wait_s,
     station_ca: Annotated[
         Path | None,
         typer.Option(
@@ -187,6 +177,16 @@ def node(
             help="A scheduler of your own that sites may name, as NAME=file.py:function (docs/schedulers.md). May be repeated.",
         ),
     ] = None,
+    bill_wait: Annotated[
+        int,
+        typer.Option(
+            envvar="RECARGA_BILL_WAIT",
+            metavar="SECONDS",
+            min=1,
+            max=31_622_400,
+            help="How long a bill waits for a station to report the end of a charge (docs/bills.md).",
+        ),
+    ] = Limits().bill_wait_s,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     from nodes.http_server.root_path import parse_root_path

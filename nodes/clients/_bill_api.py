@@ -164,7 +164,7 @@ def receipt(bill: Bill, localizer: Localizer) -> str:
     card = "" if bill.id_tag is None else f", {local('card')} {plain(bill.id_tag)}"
     text = [
         f"{local.named('bill_kind', bill.kind)} {plain(bill.id)}, {date_text(bill.issued_ms, local)}",
-        ", ".join(plain(each) for each in (bill.place.name, bill.place.address) if each),
+        " · ".join(plain(each) for each in (bill.place.name, bill.place.address) if each),
         f"{date_text(bill.started_ms, local)} – {date_text(bill.ended_ms, local)} ({zone})",
         f"{local('driver')} {plain(bill.driver_id)}{card}",
         "",
@@ -173,6 +173,9 @@ def receipt(bill: Bill, localizer: Localizer) -> str:
     total = local("bill_total"), bill.incl_minor
     if bill.taxes and bill.has_net_prices:
         rows = [(_line_text(line, local), line.excl_minor) for line in bill.lines]
+        if bill.lines and bill.lines[-1].kind == "refund":  # it was granted with taxes
+            gross = local.money(abs(bill.lines[-1].incl_minor), bill.currency)
+            rows[-1] = local("bill_refund_net", gross=gross), rows[-1][1]
         rows += [(local("bill_net"), bill.excl_minor), *taxes, total]
     else:
         rows = [(_line_text(line, local), line.incl_minor) for line in bill.lines]

@@ -175,6 +175,13 @@ TEXTS: dict[str, tuple[str, str]] = {
     "bill_line.reservation": ("Reservation", "Reserva"),
     "bill_line.limit": ("Minimum or maximum price", "Preço mínimo ou máximo"),
     "bill_line.refund": ("Refund", "Reembolso"),
+    "bill_refund_net": ("Refund ({gross} with taxes)", "Reembolso ({gross} com impostos)"),
+    "bad.bill_id": (
+        "{typed} is no bill's id, such as server1.b17",
+        "{typed} não é um código de fatura, como server1.b17",
+    ),
+    "bad.correction": ("say what changes: --kwh, --to, or both", "diga o que muda: --kwh, --to ou ambos"),
+    "bad.payer": ("say who pays: either --to or --charge", "diga quem paga: --to ou --charge"),
     "bill_total": ("Total", "Total"),
     "bill_net": ("Before taxes", "Sem impostos"),
     "bill_of_which": ("includes", "inclui"),

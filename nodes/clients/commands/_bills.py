@@ -17,6 +17,7 @@ from nodes.clients.errors import BadInput
 from nodes.clients.input import _parse_amount, parse_price
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import find_zone, midnight_ms
+from nodes.domain.ids import is_session_id
 
 if TYPE_CHECKING:
     from nodes.clients._bill_api import Bill, Bills
@@ -35,13 +36,16 @@ _Point = Annotated[str | None, typer.Option(metavar="ID", help="Only of this poi
 _Site = Annotated[str | None, typer.Option(metavar="ID", help="Only of this site.")]
 _Server = Annotated[str | None, typer.Option(metavar="ID", help="Only of this node. Default: the one that answers.")]
 _Zone = Annotated[str | None, typer.Option(metavar="ZONE", help="Of days and times. Default: this machine's.")]
+_BILL_ID = re.compile(r"[a-z0-9-]+\.b[1-9][0-9]*")
 _DAY = re.compile(r"(\d{4})-(\d\d)(?:-(\d\d))?", re.ASCII)
 _DAYS_AGO = {"today": 0, "hoje": 0, "yesterday": 1, "ontem": 1}
 
 
-def _bills(context: CommandContext) -> "Bills":
+def _bills(context: CommandContext, bill_id: str | None = None) -> "Bills":
     from nodes.clients._bill_api import Bills
 
+    if bill_id is not None and not _BILL_ID.fullmatch(bill_id):
+        raise BadInput("bad.bill_id", typed=bill_id[:60])
     return Bills(context.network)
 
 
@@ -90,8 +94,8 @@ async def _show(
     bill: Annotated[str, typer.Argument(metavar="BILL", help="The id of a bill (server1.b17) or of a charge.")],
 ) -> None:
     """Show a bill as a receipt."""
-    api = _bills(context)
-    found = await (api.of_session(bill) if bill.count(".") == 2 else api.get(bill))
+    api = _bills(context, None if is_session_id(bill) else bill)
+    found = await (api.of_session(bill) if is_session_id(bill) else api.get(bill))
     if found is None:
         raise BadInput("bad.no_bill", session=bill)
     _print(context, [found])
@@ -145,7 +149,11 @@ async def _export(
 
 async def _correct(context: CommandContext, bill: _Bill, reason: _Reason, kwh: _Kwh = None, to: _To = None) -> None:
     """Credit a bill, and issue a new one with another energy or driver."""
-    _print(context, await _bills(context).correct(bill, {"reason": reason, "energy_wh": _wh(kwh), "driver_id": to}))
+    if kwh is None and to is None:
+        raise BadInput("bad.correction")
+    _print(
+        context, await _bills(context, bill).correct(bill, {"reason": reason, "energy_wh": _wh(kwh), "driver_id": to})
+    )
 
 
 async def _refund(
@@ -155,7 +163,7 @@ async def _refund(
     reason: _Reason,
 ) -> None:
     """Credit a bill, and issue a new one that is lower by an amount. No money is moved."""
-    api = _bills(context)
+    api = _bills(context, bill)
     refund: dict[str, Any] = {"refund_all": True}
     if amount.lower() not in ("all", "tudo"):
         refund = {"refund_minor": parse_price(amount, (await api.get(bill)).currency)}
@@ -173,6 +181,8 @@ async def _assign(
     point: Annotated[str | None, typer.Option(metavar="ID", help="The point, if the report doesn't tell.")] = None,
 ) -> None:
     """Bill what a station has reported and fitted no charge."""
+    if (to is None) == (charge is None):
+        raise BadInput("bad.payer")
     body = {"reason": reason, "driver_id": to, "session_id": charge, "energy_wh": _wh(kwh), "point_id": point}
     _print(context, await _bills(context).assign(await _stations(context).get(station), number, body))
 

@@ -7,9 +7,11 @@ from typing import Any
 import pytest
 
 from nodes.requests.principal import Role
+from tests.nodes.charging_station import charge_without_a_point
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import NodeProcess
 from tests.nodes.clients.protected_node import ProtectedNode
+from tests.nodes.web.network import ask
 
 pytestmark = [pytest.mark.system, pytest.mark.long]
 
@@ -22,6 +24,8 @@ def test_a_bill_is_shown_corrected_refunded_and_exported(
     assert "has no bill" in bills.run("show", session["id"], code=2).stderr
     client.run("stop", session["id"], "--kwh", "0")
     assert bills.one("show", session["id"])["id"] == "server2.b1"
+    assert "such as server1.b17" in bills.run("show", "17", code=2).stderr
+    assert "say what changes" in bills.run("correct", "server2.b1", "--reason", "x", code=2).stderr
     _, corrected = bills.lines("correct", "server2.b1", "--kwh", "12,5", "--reason", "Meter replaced")
     assert corrected["incl_minor"] == (12_500 * session["price_per_kwh_minor"] + 500) // 1000
     assert "replaced by server2.b3" in bills.run("refund", "server2.b1", "all", "--reason", "x", code=4).stderr
@@ -37,6 +41,16 @@ def test_a_bill_is_shown_corrected_refunded_and_exported(
     assert len(json.loads((tmp_path / "cdrs.json").read_text())) == 5
     bills.run("export", str(tmp_path / "none.csv"), "--server", "server9", code=5)
     assert sorted(each.name for each in tmp_path.iterdir()) == ["bills.csv", "cdrs.json"]
+
+
+def test_a_report_that_fits_no_charge_is_assigned_once(nodes: tuple[NodeProcess, NodeProcess]) -> None:
+    bills, assign = CommandRunner(nodes[1:], "bills"), ("assign", "STRAY", "1", "--reason", "Seen on camera")
+    assert ask(f"{nodes[0].url}/v1/stations/STRAY", "PUT", {"registration": "ACCEPTED"}).status == 200
+    charge_without_a_point(nodes[0].url, "STRAY")
+    assert "say who pays" in bills.run(*assign, code=2).stderr
+    assert "give the point" in bills.run(*assign, "--to", "eva", code=2).stderr
+    assert bills.one(*assign, "--to", "eva", "--point", "server1.a")["energy_wh"] == 6_500
+    assert "billed already" in bills.run(*assign, "--to", "ivo", "--point", "server1.a", code=4).stderr
 
 
 def test_drivers_read_only_their_own_bills_and_correct_none(protected: ProtectedNode) -> None:
