@@ -276,6 +276,8 @@ def _empty_reservation(point: Point, event: SessionRecorded, key: str | None) ->
         epoch=point.epoch,
         seq=point.seq,
         idempotency_key=key,
+        tariff_id=event.tariff_id,
+        time_zone=event.time_zone,
     )
 
 
