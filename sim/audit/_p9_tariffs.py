@@ -41,6 +41,8 @@ def _wrong_bookings(books: Books, log: PointLog, findings: Findings) -> Iterator
             spec, at_ms = next(past, descriptions[-1]).data["spec"], event.at_ms if began_ms is None else began_ms
             booked[data["reservation_id"]] = event, spec, at_ms
             due = _versions_for(books, spec.get("tariff_id"), data["driver_id"], at_ms)
+            if spec.get("tariff") not in (None, "none") and f".{spec['tariff']}.v" not in (spec.get("tariff_id") or ""):
+                due = [spec["tariff"]]
             if data.get("tariff_id") not in due:
                 yield event, f"{data['reservation_id']} has the tariff {data.get('tariff_id')} instead of {due[0]}"
             elif data.get("tariff_id") and data.get("time_zone") != spec.get("time_zone"):

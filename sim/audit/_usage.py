@@ -92,13 +92,18 @@ class Stage(NamedTuple):
     def _quiet(self, curve: Curve, claimed: Sequence[Interval]) -> list[Interval]:
         """Return the times, as far as they are within the session and its meter doesn't contradict them."""
         times = merged((max(from_ms, curve[0][0]), min(until_ms, curve[-1][0])) for from_ms, until_ms in claimed)
-        contradicting = []
+        quiet: list[Interval] = []
+        for time in times:
+            quiet += _without([time], list(self._contradicting(curve, time)))
+        return quiet
+
+    def _contradicting(self, curve: Curve, time: Interval) -> Iterator[Interval]:
+        """Yield the times between two readings whose energy can't all have flowed outside that time."""
         for (from_ms, first_wh), (until_ms, last_wh) in pairwise(curve):
-            inside_ms = overlap(times, from_ms, until_ms)
+            inside_ms = overlap([time], from_ms, until_ms)
             possible = _STANDBY_W * inside_ms + self.row.max_power_w * 12 // 10 * (until_ms - from_ms - inside_ms)
             if inside_ms and (last_wh - first_wh - _NOISE_WH) * _MS_PER_HOUR > possible:
-                contradicting.append((from_ms, until_ms))
-        return _without(times, contradicting)
+                yield from_ms, until_ms
 
 
 def _long(intervals: Sequence[Interval]) -> list[Interval]:
