@@ -147,6 +147,8 @@ class Exploring:
         shares_power = network.stations.per_node > 0 and network.power is not None and network.power.has_limit
         needs = _makes_trips(loaded.scenario), network.stations.per_node > 0, shares_power
         bugs = [bug for bug in CATALOGUE if (bug.needs_trips, bug.needs_stations, bug.promise == "P13") == needs]
+        has_tariffs = bool(loaded.scenario.tariffs)
+        bugs = [bug for bug in (CATALOGUE if has_tariffs else bugs) if bug.needs_tariffs == has_tariffs]
         found: dict[str, BugResult] = {}
         with ExplorationDisplay(json=self.json) as display, closing(search.run(bugs)) as results:
             display.phase("bug", len(bugs))

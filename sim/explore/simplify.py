@@ -21,6 +21,7 @@ _BASELINE: Json = {
     "operator_acts_per_hour": 0.0,
     "meter_values_per_hour": 0.0,
     "grid_limits_per_hour": 0.0,
+    "billing_acts_per_hour": 0.0,
     "nuisance_per_hour": 0.0,
     "view_reads_per_hour": 0.0,
     "point_reads_per_hour": 0.0,

@@ -30,6 +30,8 @@ quirks              if the scenario lists any, a station has each with a chance 
 shared power        if stations share ``network.power``: its schedule and its reserved shares are each left out in half of the
                     seeds; a quarter has a building's meter, a quarter a grid operator. Stations are offline more often, more of
                     their clocks are wrong by up to 50 s, and they have fewer quirks
+tariffs             if the scenario names any, an operator publishes versions and corrects bills 15 or 40 times an hour; in
+                    three quarters of the seeds a bill waits only 1 or 10 minutes for its station
 client timeout      the scenario's in half of the seeds, else at most 1 s or 0.6 s
 overload            in a tenth of the seeds mailboxes and batches hold one or two requests, disks are slow, and crowds
                     are frequent and large
@@ -111,6 +113,8 @@ _SHARING_STATIONS: dict[str, tuple[float | Json, ...]] = {
 """One station that can't be managed leaves the others little power, and so hides what goes wrong between them."""
 _TOLD_LIMITS_PER_HOUR = {"meter_values_per_hour": 30.0, "grid_limits_per_hour": 2.0}
 _TOLD_LIMITS_SHARE = 0.25
+_BILLING_ACTS_PER_HOUR = (15.0, 40.0)
+_BILL_WAITS_S = (60, 60, 600, 86_400)
 _FINAL_CRASHES_SHARE = 0.15
 _FINAL_CRASHES_S = 60.0
 _OLD_BACKUP_SHARE = 0.04
@@ -165,7 +169,11 @@ def swarm(data: Json, seed: int) -> Json:
         power = _shared_power(randomness, network, virtual) if network.get("power") else {}
         drawn["network"] = network | stations | power
     scenario = Scenario.model_validate_json(json.dumps(drawn))
-    for name, value in _world(randomness, scenario.network.node_ids).items():
+    world = _world(randomness, scenario.network.node_ids)
+    if scenario.tariffs:
+        world["billing_acts_per_hour"] = randomness.stream("swarm", "billing_acts").choice(_BILLING_ACTS_PER_HOUR)
+        world["limits"]["bill_wait_s"] = randomness.stream("swarm", "bill_wait").choice(_BILL_WAITS_S)
+    for name, value in world.items():
         virtual.setdefault(name, value)
     if scenario.virtual.cores is None:
         virtual.setdefault("cpu", "none")  # tiny limits fill the queues, and the planted bugs' budgets rely on them

@@ -68,6 +68,8 @@ class PlantedBug:
     trigger."""
     needs_stations: bool = False
     """Whether only charging stations that speak OCPP trigger it."""
+    needs_tariffs: bool = False
+    """Whether only tariffs, or an operator who reads and corrects bills, trigger it."""
 
     def provoked_in(self, data: Json) -> Json:
         """Return the scenario with the bug's settings, except those that it has itself."""
@@ -82,6 +84,7 @@ def planted_bug(
     scenario: tuple[str, ...] = (),
     needs_trips: bool = False,
     needs_stations: bool = False,
+    needs_tariffs: bool = False,
     settings: dict[str, Json] | None = None,
     also: dict[str, Replacement] | None = None,
 ) -> Callable[[Replacement], PlantedBug]:
@@ -101,6 +104,7 @@ def planted_bug(
             scenario=scenario,
             needs_trips=needs_trips,
             needs_stations=needs_stations,
+            needs_tariffs=needs_tariffs,
             settings=settings or {},
         )
 

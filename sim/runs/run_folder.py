@@ -7,6 +7,7 @@
 ``stations.json``     what the charging stations measured, if there are any
 ``ocpp.jsonl``        their connections and calls
 ``power.jsonl``       limits and charges of each site (``sim._power_log``)
+``bills.jsonl``       what an operator of bills asked and saw, if there is one
 ``report.json``       figures and verdicts
 ``report.html``       the report as one HTML file
 ``tables/*.csv``      the report's tables in full
@@ -92,6 +93,11 @@ class RunFolder:
     def power(self) -> Path:
         """The limits and charges of each site."""
         return self.path / "power.jsonl"
+
+    @property
+    def bills(self) -> Path:
+        """What the operator of bills asked and was shown."""
+        return self.path / "bills.jsonl"
 
     @property
     def received(self) -> Path:

@@ -36,6 +36,7 @@ from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import RunFolder, RunRecord
 from sim.scenario.faults import Fault
 from sim.scenario.load import LoadedScenario
+from sim.worlds.virtual._billing_operator import BillingOperator
 from sim.worlds.virtual._received import ReceivedLog
 from sim.worlds.virtual.convergence import measure_convergence
 from sim.worlds.virtual.world import VirtualWorld
@@ -170,6 +171,8 @@ class VirtualRun:
         world = VirtualWorld(self._scenario, self._fleet.city, self._folder.nodes, self._loop, on_gauges, on_copy)
         received = ReceivedLog(self._folder.received, self._loop.time)
         world.record_received(received)
+        rng = self._randomness.stream("billing_operator")
+        billing = BillingOperator(self._scenario, self._fleet.city, world.hosts, received, rng)
         try:
             await world.start()
             await world.wait_until_ready(_WARM_UP_S * 0.9)
@@ -182,7 +185,8 @@ class VirtualRun:
             cpu = {} if profile is None else {"cpu": profile.name}
             record.begin("virtual", self._command, 1.0, through_api=through_api, planted=planted, **cpu)
             liveness_phase = LivenessPhase(client, self._randomness.stream("aftermath"))
-            await self._loop.future_of(self._environment.process(self._phases(world, client, record, liveness_phase)))
+            phases = self._environment.process(self._phases(world, client, record, liveness_phase, billing))
+            await self._loop.future_of(phases)
             for node_id, listed in await world.members():
                 record.members(node_id, listed)
             await self._final_view_reads(client)
@@ -199,6 +203,8 @@ class VirtualRun:
             raise
         finally:
             received.close()
+            if self._scenario.virtual.billing_acts_per_hour:
+                self._folder.bills.write_bytes(billing.log)
             if world.stations.log:
                 (self._folder.nodes / "stations.log").write_text("\n".join(world.stations.log) + "\n", encoding="utf-8")
 
@@ -220,7 +226,12 @@ class VirtualRun:
         )
 
     def _phases(
-        self, world: VirtualWorld, client: FleetClient, record: RunRecord, liveness_phase: LivenessPhase
+        self,
+        world: VirtualWorld,
+        client: FleetClient,
+        record: RunRecord,
+        liveness_phase: LivenessPhase,
+        billing: BillingOperator,
     ) -> Generator[Event, Any, None]:
         """The SimPy process that runs the safety phase, the liveness phase and the convergence, in that order."""
         environment = self._environment
@@ -237,6 +248,7 @@ class VirtualRun:
         operating = environment.process(operator.run())
         outages = [environment.process(operator.take_out(outage)) for outage in self._fleet.outages]
         environment.process(self._misbehaving_client(client).run())
+        billed = [self._loop.event_of(billing.run())] if self._scenario.virtual.billing_acts_per_hour else []
         healing = environment.process(self._heal(world, record, faults))
         # End: vehicles that have not finished unplug and leave.
         yield fleet | end
@@ -248,7 +260,7 @@ class VirtualRun:
         yield self._loop.event_of(world.stations.close())
         # Liveness phase. The operator comes first, because a point left out of service would look stuck.
         yield operating
-        yield from outages
+        yield from (*outages, *billed)
         yield environment.process(operator.restore_points())
         yield self._loop.event_of(liveness_phase.resolve_unknown())
         # Convergence: from here on nothing is sent.

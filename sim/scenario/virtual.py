@@ -82,6 +82,9 @@ class Virtual(ScenarioModel):
     and then; a third of the connection is firm. Only the audit knows these limits: the report's figures don't."""
     grid_limits_per_hour: PerHour = 0
     """How often a grid operator lowers the limit of each such site for 5 to 30 minutes, with or without notice."""
+    billing_acts_per_hour: PerHour = 0
+    """How often an operator reads bills, and then publishes a random version of a tariff, changes the groups, corrects or
+    refunds a bill, or assigns energy that fitted no charge."""
     nuisance_per_hour: PerHour = 0
     """How often a misbehaving client sends unusual requests: a window that begins now, a reused idempotency key,
     another driver's reservation, an outdated version."""

@@ -56,6 +56,10 @@ class ReceivedLog:
         is_booking = driver_id and (answer.status < 400 or b'"trip_id"' in answer.body)
         self._add(b"response", node_id, driver_id, answer.body, if_rare=not is_booking)
 
+    def on_response(self, node_id: str, driver_id: str, body: bytes) -> None:
+        """Record the response to a driver's request that is no ``Request``."""
+        self._add(b"response", node_id, driver_id, body)
+
     def on_message(self, message: Message) -> None:
         """Record a message that the broker distributes."""
         self._add(b"mqtt", message.topic, "", message.payload, if_rare=True)
