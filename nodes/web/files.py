@@ -26,7 +26,7 @@ from nodes._redaction import redacted_url
 from nodes.errors import ConfigError
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.util.http_headers import accepts_gzip, is_unmodified
-from nodes.web.modules import join_modules
+from nodes.web.modules import split_modules
 
 # routes
 
@@ -111,7 +111,7 @@ _PROBLEM_TEXTS = "js/problem_texts.js"
 """The only generated module; its texts come from ``nodes/responses/problem_types.json``."""
 
 _SCRIPT, _STYLE = "js/joined.js", "joined.css"
-"""All modules, and all style sheets in the page's order. The single files are served, too."""
+"""The modules of a first visit, and its style sheets in the page's order. The single files are served, too."""
 
 # Parts of the page on disk that are replaced
 _SETTINGS = "<!-- settings -->"
@@ -154,7 +154,8 @@ def site(broker: str | None = None, api: str = "./") -> Site:
     bodies[_PROBLEM_TEXTS] = _problem_texts()
     page = bodies.pop(_PAGE).decode()
     scripts = {Path(name).stem: body.decode() for name, body in bodies.items() if name.startswith("js/")}
-    bodies[_SCRIPT] = join_modules(scripts, Path(_ENTRY).stem).encode()
+    for name, source in split_modules(scripts, Path(_ENTRY).stem, Path(_SCRIPT).stem).items():
+        bodies[f"js/{name}.js"] = source.encode()
     bodies[_STYLE] = b"".join(bodies[name] for name in re.findall(r'"static/([\w.]+\.css)"', page))
     version = _fingerprint(*(part for name, body in bodies.items() for part in (name.encode(), body)))
     settings = {"recarga-api": api} | ({} if broker is None else {"recarga-broker": broker})

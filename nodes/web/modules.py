@@ -3,6 +3,8 @@
 Every module becomes a function that returns what it exports. Supported are the forms that the web client uses: named
 imports from the same folder, and ``export`` before a declaration. Comments on lines of their own are left out, so no
 template literal may have a line that looks like one.
+
+A module that only ``import()`` reaches stays a file of its own, and takes what it needs from the joined one.
 """
 
 import re
@@ -21,6 +23,33 @@ def join_modules(modules: Mapping[str, str], entry: str) -> str:
     ``modules`` are the sources by name, without ``.js``. Raises ``ValueError`` for a form that isn't supported and for
     circular imports: functions could not see what is exported later.
     """
+    imports = _imports(modules, entry)
+    try:
+        order = list(TopologicalSorter(imports).static_order())
+    except CycleError as error:
+        raise ValueError(f"modules import each other: {' -> '.join(error.args[1])}") from error
+    return "".join(_as_function(name, modules[name], is_entry=name == entry) for name in order)
+
+
+def split_modules(modules: Mapping[str, str], entry: str, joined_name: str) -> dict[str, str]:
+    """Return the joined module under ``joined_name``, and all modules that are not in it, by name.
+
+    These import from the joined one: a second copy of a module would have a state of its own.
+    """
+    joined = _imports(modules, entry).keys() - {entry}
+
+    def from_joined(found: re.Match[str]) -> str:
+        if found[2] not in joined:
+            return found[0]
+        return f'import {{ {_variable(found[2])} }} from "./{joined_name}.js"; {_as_constants(found)}'
+
+    later = {name: _IMPORT.sub(from_joined, source) for name, source in modules.items() if name not in {*joined, entry}}
+    exports = f"export {{ {', '.join(map(_variable, sorted(joined)))} }};\n"
+    return later | {joined_name: join_modules(modules, entry) + exports}
+
+
+def _imports(modules: Mapping[str, str], entry: str) -> dict[str, list[str]]:
+    """Return what each module imports, for ``entry`` and all that it needs at once."""
     imports: dict[str, list[str]] = {}
     waiting = [entry]
     while waiting:
@@ -28,11 +57,7 @@ def join_modules(modules: Mapping[str, str], entry: str) -> str:
         if name not in imports:
             imports[name] = [found[2] for found in _IMPORT.finditer(modules[name])]
             waiting += imports[name]
-    try:
-        order = list(TopologicalSorter(imports).static_order())
-    except CycleError as error:
-        raise ValueError(f"modules import each other: {' -> '.join(error.args[1])}") from error
-    return "".join(_as_function(name, modules[name], is_entry=name == entry) for name in order)
+    return imports
 
 
 def _as_function(name: str, source: str, *, is_entry: bool) -> str:

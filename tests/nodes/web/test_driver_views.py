@@ -184,7 +184,8 @@ def plan(page: Any, *names: str) -> None:
 def test_a_trip_over_two_servers_is_reserved_and_cancelled(network: Network, user: BrowserUser) -> None:
     page = user.open(network.client_1.url, "/#/trip", driver="Davi")
     plan(page, "Largo um", "Largo dois")
-    page.wait_for_selector(".summary >> text=2 stops, 2 h of charging · 2 companies · up to 44.00 kWh, R$8")
+    page.wait_for_selector(".summary >> text=2 stops, 2 h of charging · 2 companies")
+    page.wait_for_selector(".summary >> text=/Probably R\\$8.* for 44.00 kWh/")
     page.get_by_role("button", name="Reserve all stops").click()
     page.wait_for_selector(".note.good")
     assert len(reserved_windows(network.server1.url, "server1.largo")) == 1

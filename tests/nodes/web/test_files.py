@@ -11,7 +11,7 @@ import nodes.web
 from nodes.cluster.membership.reason import ReasonCode
 from nodes.responses.problems import PROBLEMS
 from nodes.web.files import site
-from nodes.web.modules import join_modules
+from nodes.web.modules import join_modules, split_modules
 from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import Network, ask
 
@@ -32,7 +32,8 @@ SCRIPTS = {
 
 def words(language: str) -> dict[str, str]:
     """The words of a language, by key."""
-    own = dict(re.findall(r'^  "?([\w.-]+)"?: "(.*)",$', SCRIPTS[f"{language}.js"], re.MULTILINE))
+    source = SCRIPTS[f"{language}.js"] + SCRIPTS[f"billing_{language}.js"]
+    own = dict(re.findall(r'^  "?([\w.-]+)"?: "(.*)",$', source, re.MULTILINE))
     return own | {f"problem.{kind.slug}": getattr(kind, language) for kind in PROBLEMS}
 
 
@@ -80,13 +81,33 @@ def test_the_size_of_a_first_visit_is_limited() -> None:
     assert all(gzip.decompress(asset.packed) == asset.body for asset in here.files.values())
 
 
-def test_all_scripts_and_styles_are_joined() -> None:
+def test_all_scripts_and_styles_are_joined_or_loaded_later() -> None:
     """A file that the page or a module doesn't name would be missing in browsers."""
     files = {name: asset.body.decode() for name, asset in site().files.items()}
-    for path in STATIC.glob("*.css"):
-        assert path.read_text() in files["joined.css"], path.name
+    loaded, waiting = set(), ["joined.js"]
+    while waiting:
+        loaded.add(name := waiting.pop())
+        waiting += set(re.findall(r'"\./(\w+\.js)"', files[f"js/{name}"])) - loaded
+    assert {"receipt_view.js", "tariffs_view.js", "bill_dialogs.js"} <= loaded
     for name in SCRIPTS.keys() - {"main.js"}:
-        assert f"const ${name.removesuffix('.js')} = " in files["js/joined.js"], name
+        assert (f"const ${name.removesuffix('.js')} = " in files["js/joined.js"]) != (name in loaded), name
+    for path in STATIC.glob("*.css"):
+        is_loaded_later = any(f'"../{path.name}"' in files[f"js/{name}"] for name in loaded)
+        assert (path.read_text() in files["joined.css"]) != is_loaded_later, path.name
+
+
+def test_modules_that_are_loaded_later_share_the_joined_ones() -> None:
+    modules = {
+        "a": "export const one = 1;\n",
+        "main": 'import { one } from "./a.js";\nimport("./b.js");\n',
+        "b": 'import { one as first } from "./a.js";\nimport { two } from "./c.js";\n',
+        "c": "export const two = 2;\n",
+    }
+    assert split_modules(modules, "main", "all") == {
+        "all": join_modules(modules, "main") + "export { $a };\n",
+        "b": 'import { $a } from "./all.js"; const { one: first } = $a;\nimport { two } from "./c.js";\n',
+        "c": modules["c"],
+    }
 
 
 def test_joined_modules_lack_only_the_comments_on_lines_of_their_own() -> None:

@@ -6,9 +6,36 @@ import { language, t } from "./i18n.js";
 
 const PRICE_MINOR_MAX = 100_000_000; // limits of the API, also the next one
 const POWER_W_MAX = 5_000_000;
+const DECIMALS_MAX = 6;
 
 /** Parse a price: "1,89" -> `{value: 189}` in the currency's minor unit, or `{flaw}` with an error text. */
 export const readPrice = (text, currency) => read(text, decimals(currency), { most: PRICE_MINOR_MAX, example: 189 });
+
+/**
+ * Parse a number of a tariff: "0,289" -> `{value: "0.289"}`, or `{flaw}`. 1.899 is accepted only with the decimal mark of the
+ * page's language: the other one separates thousands.
+ */
+export function readDecimal(text) {
+  const typed = text.trim();
+  const { value, flaw } = read(typed, DECIMALS_MAX, { most: 10 ** (DECIMALS_MAX + 7), example: 289_000, shown: 0 });
+  if (flaw !== undefined) return { flaw };
+  const decimal = String(value / 10 ** DECIMALS_MAX);
+  const mayBeThousands = /^[1-9]\d{0,2}[.,]\d{3}$/.test(typed) && !typed.includes(writeDecimal(0.5)[1]);
+  return mayBeThousands ? { flaw: t("amount.ambiguous", { typed, decimal: writeDecimal(decimal), whole: typed.replace(/[.,]/, "") }) } : { value: decimal };
+}
+
+/** Format a number of a tariff as it is typed, with at least `least` decimals. */
+export const writeDecimal = (value, least = 0) => write(Number(value) * 10 ** DECIMALS_MAX, DECIMALS_MAX, least);
+
+/** Parse a point's price: `{value}` in the minor unit if that can hold it, else `{value, exact: "0.289"}`, or `{flaw}`. */
+export function readRate(text, currency) {
+  const whole = readPrice(text, currency);
+  if (whole.flaw === undefined || !/^\d{1,6}[.,]\d+$/.test(text.trim())) return whole;
+  const { value, flaw } = readDecimal(text);
+  if (flaw !== undefined) return { flaw };
+  const fitted = readPrice(value, currency); // 1.500 without its zeros
+  return fitted.flaw === undefined ? fitted : { value: Number(value) * 10 ** decimals(currency), exact: value };
+}
 
 /** Parse a power: "7.4" kW -> `{value: 7400}` in W, or `{flaw}`. With three decimals, 1.000 could mean 1000. */
 export function readPower(text) {
@@ -43,15 +70,15 @@ export function readDegrees(text, most) {
 /** Format a price as it is typed in the page's language: 189 -> "1.89". */
 export const writePrice = (minor, currency) => write(minor, decimals(currency));
 
-function read(text, digits, { least = 0, most = Infinity, example }) {
+function read(text, digits, { least = 0, most = Infinity, example, shown = digits }) {
   const typed = text.trim();
-  if (typed === "") return { flaw: t("amount.empty", { example: write(example, digits) }) };
+  if (typed === "") return { flaw: t("amount.empty", { example: write(example, digits, shown) }) };
   const [, whole, rest = ""] = /^(\d{1,9})(?:[.,](\d{1,9}))?$/.exec(typed) ?? [];
-  if (whole === undefined) return { flaw: t("amount.unreadable", { typed, example: write(example, digits) }) };
+  if (whole === undefined) return { flaw: t("amount.unreadable", { typed, example: write(example, digits, shown) }) };
   if (rest.length > digits) return { flaw: t("amount.digits", { typed, n: digits }) };
   const value = Number(whole + rest.padEnd(digits, "0"));
   if (least <= value && value <= most) return { value };
-  return { flaw: t("amount.range", { typed, least: write(least, digits), most: write(most, digits) }) };
+  return { flaw: t("amount.range", { typed, least: write(least, digits, shown), most: write(most, digits, shown) }) };
 }
 
 function write(scaled, digits, least = digits) {

@@ -5,11 +5,11 @@ import { bookings, onBookings, storeBooking } from "./bookings.js";
 import { dayCalendar, windowText } from "./calendar.js";
 import { onConnection } from "./connection.js";
 import { h, setChildren, setProp, setText } from "./dom.js";
-import { mostOf } from "./estimate.js";
-import { capital, energy, moment, money, zoneName } from "./format.js";
+import { estimate, estimateText, showWhenKnown } from "./estimate.js";
+import { capital, moment, zoneName } from "./format.js";
 import { t } from "./i18n.js";
 import { icon } from "./icons.js";
-import { driver, identity, setDriver } from "./identity.js";
+import { driver, identity, onIdentity, setDriver } from "./identity.js";
 import { allowedLength, lengthSelect } from "./length_select.js";
 import { needsFields } from "./needs_fields.js";
 import { markReported, submit, unreported } from "./outbox.js";
@@ -42,16 +42,19 @@ export function bookingForm(point, { onTrip }) {
   const needs = needsFields("booking");
   needs.show({}, zone);
   const summary = h("p", { class: "summary" });
+  const cost = h("span", { class: "cost", role: "status" });
+  needs.element.addEventListener("change", showOffer);
   const outcome = h("div", { class: "outcome", "aria-live": "polite" });
   const reserve = h("button", { class: "primary wide", type: "submit" }, t("booking.reserve"));
   const toTrip = h("button", { type: "button", class: "wide", onclick: () => start.input.reportValidity() && onTrip(draft.startMs, draft.endMs) }, icon("trip"), t("booking.to_trip"));
   const choice = h(
     "fieldset",
     { class: "stack" },
+    summary,
     h("div", { class: "fields" }, h("label", {}, h("span", {}, t("booking.start")), start.input), h("label", {}, h("span", {}, t("booking.length")), length.select)),
     start.note,
     !identity.authentication && h("label", {}, h("span", {}, t("booking.driver")), name),
-    needs.element, summary, outcome, reserve,
+    needs.element, outcome, reserve,
     toTrip,
   );
   const form = h("form", { class: "stack", onsubmit: (event) => { event.preventDefault(); send(); } }, zoneNote, calendar.element, asOf, choice);
@@ -77,15 +80,15 @@ export function bookingForm(point, { onTrip }) {
     showOffer();
   }
 
-  /** Show what the chosen window costs by the point's present price, or that the point is out of service. */
+  /** Show what the chosen window will probably cost, or that the point is out of service. */
   function showOffer() {
     const { startMs, endMs } = draft;
     choice.disabled = isOutOfService(point.status);
     calendar.show({ isOut: choice.disabled });
     if (choice.disabled) return setText(summary, t("problem.point-unavailable"));
     if (startMs === null) return setText(summary, t("booking.pick"));
-    const { energyWh, costMinor } = mostOf(point, endMs - startMs);
-    return setChildren(summary, h("strong", {}, capital(windowText(startMs, endMs, zone))), h("span", { class: "soft" }, t("booking.most", { energy: energy(energyWh), cost: money(costMinor, point.currency) })));
+    showWhenKnown(cost, `${startMs} ${endMs}`, "…", estimateText(estimate(point, startMs, endMs - startMs, needs.wantedWh())));
+    return setChildren(summary, h("strong", {}, capital(windowText(startMs, endMs, zone))), cost);
   }
 
   /** Use a typed start. If the minute is free only in part, because something ends in it, begin with the next. */
@@ -162,6 +165,7 @@ export function bookingForm(point, { onTrip }) {
       readCalendar();
     }),
     onBookings(drawCalendar),
+    onIdentity(showOffer),
     onConnection(({ state }) => state === "live" && readCalendar()),
   ];
   show();

@@ -1,11 +1,13 @@
 // Page with the driver's bookings: running charging sessions, reservations, trips, history.
 
 import { isAffected } from "./affected_reservations.js";
+import { get, query } from "./api.js";
 import { bookings, isOver, onBookings, refreshBookings, storeBooking, unavailableNodes } from "./bookings.js";
 import { windowText } from "./calendar.js";
 import { onConnection } from "./connection.js";
 import { h, keyed, setChildren, setProp, setText } from "./dom.js";
-import { capital, day, energy, moment, money, rate } from "./format.js";
+import { bookedLine, showWhenKnown } from "./estimate.js";
+import { capital, day, energy, moment, money } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { icon } from "./icons.js";
 import { driver, identity, onIdentity, promptForName } from "./identity.js";
@@ -25,6 +27,8 @@ const zoneAt = (pointId) => zoneOf(points.get(pointId));
 
 /** Show the page; returns a function that ends it. */
 export function bookingsView(place) {
+  let bills = []; // the driver's latest, without those that were cancelled
+  let billsOf = null; // the history that they were read for
   const charging = h("div", { class: "cards" });
   const upcoming = h("ul", { class: "cards" });
   const trips = h("ul", { class: "cards" });
@@ -51,13 +55,21 @@ export function bookingsView(place) {
     keyed(charging, running, ({ id }) => id, newSessionCard, (element, item) => element.card.show(item, reservations.find(({ id }) => id === item.reservation_id)));
     keyed(upcoming, ahead.filter((item) => item.trip_id === null), ({ id }) => id, newReservation, fillReservation);
     keyed(trips, bookings("trips").filter((trip) => isAhead(trip, reservations)), ({ id }) => id, newTrip, (element, trip) => fillTrip(element, trip, reservations));
-    const past = [
-      ...sessions.filter(isOver).map((item) => ({ key: item.id, atMs: item.started_ms, item })),
-      ...reservations.filter((item) => isOver(item) && item.status !== "FULFILLED").map((item) => ({ key: item.id, atMs: item.start_ms, item })),
-    ].sort((a, b) => b.atMs - a.atMs).slice(0, HISTORY_MOST);
-    keyed(history, past, ({ key }) => key, () => h("li", { class: "past row" }, h("span", { class: "what" }, h("strong", {}), h("small", {})), h("span", { class: "when" }, h("b", {}), h("small", {}))), fillPast);
+    const over = [...sessions.filter(isOver), ...reservations.filter((item) => isOver(item) && item.status !== "FULFILLED")];
+    readBills(over);
+    keyed(history, pastRows(over, bills), ({ key }) => key, () => h("li", {}, h("a", { class: "past row" }, h("span", { class: "what" }, h("strong", {}), h("small", {})), h("span", { class: "when" }, h("b", {}), h("small", {})))), fillPast);
     for (const part of parts) part.hidden = part.lastChild.childElementCount === 0;
     empty.hidden = parts.some(({ hidden }) => !hidden);
+  }
+
+  async function readBills(over) {
+    const wanted = JSON.stringify([driver(), over.map((item) => [item.id, item.seq])]);
+    if (wanted === billsOf || driver() === "") return;
+    billsOf = wanted;
+    const page = await get(`/v1/bills${query({ driver_id: driver(), current: true, time: "ended", limit: HISTORY_MOST, totals: false })}`).catch(() => null);
+    if (wanted !== billsOf || page === null) return;
+    bills = page.items;
+    draw();
   }
 
   function tick() {
@@ -65,7 +77,7 @@ export function bookingsView(place) {
     for (const element of [...upcoming.children, ...trips.querySelectorAll("li.stop-line")]) element.tick?.();
   }
 
-  const unsubscribes = [onBookings(draw), onPoints(draw), onIdentity(() => { draw(); refreshBookings(); }), onConnection(({ state }) => state === "live" && refreshBookings())];
+  const unsubscribes = [onBookings(draw), onPoints(draw), onIdentity(() => { bills = []; billsOf = null; draw(); refreshBookings(); }), onConnection(({ state }) => state === "live" && refreshBookings())];
   const timer = setInterval(tick, 1000);
   draw();
   refreshBookings();
@@ -142,7 +154,7 @@ function fillReservation(element, item) {
   const [title, terms, window, line] = body.children;
   setText(title.firstChild, points.get(item.point_id)?.name ?? item.point_id);
   setProp(title.firstChild, "href", `#/point/${item.point_id}`);
-  setText(terms, [points.get(item.point_id)?.location.address, rate(item.price_per_kwh_minor, item.currency), needsText(item, zoneAt(item.point_id))].filter(Boolean).join(" · "));
+  showWhenKnown(terms, item.id, "", bookedLine(item).then((price) => [points.get(item.point_id)?.location.address, price, needsText(item, zoneAt(item.point_id))].filter(Boolean).join(" · ")));
   setText(window, capital(windowText(item.start_ms, item.end_ms, zoneAt(item.point_id))));
   element.tick = () => {
     setText(line, hint(item));
@@ -171,7 +183,7 @@ function fillTrip(element, trip, reservations) {
   }, (line, stop) => {
     const current = reservations.find(({ id }) => id === stop.id) ?? stop;
     setText(line.firstChild.firstChild, points.get(stop.point_id)?.name ?? stop.point_id);
-    setText(line.firstChild.lastChild, [capital(windowText(stop.start_ms, stop.end_ms, zoneAt(stop.point_id))), points.get(stop.point_id)?.location.address, rate(stop.price_per_kwh_minor, stop.currency), current.status !== "RESERVED" && t(`reservation.${current.status}`)].filter(Boolean).join(" · "));
+    showWhenKnown(line.firstChild.lastChild, stop.id, "", bookedLine(current).then((price) => [capital(windowText(stop.start_ms, stop.end_ms, zoneAt(stop.point_id))), points.get(stop.point_id)?.location.address, price, current.status !== "RESERVED" && t(`reservation.${current.status}`)].filter(Boolean).join(" · ")));
     line.tick = () => {
       line.children[1].hidden = current.status !== "RESERVED";
       setText(line.children[1], hint(current));
@@ -181,13 +193,30 @@ function fillTrip(element, trip, reservations) {
   });
 }
 
-function fillPast(element, { item }) {
-  const [what, when] = element.children;
+/** Return the history: bookings that are over with their bills, and bills for which there is no booking. */
+function pastRows(over, bills) {
+  const bookingOf = (bill) => bill.session_id ?? bill.reservation_id ?? bill.id;
+  const rows = new Map(over.map((item) => [item.id, { key: item.id, item, bill: null }]));
+  for (const bill of bills) rows.set(bookingOf(bill), { key: bookingOf(bill), item: bill, ...rows.get(bookingOf(bill)), bill });
+  const atMs = ({ item }) => item.started_ms ?? item.start_ms;
+  return [...rows.values()].sort((a, b) => atMs(b) - atMs(a)).slice(0, HISTORY_MOST);
+}
+
+function fillPast({ firstChild: link }, { item, bill }) {
+  const [what, when] = link.children;
   const isCharge = "started_ms" in item;
+  const hasReceipt = bill !== null || (isCharge && item.status !== "INVALID");
+  setProp(link, "href", hasReceipt ? `#/receipt/${(bill ?? item).id}` : null);
   const startMs = isCharge ? item.started_ms : item.start_ms;
   const endMs = isCharge ? (item.ended_ms ?? startMs) : item.end_ms;
   setText(what.firstChild, points.get(item.point_id)?.name ?? item.point_id);
   setText(what.lastChild, [item.stop_pending && t("charge.stop_pending"), isCharge && item.reason === "station" && item.station_id === null && t("charge.not_begun"), capital(windowText(startMs, endMs, zoneAt(item.point_id)))].filter(Boolean).join(" · "));
-  setText(when.firstChild, isCharge ? money(item.cost_minor, item.currency) : (tOrNull(`reservation.${item.status}`) ?? item.status));
-  setText(when.lastChild, isCharge ? (item.status === "INVALID" ? t("charge.invalid") : energy(item.energy_wh)) : item.reason === "point-unavailable" ? t("mine.unavailable") : "");
+  const status = tOrNull(`reservation.${item.status}`) ?? item.status;
+  if (hasReceipt) {
+    setText(when.firstChild, money(bill?.incl_minor ?? item.cost_minor, item.currency));
+    setChildren(when.lastChild, isCharge ? energy((bill ?? item).energy_wh) : status, bill !== null && [" · ", h("u", {}, t("receipt.title"))]);
+  } else {
+    setText(when.firstChild, isCharge ? money(item.cost_minor, item.currency) : status);
+    setText(when.lastChild, isCharge ? t("charge.invalid") : item.reason === "point-unavailable" ? t("mine.unavailable") : "");
+  }
 }

@@ -5,11 +5,11 @@ import { h, setChildren, setProp, setText } from "./dom.js";
 /**
  * Return `{element, input, offer, read, fill, refuse, reveal}`. `check(text)` returns `{value}` or `{flaw}`, an error text;
  * `read()` returns the same for the present input and shows the error. `options`: pairs of value and label for a
- * select.
+ * select; `rows` makes a text area.
  */
 export function formField({ id, label, check = (value) => ({ value }), options, ...props }) {
   const flawText = h("small", { id: `${id}-flaw`, class: "error", role: "alert" });
-  const input = h(options === undefined ? "input" : "select", { id, "aria-describedby": flawText.id, autocomplete: "off", ...props });
+  const input = h(options !== undefined ? "select" : "rows" in props ? "textarea" : "input", { id, "aria-describedby": flawText.id, autocomplete: "off", ...props });
   if (options !== undefined) offer(options);
   input.addEventListener("input", () => refuse(""));
   const element = h("div", { class: "field" }, h("label", {}, h("span", {}, label), input), flawText);

@@ -16,17 +16,26 @@ function formatter(kind, options) {
 const number = (value, digits = 0, least = 0) =>
   formatter(Intl.NumberFormat, { maximumFractionDigits: digits, minimumFractionDigits: least }).format(value);
 
-/** 189, "BRL" -> R$ 1.89. An invalid currency code, for which `Intl` throws, is written as it is. */
-export function money(minor, currency) {
-  const digits = decimals(currency);
+/** 189, "BRL" -> R$ 1.89. */
+export const money = (minor, currency) => inCurrency(minor / 10 ** decimals(currency), currency, decimals(currency));
+
+/** "0.289", "EUR", "kWh" -> €0.289/kWh. */
+export const unitPrice = (text, currency, unit = "") => inCurrency(Number(text), currency, 8) + (unit && `/${unit}`);
+
+/** An invalid currency code, for which `Intl` throws, is written as it is. */
+function inCurrency(amount, currency, most) {
+  const least = decimals(currency);
   try {
-    const style = { style: "currency", currency, currencyDisplay: "narrowSymbol", minimumFractionDigits: digits, maximumFractionDigits: digits };
-    return formatter(Intl.NumberFormat, style).format(minor / 10 ** digits);
+    const style = { style: "currency", currency, currencyDisplay: "narrowSymbol", minimumFractionDigits: least, maximumFractionDigits: most };
+    return formatter(Intl.NumberFormat, style).format(amount);
   } catch (error) {
     if (!(error instanceof RangeError || error instanceof TypeError)) throw error;
-    return `${currency ?? ""} ${number(minor / 10 ** digits, digits, digits)}`.trim();
+    return `${currency ?? ""} ${number(amount, most, least)}`.trim();
   }
 }
+
+/** "20.500" -> 20.5. */
+export const quantity = (value, digits = 6) => number(Number(value), digits);
 
 /** 189, "BRL" -> R$ 1.89 / kWh. */
 export const rate = (minor, currency) => `${money(minor, currency)} / kWh`;

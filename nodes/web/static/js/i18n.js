@@ -6,6 +6,11 @@ import { change } from "./settings.js";
 
 const LANGUAGES = { en, "pt-BR": pt };
 
+/** Add the texts of a part that is loaded later, by language. */
+export function addTexts(texts) {
+  for (const [tag, words] of Object.entries(texts)) Object.assign(LANGUAGES[tag], words);
+}
+
 /** Return the page's language as a BCP 47 tag. */
 export const language = () => (document.documentElement.lang in LANGUAGES ? document.documentElement.lang : "en");
 

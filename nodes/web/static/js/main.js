@@ -9,6 +9,7 @@ import { setChildren } from "./dom.js";
 import { followEvents, retryNow } from "./event_stream.js";
 import { t } from "./i18n.js";
 import { authenticate, identity, isOperator, onIdentity } from "./identity.js";
+import { lazyView } from "./lazy_view.js";
 import { mapPage } from "./map_page.js";
 import { operatorView } from "./operator_view.js";
 import { markReported, resumeRequests } from "./outbox.js";
@@ -18,6 +19,12 @@ import { explainFailure } from "./problems.js";
 import { toast } from "./toast.js";
 
 const VIEW_REPORTS_MS = 3_000; // time for the request's own view to show the result
+
+/** Views that a first visit doesn't load: the link that is marked for each, and its module. */
+const LAZY_VIEWS = {
+  receipt: { link: "mine", load: async () => (await import("./receipt_view.js")).receiptView },
+  tariffs: { link: "operator", load: async () => (await import("./tariffs_view.js")).tariffsView },
+};
 
 const app = document.getElementById("app");
 let layout = null;
@@ -38,9 +45,11 @@ function decoded(part) {
 
 /** Parse the fragment: `#/point/server1.centro-01` -> ["point", "server1.centro-01"]. */
 function route() {
-  const [view = "", id = ""] = location.hash.replace(/^#\/?/, "").split("/").map(decoded);
+  const [view = "", id = "", node = ""] = location.hash.replace(/^#\/?/, "").split("/").map(decoded);
   if (view === "point" && /^[a-z0-9-]+\.[a-z0-9-]+$/.test(id)) return ["point", id];
   if (view === "mine" || view === "trip") return [view, null];
+  if (view === "receipt" && /^[a-z0-9-]+\.[a-z0-9.-]+$/.test(id)) return [view, id];
+  if (view === "operator" && id === "tariffs" && isOperator()) return [id, /^[a-z0-9-]+$/.test(node) ? node : null];
   if (view === "operator" && isOperator()) return [view, null];
   return ["", null];
 }
@@ -69,12 +78,14 @@ function show() {
   const isSwitch = shownRoute !== null && shownRoute !== `${view}/${id}`;
   leave();
   shownRoute = `${view}/${id}`;
-  layout.setCurrent(view === "point" ? "" : view);
-  document.title = `${view === "point" ? id : t(`nav.${view || "map"}`)} · Recarga`; // the point's view knows its name
+  const lazy = LAZY_VIEWS[view];
+  layout.setCurrent(view === "point" ? "" : (lazy?.link ?? view));
+  document.title = `${view === "point" ? id : t(`nav.${lazy?.link ?? (view || "map")}`)} · Recarga`; // the point's view knows its name
   if (["", "point", "trip"].includes(view)) {
     if (layout.main.firstChild !== map.element) setChildren(layout.main, map.element);
     map.show(view, id);
-  } else endView = (view === "mine" ? bookingsView : operatorView)(setChildren(layout.main));
+  } else if (lazy !== undefined) endView = lazyView(setChildren(layout.main), lazy.load(), id);
+  else endView = (view === "mine" ? bookingsView : operatorView)(setChildren(layout.main));
   if (isSwitch) layout.main.querySelector("h1")?.focus({ preventScroll: true });
   restoreScroll(view);
 }
@@ -94,7 +105,7 @@ followPoints();
 followBroker();
 followBookings();
 onIdentity(() => {
-  if (location.hash === "#/operator" && !isOperator()) location.hash = "#/";
+  if (location.hash.startsWith("#/operator") && !isOperator()) location.hash = "#/";
   if (identity.sub === null) return;
   refreshPoints();
   retryNow();

@@ -8,7 +8,7 @@ import { t } from "./i18n.js";
 import { now } from "./server_time.js";
 import { timeInput } from "./time_input.js";
 
-/** Return `{element, show, read}`. `read()` returns the members for a request, or null after showing an error. `more` follows the fields. */
+/** Return `{element, wantedWh, show, read}`. `read()` returns the members for a request, or null after showing an error. `more` follows the fields. */
 export function needsFields(id, ...more) {
   let departureMs = null;
   const departure = timeInput({ type: "datetime-local", id: `${id}-departure`, required: false, onPick: (ms) => (departureMs = ms) });
@@ -18,6 +18,7 @@ export function needsFields(id, ...more) {
 
   return {
     element,
+    wantedWh: () => readEnergy(wanted.input.value).value,
     show({ departure_ms: ms = null, wanted_wh: wh = null }, zone) {
       departureMs = ms;
       departure.show(ms, zone);

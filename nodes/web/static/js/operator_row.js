@@ -16,7 +16,7 @@ import { toast } from "./toast.js";
 
 /** Return an empty row. */
 export function newRow() {
-  const price = priceField((point, minor) => patch(point, { price_per_kwh_minor: minor }));
+  const price = priceField(patch);
   const service = h("button", { type: "button", role: "switch", class: "switch", onclick: () => switchService(row.point) }, h("span", {}));
   const ahead = h("button", { type: "button", class: "link", onclick: () => inform(t("ahead.title", { name: row.point.name }), reservationList(row.point), t("close")) }, t("ahead.show"));
   const cell = (name, ...children) => h("td", { role: "cell", dataset: { column: name, label: t(`operator.${name}`) } }, children);

@@ -41,7 +41,7 @@ export function operatorView(place) {
     h(
       "div",
       { class: "page wide" },
-      h("h1", { tabindex: -1 }, t("operator.title")),
+      h("div", { class: "split" }, h("h1", { tabindex: -1 }, t("operator.title")), h("div", { class: "buttons" }, h("a", { class: "button", href: "#/operator/tariffs" }, t("operator.tariffs")), receiptSearch())),
       h("section", { "aria-labelledby": "op-nodes" }, h("h2", { id: "op-nodes" }, t("operator.nodes")), nodeList),
       sites.element,
       stations.element,
@@ -109,4 +109,14 @@ export function operatorView(place) {
     sites.end();
     unsubscribes.forEach((end) => end());
   };
+}
+
+/** Return the form that opens a receipt by its number. */
+function receiptSearch() {
+  const number = h("input", { required: true, pattern: "\\s*[A-Za-z0-9\\-]+\\.[Bb][0-9]+\\s*", title: t("receipt.number_rule"), placeholder: t("receipt.number"), "aria-label": t("receipt.number"), autocapitalize: "none", spellcheck: "false", size: 16 });
+  function open(event) {
+    event.preventDefault();
+    location.hash = `#/receipt/${number.value.trim().toLowerCase()}`;
+  }
+  return h("form", { class: "inline", onsubmit: open }, number, h("button", { type: "submit" }, t("receipt.open")));
 }

@@ -9,6 +9,7 @@ import { brief, clockExact } from "./format.js";
 import { language, switchLanguage, t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { driver, identity, isOperator, onIdentity, promptForName, signOut } from "./identity.js";
+import { idleNotice } from "./idle_notice.js";
 import { points } from "./point_store.js";
 import { isDark, switchTheme } from "./settings.js";
 import { toasts } from "./toast.js";
@@ -32,8 +33,9 @@ export function pageLayout(app, { onLanguage }) {
   const bannerText = h("p", {}, h("span", {}), h("span", { "aria-hidden": "true" })); // the second changes every second
   const banner = h("div", { class: "notice lost", hidden: true, role: "alert" }, icon("warn"), bannerText, h("button", { type: "button", onclick: retryNow }, t("link.try_now")));
   const affected = affectedNotice();
+  const idle = idleNotice();
   const main = h("main", { id: "main", tabindex: -1 });
-  setChildren(app, skip, bar, h("div", { class: "notices" }, banner, affected.element), main, toasts());
+  setChildren(app, skip, bar, h("div", { class: "notices" }, banner, affected.element, idle.element), main, toasts());
 
   function drawTheme() {
     setProp(themeButton, "aria-label", t(isDark() ? "nav.light" : "nav.dark"));
@@ -78,6 +80,7 @@ export function pageLayout(app, { onLanguage }) {
     end() {
       clearInterval(timer);
       affected.end();
+      idle.end();
       unsubscribes.forEach((end) => end());
     },
   };

@@ -1,13 +1,14 @@
 // Form for a new point. Its input is kept until the point has been created.
 
-import { readDegrees, readPower, readPrice, writePrice } from "./amounts.js";
+import { readDegrees, readPower, readRate, writePrice } from "./amounts.js";
 import { h, setChildren } from "./dom.js";
+import { tariffOfPrice } from "./exact_price.js";
 import { CONNECTOR_IDS, connectorName } from "./filters.js";
 import { formField } from "./form_field.js";
 import { t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { submit } from "./outbox.js";
-import { explainFailure } from "./problems.js";
+import { explain, explainFailure } from "./problems.js";
 import { progress } from "./progress.js";
 
 const ID = /^[a-z0-9]([a-z0-9-]{0,62}[a-z0-9])?$/;
@@ -33,7 +34,7 @@ export function pointForm({ nodes, onCreated }) {
     zone: field("zone", { options: [...new Set([EMPTY.zone, ...Intl.supportedValuesOf("timeZone")])].sort().map((zone) => [zone, zone.replaceAll("_", " ")]) }),
     kw: field("kw", { check: readPower, required: true, ...amount }),
     connector: field("connector", { options: connectors }),
-    price: field("price", { check: (text) => readPrice(text, currency()), required: true, ...amount }),
+    price: field("price", { check: (text) => readRate(text, currency()), required: true, ...amount }),
     currency: field("currency", { check: () => (CURRENCY.test(currency()) ? { value: currency() } : { flaw: t("new.currency_rule") }), required: true, maxlength: 3, spellcheck: "false", autocapitalize: "characters" }),
   };
   const button = h("button", { type: "submit", class: "primary" }, icon("plus"), t("new.create"));
@@ -90,10 +91,17 @@ export function pointForm({ nodes, onCreated }) {
       time_zone: values.zone,
       max_power_w: values.kw,
       connector: values.connector,
-      price_per_kwh_minor: values.price,
       currency: values.currency,
     };
     button.disabled = true;
+    const { exact } = fields.price.read();
+    try {
+      Object.assign(body, exact === undefined ? { price_per_kwh_minor: values.price } : { tariff: await tariffOfPrice(values.node, exact, values.currency) });
+    } catch (error) {
+      button.disabled = false;
+      setChildren(outcome, h("p", { class: "error", role: "alert" }, explain(error)));
+      return;
+    }
     const entry = submit({ kind: "create", method: "POST", path: "/v1/points", body });
     setChildren(outcome, progress(entry));
     await entry.finished;

@@ -1,6 +1,7 @@
 // List of points, sorted by distance if a position is set, else by status.
 
 import { h, keyed, setChildren, setProp, setText } from "./dom.js";
+import { offerLine, showWhenKnown } from "./estimate.js";
 import { connectorName, filters, isFiltered } from "./filters.js";
 import { clock, day, distance, moment, money, power } from "./format.js";
 import { t } from "./i18n.js";
@@ -40,13 +41,13 @@ export function drawRows(items, points, { selected = null, from = null }) {
 }
 
 function row(point) {
-  const link = h("a", { class: "row", href: `#/point/${point.id}` }, h("span", { class: "sign" }), h("span", { class: "what" }, h("strong", {}), h("small", {})), h("span", { class: "when" }, h("span", {}, h("b", {}), h("small", {}, " / kWh")), h("small", {})));
+  const link = h("a", { class: "row", href: `#/point/${point.id}` }, h("span", { class: "sign" }), h("span", { class: "what" }, h("strong", {}), h("small", {})), h("span", { class: "when" }, h("span", {}, h("b", {}), h("small", {}, " / kWh")), h("small", {})), h("small", { class: "tariff soft" }));
   return h("li", {}, link);
 }
 
 function fill(element, point, selected, from) {
   const link = element.firstChild;
-  const [sign, what, when] = link.children;
+  const [sign, what, when, tariff] = link.children;
   setProp(link, "aria-current", point.id === selected ? "true" : null);
   link.classList.toggle("stale", point.stale);
   if (sign.dataset.status !== point.status) {
@@ -58,6 +59,8 @@ function fill(element, point, selected, from) {
   const place = metres === Infinity ? point.node : distance(metres);
   setText(what.lastChild, [power(point.max_power_w), connectorName(point), place].join(" · "));
   setText(when.firstChild.firstChild, money(point.price_per_kwh_minor, point.currency));
+  tariff.hidden = !point.tariff_id;
+  if (point.tariff_id) showWhenKnown(tariff, point.tariff_id, "", offerLine(point));
   setText(when.lastChild, availability(point));
   when.lastChild.className = shown(point.status);
 }

@@ -4,9 +4,10 @@ import { Problem } from "./api.js";
 import { bookingForm } from "./booking_form.js";
 import { storeBooking } from "./bookings.js";
 import { h, setChildren, setText } from "./dom.js";
+import { estimate, estimateText, offerLine, readTariff, showWhenKnown } from "./estimate.js";
 import { connectorName } from "./filters.js";
 import { ago, duration, moment, power, rate } from "./format.js";
-import { t } from "./i18n.js";
+import { language, t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { driver, promptForName } from "./identity.js";
 import { allowedLength, lengthSelect } from "./length_select.js";
@@ -29,17 +30,24 @@ export function pointView(place, id, { onReady }) {
   let form = null;
   const head = h("header", { class: "point-head" });
   const facts = h("dl", { class: "facts" });
+  const tariff = h("p", { class: "tariff-line" });
+  const description = h("p", { class: "soft small tariff-text" });
   const charge = plugIn();
   const outOfService = outOfServiceNote();
   const rest = h("div", {}, h("p", { class: "skeleton" }));
   const back = h("a", { class: "back", href: "#/" }, icon("back"), t("point.all"));
-  setChildren(place, back, head, outOfService.element, facts, charge.element, rest);
+  setChildren(place, back, head, outOfService.element, tariff, description, facts, charge.element, rest);
 
   function draw() {
     const point = points.get(id);
     if (point === undefined) return;
     drawHead(head, point);
     drawFacts(facts, point);
+    tariff.hidden = description.hidden = !point.tariff_id;
+    if (point.tariff_id) {
+      showWhenKnown(tariff, point.tariff_id, "…", offerLine(point));
+      showWhenKnown(description, point.tariff_id, "", readTariff(point.tariff_id).then(descriptionOf));
+    }
     outOfService.draw(point);
     charge.draw(point);
     if (form === null) {
@@ -66,6 +74,12 @@ export function pointView(place, id, { onReady }) {
   };
 }
 
+/** Return the operator's own words about a tariff, if possible in the page's language. */
+function descriptionOf(version) {
+  const texts = version?.summary.texts ?? {};
+  return texts[language().slice(0, 2)] ?? Object.values(texts)[0] ?? "";
+}
+
 function drawHead(head, point) {
   if (head.firstChild === null) setChildren(head, h("h1", { tabindex: -1 }), h("p", { class: "soft" }), h("p", { class: "line" }));
   const [title, where, line] = head.children;
@@ -85,7 +99,7 @@ function drawFacts(facts, point) {
   const rows = [
     [t("point.power"), power(point.max_power_w)],
     [t("point.connector"), connectorName(point)],
-    [t("point.price"), rate(point.price_per_kwh_minor, point.currency)],
+    [t(point.tariff_id ? "point.price_now" : "point.price"), rate(point.price_per_kwh_minor, point.currency)],
     [t("point.node"), point.node],
     [t("point.cancel"), terms.cancel_until_s === 0 ? t("point.cancel_any") : t("point.cancel_until", { span: duration(terms.cancel_until_s * 1000) })],
     [t("point.no_show"), duration(terms.no_show_s * 1000)],
@@ -100,18 +114,21 @@ function drawFacts(facts, point) {
  * a car that may be the driver's. */
 function plugIn() {
   let point = null;
-  const length = lengthSelect({ id: "charge-length", onchange: showEnd });
+  const length = lengthSelect({ id: "charge-length" });
   const button = h("button", { type: "button", onclick: start }, icon("plug"), t("point.start_now"));
   const end = h("p", { class: "soft small" });
+  const cost = h("p", { class: "small" });
   const outcome = h("div", { class: "outcome", "aria-live": "polite" });
   const needs = needsFields("charge");
   const plugged = h("p", {}, t("point.plugged"));
-  const element = h("div", { class: "plug-in", hidden: true }, plugged, h("div", { class: "fields" }, h("label", {}, h("span", {}, t("point.length")), length.select), button), end, needs.element, outcome);
+  const element = h("div", { class: "plug-in", hidden: true, onchange: showEnd }, plugged, h("div", { class: "fields" }, h("label", {}, h("span", {}, t("point.length")), length.select), button), end, cost, needs.element, outcome);
 
   function showEnd() {
     const wishedMs = now() + length.ms();
     const nextMs = point.next_free?.end_ms ?? Infinity;
     setText(end, t(nextMs < wishedMs ? "point.until_next" : "point.until", { when: moment(Math.min(wishedMs, nextMs), now(), zoneOf(point)) }));
+    const lengthMs = Math.max(1, Math.round((Math.min(wishedMs, nextMs) - now()) / 60_000)) * 60_000;
+    if (!element.hidden) showWhenKnown(cost, point.id, "…", estimateText(estimate(point, null, lengthMs, needs.wantedWh())));
   }
 
   async function start() {

@@ -1,27 +1,35 @@
 // Price field in the operator's table. Invalid input is not stored. A price that differs much from the old one has to
-// be confirmed.
+// be confirmed, and so has one that replaces a tariff.
 
-import { readPrice, writePrice } from "./amounts.js";
+import { readRate, writeDecimal } from "./amounts.js";
+import { decimals } from "./currency.js";
 import { confirm } from "./dialog.js";
 import { h, setChildren, setProp, setText } from "./dom.js";
-import { money } from "./format.js";
+import { readTariff } from "./estimate.js";
+import { isOnlyPrice, tariffOfPrice } from "./exact_price.js";
+import { unitPrice } from "./format.js";
 import { t } from "./i18n.js";
+import { explain } from "./problems.js";
 import { progress } from "./progress.js";
 
 const FACTOR_MAX = 10; // a price that is so many times higher or lower may have a misplaced decimal mark
 
 /**
- * Return `{element, show}`. `show(point)` shows its price, unless the user is typing; `change(point, minor)` submits
+ * Return `{element, show}`. `show(point)` shows its price, unless the user is typing; `change(point, body)` submits
  * a new one.
  */
 export function priceField(change) {
   let point = null;
+  let exact = null; // {id, price} of a tariff that is only a price per kWh
   const field = h("input", { class: "amount", inputmode: "decimal", autocomplete: "off", spellcheck: "false", oninput: clear, onchange: typed, onblur: restore, onkeydown: undo });
   const currency = h("small", { class: "soft" });
+  const tariff = h("a", { class: "small" });
   const message = h("div", { class: "outcome" });
-  const element = h("div", { class: "priced" }, h("span", { class: "inline" }, field, currency), message);
+  const element = h("div", { class: "priced" }, h("span", { class: "inline" }, field, currency), tariff, message);
 
-  const write = () => (field.value = writePrice(point.price_per_kwh_minor, point.currency));
+  const hasTariff = () => Boolean(point.tariff_id) && point.tariff_id !== exact?.id;
+  const present = () => (point.tariff_id && !hasTariff() ? exact.price : point.price_per_kwh_minor / 10 ** decimals(point.currency));
+  const write = () => (field.value = writeDecimal(present(), decimals(point.currency)));
 
   function clear() {
     setChildren(message);
@@ -39,29 +47,42 @@ export function priceField(change) {
   }
 
   async function typed() {
-    const { value, flaw } = readPrice(field.value, point.currency);
+    const result = readRate(field.value, point.currency);
     field.readOnly = true; // one change at a time, so that they arrive in order
     await pointerReleased(); // the Tab key that ended the input moves the focus first, too
-    if (flaw === undefined && value !== point.price_per_kwh_minor) await submitPrice(value);
+    const flaw = result.flaw ?? (await submitPrice(result).catch(explain));
+    await readExact();
     field.readOnly = false;
     write();
     if (flaw === undefined) return;
-    setChildren(message, h("p", { class: "error", role: "alert" }, `${flaw} ${t("operator.stays", { price: money(point.price_per_kwh_minor, point.currency) })}`));
+    setChildren(message, h("p", { class: "error", role: "alert" }, `${flaw} ${t("operator.stays", { price: unitPrice(present(), point.currency) })}`));
     setProp(field, "aria-invalid", "true");
   }
 
-  async function submitPrice(minor) {
-    if (differsMuch(minor, point.price_per_kwh_minor) && !(await confirmChange(minor))) return;
-    const entry = change(point, minor);
+  async function submitPrice({ value: minor, exact: text }) {
+    const price = Number(text ?? minor / 10 ** decimals(point.currency));
+    if (price === present() || !(await confirmChange(price))) return;
+    const entry = change(point, text === undefined ? { price_per_kwh_minor: minor } : { tariff: await tariffOfPrice(point.node, text, point.currency) });
     setChildren(message, progress(entry));
     await entry.finished;
     setChildren(message);
     if (entry.state === "done") point = entry.answer;
   }
 
-  function confirmChange(minor) {
-    const [from, to] = [point.price_per_kwh_minor, minor].map((each) => money(each, point.currency));
-    return confirm(t("operator.far", { name: point.name, from, to }), t("operator.far_set", { to }), t("operator.far_keep", { from }));
+  function confirmChange(price) {
+    const [from, to] = [present(), price].map((each) => unitPrice(each, point.currency));
+    if (hasTariff()) return confirm(t("operator.leave_tariff", { name: point.name, tariff: tariffName(), to }), t("operator.far_set", { to }), t("operator.far_keep", { from: tariffName() }));
+    return !differsMuch(price, present()) || confirm(t("operator.far", { name: point.name, from, to }), t("operator.far_set", { to }), t("operator.far_keep", { from }));
+  }
+
+  const tariffName = () => point.tariff_id.split(".")[1];
+
+  async function readExact() {
+    const version = hasTariff() ? await readTariff(point.tariff_id) : null;
+    if (isOnlyPrice(version)) exact = { id: version.id, price: Number(version.summary.prices[0].price) };
+    tariff.hidden = !hasTariff();
+    setText(tariff, tariff.hidden ? "" : t("operator.tariff", { name: tariffName() }));
+    setProp(tariff, "href", `#/operator/tariffs/${point.node}`);
   }
 
   return {
@@ -72,12 +93,14 @@ export function priceField(change) {
       setProp(field, "aria-describedby", message.id);
       setProp(field, "aria-label", t("operator.price_of", { name: point.name }));
       setText(currency, `${point.currency} / kWh`);
-      if (document.activeElement !== field) restore();
+      const refresh = () => document.activeElement !== field && restore();
+      refresh();
+      readExact().then(refresh);
     },
   };
 }
 
-const differsMuch = (minor, from) => from > 0 && (minor >= FACTOR_MAX * from || FACTOR_MAX * minor <= from);
+const differsMuch = (price, from) => from > 0 && Number((Math.max(price, from) / Math.min(price, from)).toFixed(6)) >= FACTOR_MAX;
 
 const POINTER_MS = 1_000; // scrolling or dragging causes no mouseup
 

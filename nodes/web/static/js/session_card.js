@@ -1,8 +1,10 @@
 // Card of a running charging session: energy, cost and time left.
 
 import { readEnergy } from "./amounts.js";
+import { get } from "./api.js";
 import { storeBooking } from "./bookings.js";
 import { h, s, setProp, setText } from "./dom.js";
+import { bookedLine, showWhenKnown } from "./estimate.js";
 import { ago, clock, countdown, energy, money, power, rate } from "./format.js";
 import { t } from "./i18n.js";
 import { driver, identity } from "./identity.js";
@@ -13,11 +15,15 @@ import { sessionPower } from "./session_power.js";
 import { zoneOf } from "./zones.js";
 
 const RING = 2 * Math.PI * 52;
+const COST_MS = 10_000; // between two reads of a cost that may rise with time alone
 
 /** Return `{element, show, tick}`. `show(session, reservation)` updates the data; call `tick()` every second. */
 export function sessionCard(first) {
   let session = first;
   let reservation = null;
+  let priced = null; // the session as last read by itself; lists have only the cost at its last report
+  let pricedMs = 0;
+  const tariff = h("p", { class: "soft small", hidden: !first.tariff_id });
   const title = h("h3", {}, h("a", {}));
   const ring = s("circle", { r: 52, class: "ring-value", transform: "rotate(-90)", "stroke-dasharray": `0 ${RING}` });
   const big = h("strong", { class: "big" });
@@ -35,7 +41,7 @@ export function sessionCard(first) {
     "article",
     { class: "card charge" },
     h("div", { class: "dial" }, s("svg", { viewBox: "-60 -60 120 120", "aria-hidden": "true" }, s("circle", { r: 52, class: "ring-track" }), ring), h("div", {}, big, h("small", {}, "kWh"))),
-    h("div", { class: "body" }, title, figures, metered, share.element, identity.reportsEnergy && !reportsItself && h("details", {}, h("summary", {}, t("charge.no_meter")), h("form", { class: "reading", onsubmit: (event) => { event.preventDefault(); meter.button.click(); } }, h("label", {}, h("span", {}, t("charge.reading")), reading), meter.button), meter.outcome), h("div", { class: "buttons" }, stop.button), stop.outcome),
+    h("div", { class: "body" }, title, figures, tariff, metered, share.element, identity.reportsEnergy && !reportsItself && h("details", {}, h("summary", {}, t("charge.no_meter")), h("form", { class: "reading", onsubmit: (event) => { event.preventDefault(); meter.button.click(); } }, h("label", {}, h("span", {}, t("charge.reading")), reading), meter.button), meter.outcome), h("div", { class: "buttons" }, stop.button), stop.outcome),
   );
 
   const request = (act, more) => ({ kind: act, method: "POST", path: `/v1/sessions/${session.id}/${act}`, body: { driver_id: driver(), ...more } });
@@ -47,13 +53,22 @@ export function sessionCard(first) {
     return flaw ?? request(act, { energy_wh: value });
   }
 
+  async function readCost() {
+    if (!session.tariff_id || document.hidden || Date.now() < pricedMs + COST_MS) return;
+    pricedMs = Date.now();
+    priced = await get(`/v1/sessions/${session.id}`).catch(() => priced);
+    draw();
+  }
+
   function draw() {
     const point = points.get(session.point_id);
     const [cost, price, left, mean] = [...figures.children].map((each) => each.lastChild);
     setText(title.firstChild, point?.name ?? session.point_id);
     setProp(title.firstChild, "href", `#/point/${session.point_id}`);
     setText(big, energy(session.energy_wh).replace(/\s*kWh$/, ""));
-    setText(cost, money(session.cost_minor, session.currency));
+    setText(cost, money((priced?.seq >= session.seq ? priced : session).cost_minor, session.currency));
+    tariff.hidden = !session.tariff_id;
+    price.parentElement.hidden = !tariff.hidden;
     setText(price, rate(session.price_per_kwh_minor, session.currency));
     const values = { station: session.station_id, when: clock(session.started_ms, zoneOf(point)), ago: ago(now() - session.metered_ms) };
     const last = t(`charge.${session.metered_ms === null ? "since" : "metered"}${reportsItself ? "_by" : ""}`, values);
@@ -71,10 +86,16 @@ export function sessionCard(first) {
   return {
     element,
     show(nextSession, nextReservation) {
+      if (nextSession.seq !== session.seq) pricedMs = 0;
       session = nextSession;
+      readCost();
       reservation = nextReservation ?? reservation;
+      showWhenKnown(tariff, session.tariff_id, "", session.tariff_id ? bookedLine(session) : "");
       draw();
     },
-    tick: draw,
+    tick() {
+      readCost();
+      draw();
+    },
   };
 }

@@ -118,7 +118,9 @@ export function stationList({ cards, down }) {
 
   function newUnassigned(card, number) {
     const dismiss = async () => (await confirm(t("unassigned.dismiss_ask"), t("unassigned.dismiss"), t("cancel"))) && run(card, () => dismissUnassigned(card.station, number), t("unassigned.dismissed"));
-    return h("li", {}, h("span", {}, h("strong", {}), h("small", { class: "soft" })), h("button", { type: "button", class: "link", onclick: dismiss }, t("unassigned.dismiss")));
+    const report = () => card.station.unassigned.find((each) => each.number === number);
+    const assign = () => run(card, async () => (await import("./bill_dialogs.js")).assign(card.station, report(), cards()));
+    return h("li", {}, h("span", {}, h("strong", {}), h("small", { class: "soft" })), h("button", { type: "button", class: "link", onclick: assign }, t("unassigned.assign")), h("button", { type: "button", class: "link", onclick: dismiss }, t("unassigned.dismiss")));
   }
 
   function fillUnassigned(row, report) {

@@ -4,12 +4,12 @@ import { storeBooking } from "./bookings.js";
 import { windowText } from "./calendar.js";
 import { confirm } from "./dialog.js";
 import { h, keyed, setChildren, setProp, setText } from "./dom.js";
-import { mostOf } from "./estimate.js";
+import { estimate, estimateText, offerLine, showWhenKnown } from "./estimate.js";
 import { connectorName } from "./filters.js";
-import { duration, energy, money, power, rate, zoneName } from "./format.js";
+import { duration, power, zoneName } from "./format.js";
 import { t } from "./i18n.js";
 import { icon } from "./icons.js";
-import { driver, identity, setDriver } from "./identity.js";
+import { driver, identity, onIdentity, setDriver } from "./identity.js";
 import { lengthSelect } from "./length_select.js";
 import { markReported, openRequests, submit, unreported } from "./outbox.js";
 import { whyOut } from "./out_of_service.js";
@@ -29,7 +29,7 @@ export function tripView(place) {
   const list = h("ol", { class: "stops" });
   const empty = h("div", { class: "empty" }, icon("trip"), h("p", {}, t("trip.empty")));
   const name = h("input", { id: "trip-driver", required: true, maxlength: 100, autocomplete: "name", value: driver(), onchange: () => setDriver(name.value) });
-  const total = h("p", { class: "summary" });
+  const total = h("p", { class: "summary" }, h("span", {}), h("span", { class: "cost", role: "status" }));
   const outcome = h("div", { class: "outcome", "aria-live": "polite" });
   const reserve = h("button", { type: "submit", class: "primary wide" }, t("trip.confirm"));
   const add = h("button", { type: "button", class: "wide", onclick: async () => {
@@ -55,7 +55,9 @@ export function tripView(place) {
     form.lastChild.hidden = stops.length === 0;
     const charging = stops.reduce((sum, { startMs, endMs }) => sum + endMs - startMs, 0);
     const nodes = new Set(stops.map(({ point_id: id }) => id.split(".")[0]));
-    setText(total, stops.length === 0 ? "" : `${t("trip.total", { n: stops.length, span: duration(charging) })} · ${t("trip.nodes", { n: nodes.size })}${mostOfAll(stops)}`);
+    total.hidden = stops.length === 0;
+    setText(total.firstChild, `${t("trip.total", { n: stops.length, span: duration(charging) })} · ${t("trip.nodes", { n: nodes.size })}`);
+    showWhenKnown(total.lastChild, JSON.stringify(stops), "…", estimateText(...stops.map(estimateOf)));
   }
 
   function makeStop({ at }) {
@@ -67,7 +69,7 @@ export function tripView(place) {
       "li",
       { class: "stop" },
       h("span", { class: "number" }, String(at + 1)),
-      h("div", { class: "what" }, h("a", {}), h("small", { class: "soft" }), h("small", { class: "soft" })),
+      h("div", { class: "what" }, h("a", {}), h("small", { class: "soft" }), h("small", { class: "soft" }), h("small", {})),
       h("div", { class: "tools" }, small("up", "trip.up", () => { refusal = null; moveStop(at, -1); }), small("down", "trip.down", () => { refusal = null; moveStop(at, 1); }), small("close", "trip.remove", () => { refusal = null; removeStop(at); setChildren(outcome); })),
       h("div", { class: "window" }, start.input, length.select, zoneNote, start.note),
       h("div", { class: "flaw", "aria-live": "polite" }),
@@ -89,7 +91,8 @@ export function tripView(place) {
     setText(what.firstChild, point?.name ?? stop.point_id);
     setProp(what.firstChild, "href", `#/point/${stop.point_id}`);
     setText(what.children[1], point === undefined ? "" : [point.node, power(point.max_power_w), connectorName(point)].join(" · "));
-    setText(what.lastChild, point === undefined ? "" : rate(point.price_per_kwh_minor, point.currency));
+    showWhenKnown(what.children[2], stop.point_id, "", point === undefined ? "" : offerLine(point));
+    showWhenKnown(what.lastChild, JSON.stringify(stop), "…", estimateText(estimateOf(stop)));
     tools.children[0].disabled = at === 0;
     tools.children[1].disabled = at === draftStops().length - 1;
     const zone = zoneOf(point);
@@ -160,7 +163,7 @@ export function tripView(place) {
     if (refusal !== null) list.children[refusal.at]?.querySelector(".flaw button")?.focus();
   }
 
-  const unsubscribes = [onDraft(draw), onPoints(draw)];
+  const unsubscribes = [onDraft(draw), onPoints(draw), onIdentity(draw)];
   draw();
   unreported("trip").forEach(watch);
   return () => unsubscribes.forEach((end) => end());
@@ -168,16 +171,4 @@ export function tripView(place) {
 
 const isOut = ({ point_id: id }) => isOutOfService(points.get(id)?.status);
 
-/** Return the most that all stops can charge and cost, as text; one sum for each currency. */
-function mostOfAll(stops) {
-  let allWh = 0;
-  const costs = {};
-  for (const { point_id: id, startMs, endMs } of stops) {
-    const point = points.get(id);
-    if (point === undefined) return "";
-    const { energyWh, costMinor } = mostOf(point, endMs - startMs);
-    allWh += energyWh;
-    costs[point.currency] = (costs[point.currency] ?? 0) + costMinor;
-  }
-  return ` · ${t("booking.most", { energy: energy(allWh), cost: Object.entries(costs).map(([currency, minor]) => money(minor, currency)).join(" + ") })}`;
-}
+const estimateOf = ({ point_id: id, startMs, endMs }) => (points.get(id) === undefined ? null : estimate(points.get(id), startMs, endMs - startMs));

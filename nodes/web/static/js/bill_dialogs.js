@@ -1,0 +1,79 @@
+// Dialogs in which an operator corrects or refunds a bill, or bills energy that fitted no charge. Each ends at the new receipt.
+
+import { readEnergy, readPrice, writeEnergy, writePrice } from "./amounts.js";
+import { call, get, query } from "./api.js";
+import { needed, optional, readFields } from "./billing.js";
+import { askWithForm } from "./dialog.js";
+import { h, setText } from "./dom.js";
+import { formField } from "./form_field.js";
+import { energy, moment, money } from "./format.js";
+import { t } from "./i18n.js";
+import { points } from "./point_store.js";
+import { showRefusal } from "./problems.js";
+import { now } from "./server_time.js";
+import { zoneOf } from "./zones.js";
+
+const CHARGES_OFFERED = 20;
+
+const field = (name, props) => formField({ id: `bill-${name}`, label: t(`bill.${name}`), ...props });
+const energyField = (wh, check = readEnergy) => field("energy", { check, inputmode: "decimal", value: wh === null ? "" : writeEnergy(wh) });
+
+/** Ask for the fields and a reason, and send them. `bodyOf(values)` returns the request's body, or an error text. */
+async function issue({ title, hint, yes, path, fields, bodyOf }) {
+  const all = { ...fields, reason: field("reason", { check: needed, maxlength: 255 }) };
+  const error = h("p", { class: "error", role: "alert" });
+  async function send() {
+    const values = readFields(all);
+    if (values === null) return null;
+    const body = bodyOf(values);
+    setText(error, typeof body === "string" ? body : "");
+    if (typeof body === "string") return null;
+    try {
+      return (await call("POST", path, { body })).data; // nodes answer a repeated request with the same bill
+    } catch (refusal) {
+      return showRefusal(refusal, all, error);
+    }
+  }
+  const issued = await askWithForm(title, [h("p", { class: "soft small" }, hint), Object.values(all).map(({ element }) => element), error], yes, send);
+  if (issued !== null) location.hash = `#/receipt/${issued.bill.id}`;
+}
+
+/** Change a bill's energy or driver. */
+export function correct(bill) {
+  const fields = { energy_wh: energyField(bill.energy_wh), driver_id: field("driver", { check: needed, maxlength: 100, value: bill.driver_id }) };
+  function bodyOf({ reason, ...values }) {
+    const changes = Object.entries(values).filter(([name, value]) => value !== bill[name]);
+    return changes.length === 0 ? t("bill.unchanged") : { reason, ...Object.fromEntries(changes) };
+  }
+  return issue({ title: t("bill.correct", { id: bill.id }), hint: t("bill.final"), yes: t("bill.issue"), path: `/v1/bills/${bill.id}/corrections`, fields, bodyOf });
+}
+
+/** Take an amount off a bill, at first all of it. */
+export function refund(bill) {
+  const { currency, incl_minor: totalMinor } = bill;
+  function check(text) {
+    const result = readPrice(text, currency);
+    return result.value === 0 || result.value > totalMinor ? { flaw: t("amount.range", { typed: text, least: writePrice(1, currency), most: writePrice(totalMinor, currency) }) } : result;
+  }
+  const fields = { refund_minor: field("amount", { label: t("bill.amount", { currency }), check, inputmode: "decimal", value: writePrice(totalMinor, currency) }) };
+  const bodyOf = (values) => (values.refund_minor === totalMinor ? { reason: values.reason, refund_all: true } : values);
+  return issue({ title: t("bill.refund", { id: bill.id }), hint: `${t("bill.final")} ${t("bill.no_payment")}`, yes: t("bill.issue"), path: `/v1/bills/${bill.id}/corrections`, fields, bodyOf });
+}
+
+/** Bill a station's report: to a driver, or with a charge that was billed at its point. */
+export async function assign(station, report, cards) {
+  const pointId = station.connectors[report.connector]?.point_id ?? null;
+  const { items } = pointId === null ? { items: [] } : await get(`/v1/bills${query({ point_id: pointId, current: true, time: "ended", until_ms: report.last_ms + 86_400_000, limit: CHARGES_OFFERED, totals: false })}`);
+  const charges = items.filter((bill) => bill.session_id !== null).map((bill) => [bill.session_id, [moment(bill.started_ms, now(), zoneOf(bill)), bill.driver_id, energy(bill.energy_wh), money(bill.incl_minor, bill.currency)].join(" · ")]);
+  const isOwnBill = () => fields.session_id.input.value === "";
+  const ofNode = [...points.all()].filter(({ node }) => node === station.node).map(({ id, name }) => [id, name]);
+  const fields = {
+    session_id: field("charge", { options: [["", t("bill.own")], ...charges], check: optional(needed), onchange: () => (fields.driver_id.element.hidden = !isOwnBill()) }),
+    driver_id: field("driver", { check: (text) => (isOwnBill() ? needed(text) : {}), maxlength: 100, value: cards.find((card) => card.id_tag === report.id_tag)?.driver_id ?? "" }),
+    ...(pointId === null && { point_id: field("point", { options: [["", ""], ...ofNode], check: needed }) }),
+    energy_wh: energyField(report.energy_wh),
+  };
+  fields.session_id.element.hidden = charges.length === 0;
+  const path = `/v1/stations/${encodeURIComponent(station.id)}/unassigned/${report.number}/assign${query({ node: station.node })}`;
+  return issue({ title: t("bill.assign", { id: station.id }), hint: t("bill.assign_hint"), yes: t("bill.issue"), path, fields, bodyOf: (values) => values });
+}

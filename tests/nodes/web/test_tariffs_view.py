@@ -1,0 +1,155 @@
+"""Tariffs, running costs and receipts, as drivers and operators see them."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.nodes.web.browser_user import BrowserUser
+from tests.nodes.web.network import Process, ask, node
+from tests.nodes.web.test_sites_view import assert_accessible
+
+pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+MARKUP = "<b>1</b>"
+CITY = {
+    "currency": "BRL",
+    "energy": 1.899,
+    "start_fee": 2,
+    "times": [{"from": "18:00", "until": "21:00", "energy": 2.5}],
+    "idle": {"after_min": 10, "per_min": 0.5},
+    "taxes": {f"ICMS {MARKUP}": 18},
+    "tax_included": True,
+}
+LINE = "R$2.50/kWh (18:00–21:00), otherwise R$1.899/kWh · R$0.50/min idle after 10 min · R$2.00 per charge"  # noqa: RUF001
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Process]:
+    folder: Path = tmp_path_factory.mktemp("tariffs")
+    process = node(folder, "server1", {"farol": "Farol", "porto": "Porto", "largo": "Largo", "praca": "Praça"})
+    yield process
+    assert process.stop() == 0
+
+
+def done(url: str, method: str = "GET", body: Any = None) -> Any:
+    reply = ask(url, method, body)
+    assert reply.status < 300, reply.body
+    return reply.json
+
+
+def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refunds_it(
+    server: Process, user: BrowserUser
+) -> None:
+    url = server.url
+    done(f"{url}/v1/tariffs/city", "PUT", CITY)
+    done(f"{url}/v1/points/server1.farol", "PATCH", {"tariff": "city", "time_zone": "America/Recife"})
+    page = user.open(url, "/ui/", width=390, zone="America/Recife")
+    page.locator(".row", has_text=LINE).click()
+    page.get_by_role("button", name="Tomorrow").click()
+    page.get_by_role("button", name="19:00 – 19:30").click()  # noqa: RUF001
+    page.get_by_text("Probably R$29.50 for 11.00 kWh.").wait_for()
+    page.get_by_label("Duration").select_option(label="3 h")  # full after 109 min 6 s; 10 min are free
+    page.get_by_text("Probably R$102.00 for 40.00 kWh. R$132.45 if the car stays").wait_for()
+    page.get_by_role("button", name="Add to a trip").click()
+    page.locator(".summary", has_text="Probably R$102.00").wait_for()
+
+    flat = {key: CITY[key] for key in ("currency", "start_fee", "taxes", "tax_included")} | {"energy": 200}
+    done(f"{url}/v1/tariffs/city", "PUT", flat)
+    session = done(f"{url}/v1/points/server1.farol/start", "POST", {"driver_id": "Ana", "duration_s": 3600})
+    page.get_by_role("link", name="Charging", exact=True).click()
+    page.locator(".charge", has_text="R$200.00/kWh · R$2.00 per charge").get_by_text("R$2.00", exact=True).wait_for()
+    done(f"{url}/v1/sessions/{session['id']}/stop", "POST", {"driver_id": "Ana", "energy_wh": 5})
+    page.get_by_role("link", name="Receipt").click()
+    page.get_by_role("row", name="Energy 0.005 kWh × R$200.00/kWh R$1.00").wait_for()  # noqa: RUF001
+    page.get_by_role("row", name=f"ICMS {MARKUP} 18 %").get_by_text("R$0.46").wait_for()
+    assert page.inner_text(".total td") == "R$3.00"
+    assert page.url.endswith("#/receipt/server1.b1")
+    assert_accessible(page)
+
+    page.get_by_role("button", name="Refund").click()
+    page.get_by_label("Amount in BRL").fill("1,25")
+    page.get_by_label("Reason").fill(MARKUP)
+    page.keyboard.press("Enter")
+    page.get_by_text(f"Reason (operator): {MARKUP}").wait_for()
+    assert page.inner_text(".total td") == "R$1.75"
+    page.get_by_role("button", name="Correct").click()
+    page.get_by_label("Energy in kWh").fill("0,01")
+    page.get_by_label("Reason").fill("Meter")
+    page.keyboard.press("Enter")
+    page.locator(".total", has_text="R$2.75").wait_for()
+    page.get_by_role("link", name="server1.b3").click()
+    page.get_by_text("This receipt has been cancelled").wait_for()
+    page.emulate_media(media="print")
+    assert page.locator("button:visible, nav:visible").count() == 0
+    page.emulate_media(media="screen")
+    page.get_by_role("link", name="My charging").click()
+    page.locator(".past-list", has_text="R$2.75").wait_for()
+
+
+def test_an_operator_writes_assigns_and_changes_tariffs(server: Process, user: BrowserUser) -> None:
+    url = server.url
+    done(f"{url}/v1/sites/yard", "PUT", {"name": "Yard", "limit_a": 32, "points": [{"point_id": "largo"}]})
+    tier = {"price_components": [{"type": "ENERGY", "price": 0.3, "step_size": 500}], "restrictions": {"max_kwh": 10}}
+    tiers = done(f"{url}/v1/tariffs/tiers", "PUT", {"currency": "BRL", "elements": [tier]})
+    page = user.open(url, "/ui/#/operator/tariffs", zone="America/Recife", expects=lambda text: "422" in text)
+    dialog = page.get_by_role("dialog")
+
+    def save() -> None:
+        dialog.get_by_role("button", name="Save").click()
+        dialog.wait_for(state="detached")
+
+    def card(name: str) -> Any:
+        return page.locator(".card", has=page.get_by_role("heading", name=name, exact=True))
+
+    page.get_by_role("button", name="New group").click()
+    dialog.get_by_label("Name").fill("staff")
+    dialog.get_by_label("Drivers").fill(f"Rui\n {MARKUP} \n")
+    save()
+    card("staff").get_by_text(f"{MARKUP}").wait_for()
+
+    page.get_by_role("button", name="New tariff").click()
+    dialog.get_by_label("Name", exact=True).fill("night")
+    dialog.get_by_label("Price per kWh").fill("1,899")
+    dialog.get_by_text("Enter 1.899 or 1899").wait_for()
+    dialog.get_by_label("Price per kWh").fill("0,289")
+    dialog.locator(".examples > li", has_text="Evening").locator("strong", has_text="R$5.78").wait_for()
+    dialog.get_by_role("button", name="Add a time of day").click()
+    times = dialog.get_by_role("group", name="Time of day", exact=True)
+    for label, text in (("From", "22:00"), ("Until", "22:00"), ("Price per kWh", "0,1")):
+        times.get_by_label(label).fill(text)
+    times.get_by_text("is the same as the start").wait_for()
+    times.get_by_label("Until").fill("06:00")
+    dialog.get_by_label("staff").select_option("tiers")
+    dialog.locator(".examples > li", has_text="Overnight").locator("strong", has_text="R$4.00").wait_for()
+    assert_accessible(page)
+    save()
+
+    card("night").get_by_role("button", name="Assign").click()
+    dialog.get_by_role("checkbox", name="Yard").check()
+    dialog.get_by_role("checkbox", name="Porto").check()
+    save()
+    card("night").get_by_text("at 2 points").wait_for()
+    assert done(f"{url}/v1/points/server1.porto/quote?driver_id=Rui")["tariff_id"] == tiers["id"]
+
+    # Saving without a change damages nothing, in the form or as JSON.
+    for name in ("night", "tiers"):
+        card(name).get_by_role("button", name="Change").click()
+        dialog.locator(".examples").wait_for()
+        assert dialog.locator("textarea").count() == (name == "tiers")
+        save()
+        assert done(f"{url}/v1/tariffs/{name}")["version"] == 1
+    card("night").get_by_role("button", name="Versions").click()
+    dialog.get_by_text("Group staff: tiers").wait_for()
+
+    page.goto(f"{url}/ui/#/operator")
+    price = page.get_by_label("Price per kWh of Praça")
+    price.fill("0.289")
+    price.press("Tab")
+    page.get_by_text("Praça has been changed").wait_for()
+    assert done(f"{url}/v1/points/server1.praca/quote?energy_wh=10000")["cost_minor"] == 289
+    page.get_by_label("Price per kWh of Porto").fill("0.30")
+    page.keyboard.press("Tab")
+    page.get_by_role("button", name="Keep night").click()
+    assert price.input_value() == "0.289"
