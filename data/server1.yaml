@@ -3,6 +3,22 @@ defaults:
   currency: BRL
   terms: {no_show_s: 900, max_window_s: 14400}
 
+tariffs:
+  city:
+    energy: 1.89
+    times:
+      - {from: "18:00", until: "21:00", energy: 2.49}
+      - {from: "23:00", until: "06:00", energy: 1.29}
+    idle: {after_min: 15, per_min: 0.25}
+    taxes: {ICMS: 18}
+    tax_included: yes
+    groups: {residents: residents}
+  fast: {energy: 2.399, start_fee: 2, idle: {after_min: 5, per_min: 1}, taxes: {ICMS: 18}, tax_included: yes}
+  residents: {energy: 1.29, taxes: {ICMS: 18}, tax_included: yes}
+
+groups:
+  residents: [bruno, davi]
+
 points:
   - id: salvador-01
     name: Salvador 1
@@ -57,37 +73,40 @@ points:
     location: {lat: -9.6658, lon: -35.7353, address: "Shopping, Maceió - AL"}
     max_power_w: 22000
     connector: IEC_62196_T2
-    price_per_kwh_minor: 189
+    tariff: city
+    time_zone: America/Maceio
   - id: maceio-02
     name: Maceió 2
     location: {lat: -9.6598, lon: -35.7303, address: "Praça Central, Maceió - AL"}
     max_power_w: 11000
     connector: IEC_62196_T2
-    price_per_kwh_minor: 159
+    tariff: city
+    time_zone: America/Maceio
   - id: recife-01
     name: Recife 1
     location: {lat: -8.0631, lon: -34.8711, address: "Parque da Cidade, Recife - PE"}
     max_power_w: 50000
     connector: CHADEMO
-    price_per_kwh_minor: 209
+    tariff: fast
   - id: recife-02
     name: Recife 2
     location: {lat: -8.0571, lon: -34.8661, address: "Rodoviária, Recife - PE"}
     max_power_w: 7400
     connector: IEC_62196_T2
-    price_per_kwh_minor: 149
+    tariff: city
+    time_zone: America/Recife
   - id: caruaru-01
     name: Caruaru 1
     location: {lat: -8.2836, lon: -35.9761, address: "Estação, Caruaru - PE"}
     max_power_w: 120000
     connector: IEC_62196_T2_COMBO
-    price_per_kwh_minor: 239
+    tariff: fast
   - id: caruaru-02
     name: Caruaru 2
     location: {lat: -8.2776, lon: -35.9711, address: "Mercado Municipal, Caruaru - PE"}
     max_power_w: 150000
     connector: IEC_62196_T2_COMBO
-    price_per_kwh_minor: 249
+    tariff: fast
   - id: joao-pessoa-01
     name: João Pessoa 1
     location: {lat: -7.115, lon: -34.8631, address: "Praça Central, João Pessoa - PB"}

@@ -40,6 +40,7 @@ def up(
 
 async def _up(nodes: int, points_per_node: int, port: int, data: Path, *, json: bool, has_stations: bool) -> None:
     from nodes.util.process import stop_signals
+    from sim.cli._demo_tariffs import add_tariffs
     from sim.engine.randomness import Randomness
     from sim.fleet.city import build_city
     from sim.fleet.places import place_points
@@ -49,6 +50,7 @@ async def _up(nodes: int, points_per_node: int, port: int, data: Path, *, json: 
 
     city = build_city(Network(nodes=nodes, points_per_node=points_per_node), 1.0, Randomness(1))
     place_points(city)
+    add_tariffs(city)
     world = LocalWorld(city, data)
     if not json:
         console().print(f"starting {count(nodes, 'node')} and a broker; databases and logs are in {data}/")

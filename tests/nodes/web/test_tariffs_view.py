@@ -1,13 +1,18 @@
 """Tariffs, running costs and receipts, as drivers and operators see them."""
 
+import json
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
+from websockets.sync.client import connect
 
+from tests.nodes.charging_station import charge_without_a_point
+from tests.nodes.ocpp.stations import ago
+from tests.nodes.ocpp.test_signed_values import BOTH, KEY
 from tests.nodes.web.browser_user import BrowserUser
-from tests.nodes.web.network import Process, ask, node
+from tests.nodes.web.network import Process, ask, node, point
 from tests.nodes.web.test_sites_view import assert_accessible
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
@@ -55,17 +60,26 @@ def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refu
     page.get_by_role("button", name="Add to a trip").click()
     page.locator(".summary", has_text="Probably R$102.00").wait_for()
 
-    flat = {key: CITY[key] for key in ("currency", "start_fee", "taxes", "tax_included")} | {"energy": 200}
-    done(f"{url}/v1/tariffs/city", "PUT", flat)
-    session = done(f"{url}/v1/points/server1.farol/start", "POST", {"driver_id": "Ana", "duration_s": 3600})
+    # At 5 MW, a moment is enough for a plausible reading.
+    done(f"{url}/v1/tariffs/dear", "PUT", {key: CITY[key] for key in CITY.keys() - {"times"}} | {"energy": 200})
+    done(f"{url}/v1/points", "POST", point("cais", "Cais", max_power_w=5_000_000, tariff="dear"))
+    session = done(f"{url}/v1/points/server1.cais/start", "POST", {"driver_id": "Ana", "duration_s": 3600})
+    session_url, reading = f"{url}/v1/sessions/{session['id']}", {"driver_id": "Ana", "energy_wh": 150}
     page.get_by_role("link", name="Charging", exact=True).click()
-    page.locator(".charge", has_text="R$200.00/kWh · R$2.00 per charge").get_by_text("R$2.00", exact=True).wait_for()
-    done(f"{url}/v1/sessions/{session['id']}/stop", "POST", {"driver_id": "Ana", "energy_wh": 5})
+    page.locator(".charge", has_text="R$200.00/kWh · R$0.50/min").get_by_text("R$2.00", exact=True).wait_for()
+    while done(f"{session_url}/meter", "POST", reading)["energy_wh"] < 150:
+        pass
+    done(f"{session_url}/meter", "POST", reading | {"state": "idle"})
+    page.get_by_text("Your car at Cais has stopped charging. An idle fee begins").wait_for()
+    page.locator(".charge").get_by_text("R$32.00").wait_for()
+    done(f"{session_url}/stop", "POST", reading)
+    page.locator(".notice.idle").wait_for(state="hidden")
     page.get_by_role("link", name="Receipt").click()
-    page.get_by_role("row", name="Energy 0.005 kWh × R$200.00/kWh R$1.00").wait_for()  # noqa: RUF001
-    page.get_by_role("row", name=f"ICMS {MARKUP} 18 %").get_by_text("R$0.46").wait_for()
-    assert page.inner_text(".total td") == "R$3.00"
-    assert page.url.endswith("#/receipt/server1.b1")
+    page.get_by_role("row", name="Energy 0.15 kWh × R$200.00/kWh R$30.00").wait_for()  # noqa: RUF001
+    page.get_by_role("row", name=f"ICMS {MARKUP} 18 %").get_by_text("R$4.88").wait_for()
+    assert page.inner_text(".total td") == "R$32.00"
+    first = page.url.rpartition("#/receipt/")[2]
+    assert done(f"{url}/v1/bills/{first}")["session_id"] == session["id"]
     assert_accessible(page)
 
     page.get_by_role("button", name="Refund").click()
@@ -73,13 +87,13 @@ def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refu
     page.get_by_label("Reason").fill(MARKUP)
     page.keyboard.press("Enter")
     page.get_by_text(f"Reason (operator): {MARKUP}").wait_for()
-    assert page.inner_text(".total td") == "R$1.75"
+    assert page.inner_text(".total td") == "R$30.75"
     page.get_by_role("button", name="Correct").click()
     page.get_by_label("Energy in kWh").fill("0,01")
     page.get_by_label("Reason").fill("Meter")
     page.keyboard.press("Enter")
     page.locator(".total", has_text="R$2.75").wait_for()
-    page.get_by_role("link", name="server1.b3").click()
+    page.locator(".note", has_text="Replaces").get_by_role("link").click()
     page.get_by_text("This receipt has been cancelled").wait_for()
     page.emulate_media(media="print")
     assert page.locator("button:visible, nav:visible").count() == 0
@@ -153,3 +167,37 @@ def test_an_operator_writes_assigns_and_changes_tariffs(server: Process, user: B
     page.keyboard.press("Tab")
     page.get_by_role("button", name="Keep night").click()
     assert price.input_value() == "0.289"
+
+
+def test_a_receipt_has_the_signed_values_and_stray_energy_is_billed(server: Process, user: BrowserUser) -> None:
+    url = server.url
+    done(f"{url}/v1/points", "POST", point("ilha", "Ilha"))
+    done(f"{url}/v1/stations/SIGNS", "PUT", {"connectors": {"1": "server1.ilha"}, "meter_keys": [KEY]})
+    done(f"{url}/v1/cards/EVA", "PUT", {"driver_id": "Eva"})
+    with connect(f"{url.replace('http', 'ws')}/ocpp/SIGNS", subprotocols=["ocpp1.6"]) as box:
+
+        def call(action: str, **payload: Any) -> Any:
+            box.send(json.dumps([2, action, action, payload | {"timestamp": ago(seconds=0)}]))
+            return json.loads(box.recv(30))[2]
+
+        number = call("StartTransaction", connectorId=1, idTag="EVA", meterStart=1_000)["transactionId"]
+        signed = {"timestamp": ago(seconds=0), "sampledValue": [{"value": BOTH, "format": "SignedData"}]}
+        call("StopTransaction", transactionId=number, meterStop=5_000, transactionData=[signed])
+    page = user.open(url, "/ui/#/mine", driver="Eva", width=320, language="pt-BR", scheme="dark")
+    page.get_by_role("link", name="Recibo").click()
+    page.locator(".signed", has_text="As assinaturas do medidor são válidas.").get_by_text(KEY).wait_for()
+    assert_accessible(page)
+    with page.expect_download() as download:
+        page.get_by_role("link", name="Baixar").click()
+    assert "OCMF|" in Path(download.value.path()).read_text()
+
+    done(f"{url}/v1/stations/STRAY", "PUT", {"registration": "ACCEPTED"})
+    charge_without_a_point(url, "STRAY")
+    page.goto(f"{url}/ui/#/operator")
+    page.get_by_role("button", name="Cobrar").click()
+    dialog = page.get_by_role("dialog")
+    dialog.get_by_label("Motorista", exact=True).fill("Eva")
+    dialog.get_by_label("Ponto").select_option(label="Ilha")
+    dialog.get_by_label("Motivo").fill("Conector sem ponto")
+    page.keyboard.press("Enter")
+    page.locator(".total", has_text="12,29").wait_for()  # 6.5 kWh at 1.89

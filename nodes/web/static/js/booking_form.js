@@ -41,7 +41,7 @@ export function bookingForm(point, { onTrip }) {
   const name = h("input", { id: "driver", maxlength: 100, required: true, autocomplete: "name", value: driver(), onchange: () => setDriver(name.value) });
   const needs = needsFields("booking");
   needs.show({}, zone);
-  const summary = h("p", { class: "summary" });
+  const summary = h("p", { class: "summary offer" });
   const cost = h("span", { class: "cost", role: "status" });
   needs.element.addEventListener("change", showOffer);
   const outcome = h("div", { class: "outcome", "aria-live": "polite" });
@@ -50,14 +50,13 @@ export function bookingForm(point, { onTrip }) {
   const choice = h(
     "fieldset",
     { class: "stack" },
-    summary,
     h("div", { class: "fields" }, h("label", {}, h("span", {}, t("booking.start")), start.input), h("label", {}, h("span", {}, t("booking.length")), length.select)),
     start.note,
     !identity.authentication && h("label", {}, h("span", {}, t("booking.driver")), name),
     needs.element, outcome, reserve,
     toTrip,
   );
-  const form = h("form", { class: "stack", onsubmit: (event) => { event.preventDefault(); send(); } }, zoneNote, calendar.element, asOf, choice);
+  const form = h("form", { class: "stack", onsubmit: (event) => { event.preventDefault(); send(); } }, zoneNote, calendar.element, asOf, summary, choice);
 
   function pick(startMs, endMs) {
     Object.assign(draft, { startMs, endMs });

@@ -63,7 +63,7 @@ export function bookingsView(place) {
   }
 
   async function readBills(over) {
-    const wanted = JSON.stringify([driver(), over.map((item) => [item.id, item.seq])]);
+    const wanted = JSON.stringify([driver(), over.map((item) => [item.id, item.witness])]);
     if (wanted === billsOf || driver() === "") return;
     billsOf = wanted;
     const page = await get(`/v1/bills${query({ driver_id: driver(), current: true, time: "ended", limit: HISTORY_MOST, totals: false })}`).catch(() => null);

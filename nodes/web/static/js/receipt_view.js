@@ -39,7 +39,8 @@ export function receiptView(place, id) {
     const mayCorrect = isOperator() && mayManage(bill.id.split(".")[0]) && bill.kind === "bill" && bill.replaced_by === null;
     const change = (name) => h("button", { type: "button", onclick: () => import("./bill_dialogs.js").then((dialogs) => dialogs[name](bill), (error) => toast(explain(error), "bad")) }, t(`receipt.${name}`));
     setChildren(actions, mayCorrect && [change("correct"), change("refund")], h("button", { type: "button", class: "primary", onclick: () => print() }, t("receipt.print")));
-    return setChildren(content, relations(bill), details(bill), amounts(bill), signed?.verdict && signedValues(bill, signed));
+    const tariff = facts([["tariff", tariffLine(bill.tariff.summary) + (bill.tariff_id === null ? "" : ` (${bill.tariff_id})`)]]);
+    return setChildren(content, relations(bill), details(bill), amounts(bill), tariff, signed?.verdict && signedValues(bill, signed));
   }
 
   read().catch((error) => setChildren(content, h("p", { class: "error", role: "alert" }, explain(error))));
@@ -59,7 +60,7 @@ function relations(bill) {
 function details(bill) {
   const timeZone = zoneOf(bill);
   const format = new Intl.DateTimeFormat(language(), { dateStyle: "medium", timeStyle: "medium", hourCycle: "h23", timeZone });
-  const at = (ms) => `${format.format(ms)} ${zoneName(ms, timeZone, "shortOffset")}`;
+  const at = (ms) => [format.format(ms), " ", h("small", { class: "soft offset" }, zoneName(ms, timeZone, "shortOffset"))];
   return facts([
     ["company", bill.id.split(".")[0]],
     ["issued", at(bill.issued_ms)],
@@ -68,7 +69,6 @@ function details(bill) {
     ["start", at(bill.started_ms)],
     ["end", at(bill.ended_ms)],
     ["energy", kwh(bill.energy_wh)],
-    ["tariff", [tariffLine(bill.tariff.summary), bill.tariff_id && ` (${bill.tariff_id})`].filter(Boolean)],
   ]);
 }
 

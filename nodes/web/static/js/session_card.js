@@ -66,7 +66,7 @@ export function sessionCard(first) {
     setText(title.firstChild, point?.name ?? session.point_id);
     setProp(title.firstChild, "href", `#/point/${session.point_id}`);
     setText(big, energy(session.energy_wh).replace(/\s*kWh$/, ""));
-    setText(cost, money((priced?.seq >= session.seq ? priced : session).cost_minor, session.currency));
+    setText(cost, money((String(priced?.witness) === String(session.witness) ? priced : session).cost_minor, session.currency));
     tariff.hidden = !session.tariff_id;
     price.parentElement.hidden = !tariff.hidden;
     setText(price, rate(session.price_per_kwh_minor, session.currency));
@@ -86,7 +86,7 @@ export function sessionCard(first) {
   return {
     element,
     show(nextSession, nextReservation) {
-      if (nextSession.seq !== session.seq) pricedMs = 0;
+      if (String(nextSession.witness) !== String(session.witness)) pricedMs = 0;
       session = nextSession;
       readCost();
       reservation = nextReservation ?? reservation;

@@ -1,7 +1,7 @@
 // Dialog that edits a tariff, in fields or as JSON, and shows what typical charges would cost by it.
 
 import { call, get, query } from "./api.js";
-import { lineFactors, lineName, readFields } from "./billing.js";
+import { lineName, readFields } from "./billing.js";
 import { askWithForm } from "./dialog.js";
 import { h, setChildren, setText } from "./dom.js";
 import { formField } from "./form_field.js";
@@ -156,7 +156,7 @@ function previewOf({ summary, currency, examples, warnings, time_zone: zone }) {
       h("span", {}, t(`example.${name}`)),
       h("strong", {}, money(minor, currency)),
       h("small", { class: "soft use" }, t("example.use", { start: `${weekday(startMs, zone)} ${time(startMs, zone)}`, energy: `${quantity(wh / 1000)} kWh`, charge: duration(chargeS * 1000), idle: duration(idleS * 1000) })),
-      h("ul", { class: "soft small" }, cost.lines.map((line) => h("li", { title: lineFactors(line, currency) }, h("span", {}, lineName(line)), unitPrice(line.incl_vat, currency)))),
+      h("ul", { class: "soft small" }, cost.lines.map((line) => h("li", {}, h("span", {}, lineName(line), line.unit && `, ${quantity(line.quantity, 2)} ${line.unit}`), unitPrice(line.incl_vat, currency)))),
     );
   return [h("h3", {}, t("form.preview")), h("p", { class: "small" }, tariffLine(summary)), h("ul", { class: "examples" }, examples.map(example)), warnings.map((text) => h("p", { class: "note warning small", role: "status" }, text))];
 }
