@@ -51,8 +51,8 @@ network:
     connectors: 3
     pause_s: {exponential: 200}
     energy_wh: {triangular: [1000, 2000, 5000]}
-    stay_s: {uniform: [900, 2400]}
-    idle_share: 0.4
+    stay_s: {uniform: [900, 3000]}
+    idle_share: 0.7
     idle_s: {uniform: [120, 900]}
     offline_s: {exponential: 600}
     quirks:  # docs/simulated_charger.md
@@ -62,20 +62,21 @@ network:
       profile-times-out, stack-level-zero, only-amperes, only-watts, sleeping-cars]
   sites:
     - name: Yard  # its vehicles report over HTTP
-      chargers: {count: 3, max_power_w: 22000, connector: IEC_62196_T2}
-      vehicles_per_h: 12
-      power: {limit_w: 30000}
+      chargers: {count: 4, max_power_w: 22000, connector: IEC_62196_T2}
+      vehicles_per_h: 16
+      power: {limit_w: 45000}
 fleet:
   meter_every_s: 90
   classes:
     - name: visitor
       share: 2
       lead_s: {uniform: [0, 600]}
-      stay_s: {uniform: [300, 1200]}
-      wanted_wh: {uniform: [1000, 4000]}
+      stay_s: {uniform: [400, 1000]}
+      walk_up_share: 0
+      wanted_wh: {uniform: [1000, 2000]}
       leaves_when_full: false
       lateness_s: {triangular: [-200, 0, 280]}
-      no_show_share: 0.2
+      no_show_share: 0.3
       cancel_share: 0.2
       overstay_share: 0.3
-    - {name: employee, share: 1, group: staff, walk_up_share: 1, stay_s: {uniform: [300, 1500]}}
+    - {name: employee, share: 1, group: staff, walk_up_share: 1, stay_s: {uniform: [300, 900]}}

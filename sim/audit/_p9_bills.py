@@ -25,7 +25,7 @@ _RECONNECT_MS = 900_000
 """After its start, a node waits up to that long for stations before it issues the bills that are due."""
 _OVERDUE_MS = 90_000
 _DELAY_S = 5
-"""By how much two reports' delays may differ, where a node has to take the times of their arrival."""
+"""By how much two reports' delays may differ, and a node's clock from the true time, where it takes the times of arrival."""
 
 Problems = Iterator[tuple[str, str]]
 """Checks that fail, and how."""
@@ -143,7 +143,9 @@ class _Node:
         truth = self._truths.get(bill.session_id or "")
         has_fee = any(line["kind"] == "idle" and line["incl_minor"] for line in parsed(bill.id, bill.lines))
         if truth is not None and has_fee:
-            yield from _wrong_idle(bill, [each for each in periods if each.state in ("grace", "idle")], truth)
+            idle = [each for each in periods if each.state in ("grace", "idle")]
+            has_right_clock = self._database.node.id not in self._audit_input.history.metadata.bent_clocks()
+            yield from _wrong_idle(bill, idle, truth, has_right_clock=has_right_clock)
 
     def _check_session(self, session: SessionRow, bills: list[BillRow]) -> None:
         log = self._audit_input.logs.get(session.point_id)
@@ -312,12 +314,16 @@ def _wrong_sums(bill: BillRow) -> Problems:
         yield "lines-differ", f"has {totals} as net, gross and taxes, but its lines and taxes add up to {sums}"
 
 
-def _wrong_idle(bill: BillRow, idle: list[Slice], truth: Transaction) -> Problems:
-    """Compare idle time with the time in which the simulated battery was full."""
+def _wrong_idle(bill: BillRow, idle: list[Slice], truth: Transaction, *, has_right_clock: bool) -> Problems:
+    """Compare idle time with the time in which the simulated battery was full.
+
+    A node takes its own time in place of a station's that is ahead, so the earlier of both counts.
+    """
     idle_s = sum(each.duration_s for each in idle)
     full_s = 0 if truth.full_ms is None else ((truth.end_ms or bill.ended_ms) - truth.full_ms) // 1000
+    full_ms = (truth.full_ms or bill.ended_ms) - max(0, truth.clock_skew_ms)
     if idle_s > full_s + _DELAY_S:
         yield "idle-untrue", f"counts {idle_s} s as idle, but the vehicle was full for {full_s} s"
-    elif truth.full_ms and bill.started_ms == truth.start_ms and idle[0].start_s < truth.full_ms // 1000:
-        times = f"{civil(idle[0].start_s * 1000)}, but the vehicle wanted power until {civil(truth.full_ms)}"
+    elif has_right_clock and idle and idle[0].start_s + _DELAY_S < full_ms // 1000:
+        times = f"{civil(idle[0].start_s * 1000)}, but the vehicle wanted power until {civil(full_ms)}"
         yield "idle-untrue", f"counts as idle from {times}"

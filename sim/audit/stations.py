@@ -50,6 +50,8 @@ class Transaction(NamedTuple):
     """Since when the vehicle asked for nothing, by the station's clock. None: it wanted power until the end."""
     told_cost: float | None = None
     """The last cost that a station of 2.0.1 was told, in the currency's major unit."""
+    clock_skew_ms: int = 0
+    """How far the station's clock is ahead."""
 
     @property
     def energy_wh(self) -> int:
@@ -100,4 +102,6 @@ def read_stations(folder: Path) -> Stations | None:
 def _transaction(station: dict[str, Any], members: dict[str, Any]) -> Transaction:
     versions: dict[str, Any] = {name: tuple(members[name]) for name in ("free_at", "unasked_from") if name in members}
     is_start_zero = "start-from-zero" in station.get("quirks", ())
-    return Transaction(station["id"], **members | versions, is_start_zero=is_start_zero)
+    return Transaction(
+        station["id"], **members | versions, is_start_zero=is_start_zero, clock_skew_ms=station.get("clock_skew_ms", 0)
+    )

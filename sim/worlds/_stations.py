@@ -300,6 +300,7 @@ class StationFleet(ABC):
             "node": place.node_id,
             "protocol": station.dialect.version.value,
             "quirks": station.model.quirks,
+            "clock_skew_ms": round(self._skews_ms[number]),
             "undelivered": len(station.memory.messages),
             "transactions": [
                 _transaction(charge, place.points[charge.connector_id - 1].id, visitors.get(charge.transaction))

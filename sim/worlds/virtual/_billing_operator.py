@@ -16,7 +16,6 @@ import orjson
 from nodes.cluster.peers.http_encoding import HttpRequest
 from nodes.node import Node
 from nodes.responses.answer import Answer
-from sim.errors import LaboratoryError
 from sim.fleet.city import City
 from sim.history import Json
 from sim.scenario.schema import Scenario
@@ -34,11 +33,32 @@ _GROUPS_SHARE = 0.4
 
 
 class _Api(ApiAdapter):
+    """A node's routes, each built when it is first needed. Building all of them for each process would take a third of a run's time."""
+
     def __init__(self, node: Node) -> None:
-        super().__init__(node, lambda _: None)
+        from fastapi import FastAPI  # which most virtual runs don't need
+
+        from nodes.api import errors
+        from nodes.api.request_handler import RequestHandler
+        from nodes.api.routes import _bills, _groups, _quotes, _tariffs, points, stations
+
         self.node = node
+        self._handler = RequestHandler(node, None)
+        self._app = FastAPI(openapi_url=None)
+        errors.install(self._app)
+        self._unbuilt = {
+            "/bills": _bills.bills_router,
+            "/assign": _bills.bills_router,
+            "/groups": _groups.groups_router,
+            "/quote": _quotes.quotes_router,
+            "/tariffs": _tariffs.tariffs_router,
+            "/points": points.points_router,
+            "/stations": stations.stations_router,
+        }
 
     async def call(self, method: str, path: str, body: Json | None) -> Answer:
+        for part in [each for each in self._unbuilt if each in path]:
+            self._app.router.routes.extend(self._unbuilt.pop(part)(self._handler).routes)
         content = b"" if body is None else orjson.dumps(body)
         return await self._send(HttpRequest(method, path, {"Content-Type": "application/json"}, content))
 
@@ -61,7 +81,7 @@ class BillingOperator:
         self._reasons = count(1)
 
     async def run(self) -> None:
-        """Act until the scenario's duration is over. Raises ``LaboratoryError`` if a node has an internal error."""
+        """Act until the scenario's duration is over. An exception in a route ends the run."""
         rng, loop = self._rng, asyncio.get_running_loop()
         per_s, until_s = self._scenario.virtual.billing_acts_per_hour / 3_600, self._scenario.time.duration_s
         acts = (self._publish, self._regroup, self._correct, self._assign, self._read_as_driver)
@@ -163,8 +183,6 @@ class BillingOperator:
                 task = host.spawn(self._apis[node_id].call(method, path, body))
                 await asyncio.wait([task], timeout=_ANSWER_S)
                 answer = task.result() if task.done() and not task.cancelled() else None
-                if answer is not None and answer.status == 500 and b"store-failed" not in answer.body:
-                    raise LaboratoryError(f"{node_id} failed at {method} {path}: {answer.body.decode()}")
                 if answer is not None and answer.status < 429:
                     return orjson.loads(answer.body) if answer.status < 300 else None
             await asyncio.sleep(_ANSWER_S)

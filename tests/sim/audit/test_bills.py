@@ -1,0 +1,101 @@
+"""P9 on a short run with tariffs: it passes, and each way to damage its bills is reported by name."""
+
+import shutil
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+import orjson
+import pytest
+
+from sim.audit import Verdict, audit
+from sim.audit._p9_bills import check_bills
+from sim.audit.audit_input import read_audit_input
+from sim.audit.verdicts import Findings
+from sim.runs.run_folder import RunFolder
+from sim.runs.virtual_run import VirtualRun
+from sim.scenario.load import load_scenario
+
+pytestmark = pytest.mark.long
+
+_SMALL = (
+    "network.nodes=1",
+    "time.duration_s=2400",
+    "network.stations.quirks=[]",
+    "network.stations.idle_share=1",
+    "network.stations.group=staff",
+    "network.power.limit_a=64",
+    "virtual.billing_acts_per_hour=30",
+)
+_LAST = "number = (SELECT max(number) FROM bill WHERE cause = 'session' AND energy_wh > 0)"
+
+
+@pytest.fixture(scope="module")
+def played(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = RunFolder.create(tmp_path_factory.mktemp("bills") / "run", "bills")
+    VirtualRun(load_scenario(Path("scenarios/tariff_exploration.yaml"), _SMALL), folder, "test", lambda _: None).play()
+    return folder.path
+
+
+@pytest.fixture
+def run(played: Path, tmp_path: Path) -> Path:
+    return Path(shutil.copytree(played, tmp_path / "run"))
+
+
+def execute(run: Path, statement: str) -> None:
+    with closing(sqlite3.connect(run / "nodes" / "server1.db")) as connection:
+        assert connection.execute(statement).rowcount, "the run has no such row"
+        connection.commit()
+
+
+def broken(run: Path) -> set[str]:
+    findings = Findings("P9")
+    check_bills(read_audit_input(run), findings)
+    return {each.check for each in findings.violations}
+
+
+def test_the_run_passes(played: Path):
+    result = audit(played)
+    assert [each.message for found in result.promises.values() for each in found.violations] == []
+    assert result.promises["P9"].verdict is Verdict.PASS
+
+
+@pytest.mark.parametrize(
+    ("check", "statement"),
+    [
+        ("bill-differs", f"UPDATE bill SET excl_minor = excl_minor + 1 WHERE {_LAST}"),
+        ("bill-differs", "UPDATE bill SET incl_minor = incl_minor - 1 WHERE cause = 'no-show'"),
+        ("bill-differs", f"UPDATE bill SET driver_id = 'another' WHERE {_LAST}"),
+        ("bill-energy", f"UPDATE bill SET energy_wh = energy_wh + 1 WHERE {_LAST}"),
+        ("lines-differ", f"UPDATE bill SET lines = '[]' WHERE {_LAST}"),
+        ("periods-differ", "UPDATE bill SET periods = replace(periods, '\"idle\"', '\"paused\"')"),
+        ("bill-missing", f"DELETE FROM bill WHERE {_LAST}"),
+        ("bill-missing", "DELETE FROM bill WHERE cause = 'no-show'"),
+        ("bill-gap", "DELETE FROM bill WHERE number = 2"),
+        ("bill-lost", "DELETE FROM bill WHERE number = 1"),
+        ("bill-changed", "UPDATE bill SET issued_ms = issued_ms + 1 WHERE number = 1"),
+        ("bill-twice", "DELETE FROM bill WHERE kind = 'credit'"),
+        ("bill-unexplained", f"UPDATE bill SET session_id = 'server1.none.s1-1' WHERE {_LAST}"),
+        ("credit-differs", "UPDATE bill SET incl_minor = incl_minor + 1 WHERE kind = 'credit'"),
+        ("correction-differs", "UPDATE bill SET corrections = NULL WHERE issued_by IS NOT NULL"),
+        ("tariff-differs", "UPDATE driver_group SET drivers = '[]'"),
+        ("tariff-lost", "DELETE FROM tariff WHERE version > 1"),
+    ],
+)
+def test_damage_is_reported(run: Path, check: str, statement: str):
+    execute(run, statement)
+    assert check in broken(run)
+
+
+def test_an_idle_fee_needs_a_full_battery(run: Path):
+    stations = orjson.loads((run / "stations.json").read_bytes())
+    for transaction in (each for station in stations["stations"] for each in station["transactions"]):
+        transaction["full_ms"] = transaction["full_ms"] and transaction["full_ms"] + 10_000
+    (run / "stations.json").write_bytes(orjson.dumps(stations))
+    assert broken(run) == {"idle-untrue"}
+
+
+def test_a_booking_after_a_new_version_must_have_it(run: Path):
+    lines = [orjson.loads(line) for line in (run / "bills.jsonl").read_bytes().splitlines()]
+    (run / "bills.jsonl").write_bytes(b"".join(orjson.dumps(line | {"ver": 0}) + b"\n" for line in lines))
+    assert broken(run) == {"tariff-outdated"}
