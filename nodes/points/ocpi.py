@@ -124,8 +124,12 @@ def read_ocpi(
         connector_at, connector = _connector(draft, evse, context.notes)
         levels = [(connector_at, connector), (evse.at, evse.fields), (evse.location_at, evse.location)]
         if not _beside_ocpi(draft, levels):
-            tariffs.give_tariff(draft, connector, has_zone="time_zone" in draft.fields or "time_zone" in defaults)
-            tariffs.give_price(draft, connector_at, connector, has_default="price_per_kwh_minor" in defaults)
+            has_zone, has_default = (
+                "time_zone" in draft.fields or "time_zone" in defaults,
+                "price_per_kwh_minor" in defaults,
+            )
+            tariffs.give_tariff(draft, connector, has_zone=has_zone, has_default=has_default)
+            tariffs.give_price(draft, connector_at, connector, has_default=has_default)
         drafts.append(draft)
     return drafts
 

@@ -40,8 +40,11 @@ class Tariffs:
             else:
                 problems.append(document.problem((TARIFFS_KEY, index), "expected a tariff with an id that is text"))
 
-    def give_tariff(self, draft: Draft, connector: dict[str, Plain], *, has_zone: bool) -> None:
-        """Give a draft its connector's tariff, if that can be read and is more than a price per kWh in whole minor units."""
+    def give_tariff(self, draft: Draft, connector: dict[str, Plain], *, has_zone: bool, has_default: bool) -> None:
+        """Give a draft its connector's tariff, if that can be read and is more than a price per kWh in whole minor units.
+
+        A default price replaces a tariff that has more than a price per kWh.
+        """
         if not (candidates := self._candidates(connector)):
             return
         at, data = next((each for each in candidates if is_valid(each[1], self._context.at)), candidates[0])
@@ -52,8 +55,9 @@ class Tariffs:
             return
         try:
             price_of(data)
-        except ValueError:
-            pass
+        except ValueError as error:
+            if has_default and isinstance(error, TariffError):
+                return
         else:
             if not any(each.price and (each.tax_percent or each.step > 1) for each in tariff.components):
                 return
@@ -91,7 +95,8 @@ class Tariffs:
             elif isinstance(error, TariffError):
                 draft.lack("price_per_kwh_minor", *self._why_unusable(tariff_at, error))
                 if has_default or self._context.assumes:
-                    notes.add("tariffs that can't be used are ignored", str(tariff["id"]))
+                    which = "aren't a single price per kWh" if has_default else "can't be used"
+                    notes.add(f"tariffs that {which} are ignored", str(tariff["id"]))
             else:
                 draft.fault("price_per_kwh_minor", tariff_at, str(error))
             return

@@ -290,7 +290,17 @@ def test_a_default_price_stands_in_for_a_tariff_that_cannot_be_read(file: File) 
     assert assumed.warnings == [ignored, "the price isn't given, and assumed to be 0 (br-rec-e1)"]
     path.write_text(json.dumps(answer | {"defaults": {"price_per_kwh_minor": 7}}), encoding="utf-8")
     read = read_points_file(path)
-    assert (read.entries[0].spec.price_per_kwh_minor, read.warnings) == (7, [ignored])
+    replaced = "tariffs that aren't a single price per kWh are ignored (T1)"
+    assert (read.entries[0].spec.price_per_kwh_minor, read.warnings) == (7, [replaced])
+
+
+def test_a_default_price_replaces_a_tariff_with_fees(file: File) -> None:
+    """Files of released versions rely on it."""
+    path = file.folder / "l.json"
+    answer = evse(0) | {"tariffs": [tariff(0.1, "TIME")], "defaults": {"price_per_kwh_minor": 7}}
+    path.write_text(json.dumps(answer), encoding="utf-8")
+    spec = read_points_file(path).entries[0].spec
+    assert (spec.price_per_kwh_minor, spec.tariff) == (7, None)
 
 
 def test_the_price_nearest_to_the_plug_counts(file: File) -> None:
