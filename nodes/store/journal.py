@@ -31,7 +31,7 @@ class _Segment:
         self.number = number
         self.batch = Batch()
         self.size = 0
-        """``len(batch)``, which is read several times per request."""
+        """The batch's records. The readings of one report are one: they can't be split, and its size is limited."""
         self.replies: list[tuple[Reply, Answer]] = []
 
 
@@ -136,8 +136,10 @@ class Journal:
         Stations connect until the process has ended. If the store has failed, nothing is added, and ``flushed`` raises.
         """
         if self.failure is None:
-            self._open.batch.register(record)
-            self._open.size = len(self._open.batch)
+            batch = self._open.batch
+            self._open.size -= len(batch.registered)  # it may replace its former state
+            batch.register(record)
+            self._open.size += len(batch.registered)
             self._wake()
         return self._open.number
 
@@ -151,14 +153,15 @@ class Journal:
         series = self._series.get(session.point_id)
         if series is None or series.session_id != session.id:
             series = self._series[session.point_id] = Series(session)
-        segment, size = self._open, self._open.size
+        segment, is_kept = self._open, False
         for reading in series.kept(readings, is_end=is_end):
             segment.batch.readings.append((session.id, reading))
-            segment.size += 1
+            is_kept = True
         for value in series.kept_signed(signed) if signed else ():
             segment.batch.signed_values.append((session.id, value))
-            segment.size += 1
-        return segment.number if segment.size > size else 0
+            is_kept = True
+        segment.size += is_kept
+        return segment.number if is_kept else 0
 
     def is_durable(self, segment: int) -> bool:
         """Whether everything up to that segment is on disk."""

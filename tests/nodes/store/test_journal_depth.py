@@ -1,0 +1,27 @@
+"""What counts against the size of the journal's segments."""
+
+from types import SimpleNamespace
+from typing import Any
+
+from nodes.domain._readings import Reading
+from nodes.domain.station import Card
+from nodes.ports import Batch
+from nodes.store.journal import Journal
+
+
+async def test_the_readings_of_one_report_are_one_record():
+    """A stop may bring all samples of its charge, which must not take the journal beyond its bound."""
+    written: list[Batch] = []
+
+    async def append(batch: Batch) -> None:
+        written.append(batch)
+
+    store: Any = SimpleNamespace(append=append)
+    session: Any = SimpleNamespace(id="server1.a.s1-2", point_id="server1.a", seq=2, started_ms=0, meter_start_wh=0)
+    journal = Journal(store, epoch=1, ver=0, segment_records=3, on_durable=print, on_failed=print)
+    journal.add_readings(session, [Reading(60_000 * minute, 100 * minute) for minute in range(1, 46)], is_end=True)
+    for driver_id in ("ana", "bia"):
+        journal.register(Card(id_tag="04A1", driver_id=driver_id, created_ms=0))
+    assert (journal.depth, journal.has_room) == (2, True)
+    await journal.flushed()
+    assert [len(batch.readings) for batch in written] == [45]
