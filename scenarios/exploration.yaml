@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Few points, many drivers, random faults, for recarga explore.
+# Few points, many drivers, all faults, for recarga explore.
 # Meant for many short runs: recarga explore exploration --seeds 1..100
 # Each seed draws its own faults, network, disks, clocks and limits (sim/faults/swarm.py says which, and how strong).
 name: exploration

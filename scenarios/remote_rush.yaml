@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Three minutes of load on servers that already run (--target).
+# Three minutes of load on running servers (--target).
 name: remote_rush
 description: >-
   Three minutes of load on servers that are already running, on their own points and in real time (docs/remote_runs.md):

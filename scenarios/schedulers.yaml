@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Which scheduler gets most out of a small connection? A sweep.
+# Which scheduler makes most of a small connection? A sweep.
 name: schedulers
 description: >-
   Which scheduler gets most out of a small connection? A week in an office's car park, whose 40 kW are less than staff and

@@ -17,7 +17,7 @@ def test_every_shipped_scenario_has_a_line_that_fits_a_terminal() -> None:
     said = recarga("scenarios")
     lines = said.out.splitlines()
     assert said.code == 0
-    assert "smoke              The smallest run with all parts, in seconds." in lines
+    assert "smoke               The smallest run with all parts, in seconds." in lines
     assert all(20 < len(line) <= 80 for line in lines if line)
     events = recarga("scenarios", "--json").events
     assert [event["name"] for event in events] == [line.split()[0] for line in lines[: len(events)]]
