@@ -22,7 +22,7 @@ from nodes.domain.session import Session
 from nodes.domain.station import UnassignedReport
 from nodes.domain.tariff import cost_minor
 from nodes.domain.tariff_rules import Offer
-from nodes.domain.usage import _usage_for
+from nodes.domain.usage import _usage_for, priced_without_energy
 
 REFUND = "refund"
 """The kind of a refund's line."""
@@ -45,7 +45,7 @@ def cause_of_unused(reservation: Reservation) -> BillCause | None:
 def session_bill(
     session: Session, point: Point, site_id: str | None, tariff: Tariff | None, corrections: Corrections = NONE
 ) -> Bill:
-    """Return the draft of a session's bill. One without energy costs nothing, not even a fee."""
+    """Return the draft of a session's bill. One without energy has at most its reservation's price."""
     assert session.ended_ms is not None
     energy_wh = corrections.billed_wh(session.energy_wh)
     if tariff is None:
@@ -60,10 +60,12 @@ def session_bill(
         elif energy_wh != session.energy_wh:
             usage = usage._replace(curve=[(at_ms, wh * energy_wh // session.energy_wh) for at_ms, wh in usage.curve])
         priced = price_usage(tariff if energy_wh else simple_tariff(0, session.currency), usage, _zone(session))
+        if not energy_wh:
+            priced = priced_without_energy(session, tariff) or replace(priced, lines=())
     draft = _draft(session, point, site_id, session.started_ms, end_ms, session.station_id)
     draft.session_id, draft.reservation_id, draft.id_tag = session.id, session.reservation_id, session.id_tag
     draft.session_seq = session.seq
-    return _completed(draft, tariff, priced if energy_wh else replace(priced, lines=()), energy_wh, corrections)
+    return _completed(draft, tariff, priced, energy_wh, corrections)
 
 
 def reservation_bill(

@@ -12,7 +12,7 @@ from itertools import pairwise
 from operator import itemgetter
 
 from nodes.domain.point import Point
-from nodes.domain.pricing import Priced, Tariff, Usage, idle_fee_from_ms, price_usage
+from nodes.domain.pricing import Priced, Tariff, Usage, idle_fee_from_ms, price_usage, reservation_usage
 from nodes.domain.session import OF_LINK, OF_SITE, OF_VEHICLE, ChargeState, Session, SessionStatus
 from nodes.domain.tariff import ENERGY_TOLERANCE_PERCENT, MS_PER_HOUR
 from nodes.domain.transaction_rules import NOT_RESERVED
@@ -33,6 +33,8 @@ _STANDBY_WH = 20
 _AC_MAX_W = 44_000
 _AC_V, _DC_V = 230, 400
 """Voltages by which a current is estimated, at points up to and above ``_AC_MAX_W``."""
+_FAILURES = ("PowerLoss", "Reboot", "HardReset", "SoftReset", "ImmediateReset", "GroundFault", "OvercurrentFault")
+"""OCPP's reasons for a stop that say that the station has failed, or was restarted."""
 _TIME = itemgetter(0)
 
 
@@ -70,11 +72,16 @@ def billed_states(session: Session, now_ms: int) -> list[tuple[int, ChargeState]
     return sorted((since_ms, state) for state, spans in by_state for since_ms, _ in spans)
 
 
-def is_free(session: Session) -> bool:
-    """Whether a session costs nothing, not even a fee: it is invalid, or has ended without energy, as a refused card's does."""
-    return session.status is SessionStatus.INVALID or (
-        session.status is not SessionStatus.ACTIVE and not session.energy_wh
-    )
+def priced_without_energy(session: Session, tariff: Tariff) -> Priced | None:
+    """Return the price of a session that has ended without energy; None: it is free, as a refused card's is.
+
+    Its reservation costs what a cancellation at plug-in would, unless the point has failed.
+    """
+    if session.reserved_ms is None or session.reason == "fault" or session.stop_reason in _FAILURES:
+        return None
+    usage = reservation_usage(min(session.reserved_ms, session.started_ms), session.started_ms, False)
+    due = price_usage(tariff, usage, session.time_zone or "UTC")
+    return due if due.incl_minor else None
 
 
 def is_running(session: Session) -> bool:
@@ -83,13 +90,18 @@ def is_running(session: Session) -> bool:
 
 
 def priced(session: Session, tariff: Tariff, until_ms: int | None = None) -> Priced:
-    """Return the price of a session's usage, whether it ``is_free`` or not."""
+    """Return the price of a session's usage, as if it were valid and had energy."""
     return price_usage(tariff, _usage_for(tariff, session, until_ms), session.time_zone or "UTC")
 
 
 def cost_of(session: Session, point: Point, now_ms: int) -> int:
     """Return the gross cost of a session under a tariff at that time, in the currency's minor unit."""
-    return 0 if is_free(session) else priced(session, _tariff(session, point), now_ms).incl_minor
+    if session.status is SessionStatus.INVALID:
+        return 0
+    tariff = _tariff(session, point)
+    is_used = session.status is SessionStatus.ACTIVE or session.energy_wh
+    due = priced(session, tariff, now_ms) if is_used else priced_without_energy(session, tariff)
+    return 0 if due is None else due.incl_minor
 
 
 def as_of(session: Session, point: Point, now_ms: int) -> Session:

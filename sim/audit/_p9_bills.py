@@ -17,6 +17,8 @@ from sim.audit.stations import Transaction
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 
+_FAILURES = ("PowerLoss", "Reboot", "HardReset", "SoftReset", "ImmediateReset", "GroundFault", "OvercurrentFault")
+"""Stops after which a session without energy doesn't pay for its reservation."""
 _JSON_COLUMNS = ("periods", "lines", "taxes", "corrections")
 _SAME_IN_CREDIT = ("session_id", "reservation_id", "point_id", "driver_id", "tariff_id", "currency", "periods")
 _NEGATED_IN_CREDIT = ("energy_wh", "excl_minor", "incl_minor")
@@ -223,16 +225,19 @@ class _Node:
         usage = Usage(0, 0) if stage is None or row.tariff_id is None else stage.usage()
         curve = [(at_ms, wh * energy_wh // row.energy_wh) for at_ms, wh in usage.curve if row.energy_wh]
         usage = usage._replace(curve=[*curve, (usage.end_ms, energy_wh)])
-        due = self._due(row, usage, corrections, needs_energy=row.status != "ACTIVE")
+        is_unused = row.status != "ACTIVE" and not energy_wh
+        pays_reservation = usage.reserved is not None and row.reason != "fault" and row.stop_reason not in _FAILURES
+        if is_unused and pays_reservation:
+            usage = Usage(usage.start_ms, usage.start_ms, reserved=usage.reserved, has_session=False)
+        due = self._due(row, usage, corrections, is_free=is_unused and not pays_reservation)
         return due._replace(excl_minor=0, incl_minor=0) if row.status == "INVALID" else due
 
     def _due(
-        self, row: SessionRow | ReservationRow | BillRow, usage: Usage, corrections: Json, *, needs_energy: bool = False
+        self, row: SessionRow | ReservationRow | BillRow, usage: Usage, corrections: Json, *, is_free: bool = False
     ) -> _Due:
-        """``needs_energy``: whether it is free without energy, as a charge that has ended is."""
         energy_wh = usage.curve[-1][1] if usage.curve else 0
         totals = ((energy_wh * row.price_per_kwh_minor + 500) // 1000,) * 2
-        if row.tariff_id in self._books.tariffs and (energy_wh or not needs_energy):
+        if row.tariff_id in self._books.tariffs and not is_free:
             calculator = self._calculator(row)
             totals = calculator.totals_minor(calculator.slices(usage))
         driver_id = corrections["driver_id"] or row.driver_id

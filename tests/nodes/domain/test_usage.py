@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from nodes.domain._bill_rules import session_bill
 from nodes.domain.catalog import Catalog, TariffVersion, definition_of
 from nodes.domain.commands import (
     BeginTransaction,
@@ -253,6 +254,19 @@ def test_a_session_without_energy_or_on_a_broken_point_costs_not_even_the_start_
     assert charge.session.cost_minor == 160
     charge.do(ReportFault("cable"), 11)
     assert charge.session.cost_minor == 0
+
+
+@pytest.mark.parametrize(("stop_reason", "cost"), [("Local", 250), ("PowerLoss", 0), ("fault", 0)])
+def test_without_energy_only_the_reservation_is_due_unless_the_point_failed(stop_reason: str, cost: int) -> None:
+    charge = Charge(TARIFF | {"reservation": {"fee": 2, "per_min": 0.05, "no_show_fee": 9}, "min_price": 5})
+    charge.do(Reserve("ana", at(-10), at(120)), -50)
+    charge.begin()
+    if stop_reason == "fault":
+        charge.do(ReportFault("cable"), 4)
+    charge.do(ReportTransaction("CP1", "1", (), at(5), stop_reason, REGISTER_WH), 5)
+    bill = session_bill(charge.session, charge.at_point.point, None, charge.tariff)
+    assert charge.session.cost_minor == bill.incl_minor == cost
+    assert {line.kind for line in bill.lines} == ({"reservation"} if cost else set())
 
 
 def test_a_session_over_http_says_that_it_is_idle_and_pays_for_its_reservation() -> None:
