@@ -121,7 +121,7 @@ lock: $(VENV)/bin/python ## update the image's pinned packages (docker/*.lock)
 	$(LOCK) --no-annotate docker/requirements-pip.in -o docker/requirements-pip.lock
 
 LOCK = $(BIN)/python -m uv pip compile --quiet --universal --generate-hashes --no-header --upgrade --python-version 3.12
-IMAGE_EXTRAS := otel client postgres
+IMAGE_EXTRAS := otel client postgres ocmf
 
 # ---- three servers in containers (docs/deploy.md) ----
 
