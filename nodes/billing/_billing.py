@@ -1,5 +1,6 @@
 """The parts of a node's billing, and its exports."""
 
+import asyncio
 from collections.abc import AsyncIterator, Sequence
 
 import orjson
@@ -14,6 +15,7 @@ from nodes.cluster.gossip.view import View
 from nodes.domain.bill import BillQuery, number_of
 from nodes.domain.ids import owner_of
 from nodes.domain.pricing import Tariff, read_tariff, simple_tariff, summary, summary_line, write_tariff
+from nodes.ocpp._signatures import ocpi_signed_data
 from nodes.ocpp.gateway import StationGateway
 from nodes.ports import Clock, Store
 from nodes.power._registry import SiteRegistry
@@ -43,6 +45,7 @@ class Billing:
         self.lists = BillLists(node_actor, store, view, ask)
         self._node_id = node_actor.config.node_id
         self._store = store
+        self._stations = stations
         self._find_tariff = find_tariff
         self._ask = ask
 
@@ -54,7 +57,7 @@ class Billing:
         bill, json = found[0][0], bill_json(*found[0])
         own = None if bill.tariff_id is None else await self._find_tariff(bill.tariff_id)
         if as_cdr is not None:
-            return Answer(200, orjson.dumps(as_cdr.cdr(json, own)))
+            return Answer(200, orjson.dumps(as_cdr.cdr(json, own, await self._signed_data(json, None))))
         tariff = own or simple_tariff(bill.price_per_kwh_minor, bill.currency)
         json["tariff"] = {"line": summary_line(tariff), "summary": summary(tariff), "tariff": write_tariff(tariff)}
         is_of_station = bill.session_id is not None and bill.place.station_id is not None
@@ -75,20 +78,38 @@ class Billing:
                 for bill in bills:
                     if bill["tariff_id"] not in tariffs:
                         tariffs[bill["tariff_id"]] = await self._tariff_of(bill, caller)
-                    parts += separator, orjson.dumps(form.cdr(bill, tariffs[bill["tariff_id"]]))
+                    cdr = form.cdr(bill, tariffs[bill["tariff_id"]], await self._signed_data(bill, caller))
+                    parts += separator, orjson.dumps(cdr)
                     separator = b",\n"
                 yield b"".join(parts)
             before = b""
         yield before if isinstance(form, CsvFormat) else before + b"\n]\n"
 
     async def _tariff_of(self, bill: Json, caller: Caller | None) -> Tariff | None:
-        owner = owner_of(bill["id"])
-        if owner == self._node_id:
+        if owner_of(bill["id"]) == self._node_id:
             return await self._find_tariff(bill["tariff_id"])
-        path = f"/v1/bills/{owner}.b{bill['number']}"
+        shown = await self._at_owner(bill, "json", caller)
+        tariff = read_tariff(shown["tariff"]["tariff"], is_foreign=True).tariff
+        assert tariff is not None, f"{bill['id']} has an invalid tariff"
+        return tariff
+
+    async def _signed_data(self, bill: Json, caller: Caller | None) -> Json | None:
+        """Signed values name the session's card, so a bill that was given to another driver has none."""
+        station_id = bill["place"]["station_id"]
+        if bill["session_id"] is None or station_id is None or (bill["corrections"] or {}).get("driver_id"):
+            return None
+        if owner_of(bill["id"]) != self._node_id:
+            return (await self._at_owner(bill, "ocpi", caller)).get("signed_data")
+        if not (values := await self._store.find_signed_values(bill["session_id"])):
+            return None
+        station = self._stations.registry.find(station_id)
+        return await asyncio.to_thread(ocpi_signed_data, values, () if station is None else station.meter_keys)
+
+    async def _at_owner(self, bill: Json, form: str, caller: Caller | None) -> Json:
+        owner = owner_of(bill["id"])
+        path = f"/v1/bills/{owner}.b{bill['number']}?format={form}"
         answer = await self._ask(Request(owner, CallApi("GET", path), caller=caller))
         if answer.status != 200:
             raise NodeMissing(owner, answer)
-        tariff = read_tariff(orjson.loads(answer.body)["tariff"]["tariff"], is_foreign=True).tariff
-        assert tariff is not None, f"{owner} has returned an invalid tariff"
-        return tariff
+        shown: Json = orjson.loads(answer.body)
+        return shown

@@ -1,5 +1,6 @@
 """Bills as charge detail records (CDRs) of OCPI 2.2.1 and 2.3.0."""
 
+import re
 from dataclasses import dataclass, replace
 from fractions import Fraction
 from hashlib import sha256
@@ -17,6 +18,8 @@ _ID_CHARS = 36
 _AC_CONNECTORS = ("IEC_62196_T2", "IEC_62196_T1", "GBT_AC")
 _ONE_PHASE_MAX_W = 7_400
 _AC_MAX_W = 43_500
+_POSTAL_CODE = re.compile(r"(\d[\d-]{3,6}(?: [A-Z]{2}|\d{0,3})) (.+)")
+"""80331 München, 50030-230 Recife, 1012 AB Amsterdam."""
 _NOT_IN_2_2_1 = {"SAE_J3400": "TESLA_S", "MCS": "IEC_62196_T2_COMBO"}
 """Standards that 2.2.1 doesn't have, with its nearest."""
 
@@ -29,7 +32,7 @@ class CdrFormat:
     party: str = "ZZ-REC"
     country: str = "ZZZ"
 
-    def cdr(self, json: Json, tariff: Tariff | None) -> Json:
+    def cdr(self, json: Json, tariff: Tariff | None, signed_data: Json | None = None) -> Json:
         """Return the CDR of a bill's JSON. A credit has its bill's data, with only ``total_cost`` negated."""
         bill: Bill = decoder(Bill)({name: json[name] for name in Bill.__dataclass_fields__})
         is_credit = bill.kind is BillKind.CREDIT
@@ -46,7 +49,7 @@ class CdrFormat:
             total = Limit(Fraction(priced.excl_minor, scale), Fraction(priced.incl_minor, scale))
             tariff, tariff_id = replace(tariff, min_price=total, max_price=total), f"{bill.credits or bill.id}.total"
         tariff_id, ended = _id(tariff_id), instant_text(bill.ended_ms // 1000)
-        cdr = {
+        cdr: Json = {
             **owner,
             "id": _id(bill.id),
             "session_id": _id(bill.session_id or bill.reservation_id or f"{bill.point_id}.{bill.started_ms}"),
@@ -62,6 +65,10 @@ class CdrFormat:
             **cdr_members(priced, self.version, is_credit, tariff_id),
             "last_updated": instant_text(bill.issued_ms // 1000),
         }
+        if tariff.needs_time_zone:  # OCPI has it only in the Location, which a node doesn't publish
+            cdr["cdr_location"]["time_zone"] = bill.time_zone or "UTC"
+        if signed_data is not None:
+            cdr["signed_data"] = signed_data
         return cdr if bill.credits is None else cdr | {"credit": True, "credit_reference_id": _id(bill.credits)}
 
     def _location(self, bill: Bill) -> Json:
@@ -70,12 +77,14 @@ class CdrFormat:
         standard = place.connector or ("IEC_62196_T2" if is_ac else "IEC_62196_T2_COMBO")
         phases = "AC_1_PHASE" if place.max_power_w <= _ONE_PHASE_MAX_W else "AC_3_PHASE"
         street, comma, city = (place.address or "").rpartition(",")
+        postal = _POSTAL_CODE.fullmatch(city.strip()) if comma else None
         evse = sha256(bill.point_id.encode()).hexdigest()[:12].upper()
         return {
             "id": _id(bill.site_id or bill.point_id),
             "name": place.name,
             "address": (street.strip() if comma else place.address or "")[:45] or "unknown",
-            "city": (city.strip()[:45] if comma else "") or "unknown",
+            "city": ((postal[2] if postal else city).strip()[:45] if comma else "") or "unknown",
+            **({"postal_code": postal[1]} if postal else {}),
             "country": self.country,
             "coordinates": {"latitude": f"{place.lat or 0:.6f}", "longitude": f"{place.lon or 0:.6f}"},
             "evse_uid": _id(bill.point_id),

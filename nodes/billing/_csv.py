@@ -97,7 +97,11 @@ class CsvFormat:
             datetime.fromtimestamp(bill[name] // 1000, self.zone) for name in ("issued_ms", "started_ms", "ended_ms")
         )
         place = bill["point_id"], bill["place"]["name"], bill["site_id"]
-        taxes = " / ".join(f"{tax['name']} {number(tax['amount_minor'])}" for tax in bill["taxes"])
+        rates = ("" if tax["percent"] is None else f" {tax['percent']}%".replace(".", mark) for tax in bill["taxes"])
+        taxes = " / ".join(
+            f"{tax['name']}{rate}: {number(tax['amount_minor'])}"
+            for tax, rate in zip(bill["taxes"], rates, strict=True)
+        )
         return [
             bill["id"],
             str(bill["number"]),

@@ -200,6 +200,10 @@ TEXTS: dict[str, tuple[str, str]] = {
     "bill_signed.no-key": ("Signed meter values: no key to verify them", "Medições assinadas: falta a chave"),
     "bill_signed.not-checked": ("Signed meter values: not verified", "Medições assinadas: não verificadas"),
     "bills_of": ("only the bills of {driver}", "só as faturas de {driver}"),
+    "bills_elsewhere": (
+        "the bills of {nodes} are not included; get them with --server",
+        "as faturas de {nodes} não estão incluídas; obtenha-as com --server",
+    ),
     "no_bills": ("no bills at {nodes}", "nenhuma fatura em {nodes}"),
     "bills_more": (
         "only the newest {n} are shown; use --limit, or export all",
@@ -212,6 +216,10 @@ TEXTS: dict[str, tuple[str, str]] = {
     "bad.no_bill": (
         "{session} has no bill: it is unknown, not over, or its station has yet to report the end",
         "{session} não tem fatura: não existe, não terminou, ou a estação ainda não informou o fim",
+    ),
+    "bad.bills_suffix": (
+        "{file}: bills are written as CSV, which spreadsheets open; name the file {csv}",
+        "{file}: as faturas são gravadas em CSV, que as planilhas abrem; chame o arquivo de {csv}",
     ),
     "bad.bills_file": ("{file} can't be written: {reason}", "não foi possível gravar {file}: {reason}"),
     "bad.day": (

@@ -4,6 +4,7 @@ That happens when somebody asks, so a key may be set after the charge.
 """
 
 import warnings
+from base64 import b64encode
 from collections.abc import Iterable, Sequence
 from enum import StrEnum
 from xml.etree.ElementTree import Element, SubElement, indent, tostring
@@ -15,6 +16,8 @@ from nodes.ocpp.schemas import Json
 _TOLERANCE_WH = 10
 """Many meters sign hundredths of a kWh."""
 _BEGIN, _END = "Transaction.Begin", "Transaction.End"
+_PLAIN_CHARS = 512
+"""OCPI's limit."""
 
 
 class Verdict(StrEnum):
@@ -109,6 +112,32 @@ def transparency_xml(values: Sequence[Json]) -> bytes:
     indent(root)
     xml: bytes = tostring(root, "UTF-8", xml_declaration=True)
     return xml
+
+
+def ocpi_signed_data(values: Sequence[SignedValue], meter_keys: Sequence[str]) -> Json | None:
+    """Return a CDR's ``signed_data``: the OCMF records, with samples only if there is nothing else. Blocks like ``checked``."""
+    kept = [each for each in values if not each.is_sample] or values
+    in_order = sorted(kept, key=lambda each: (each.at_ms, each.context != _BEGIN))
+    items = {item["ocmf"]: item for each in in_order if (item := _checked(each, meter_keys))["ocmf"]}
+    if not items:
+        return None
+    signed = [
+        {
+            "nature": _nature(record),
+            "plain_data": record.split("|")[1][:_PLAIN_CHARS],
+            "signed_data": b64encode(record.encode()).decode(),
+        }
+        for record in items
+    ]
+    key = next((item["public_key"] for item in items.values() if item["public_key"]), None)
+    public = {} if key is None else {"public_key": b64encode(bytes.fromhex(key)).decode()}
+    return {"encoding_method": "OCMF", **public, "signed_values": signed}
+
+
+def _nature(record: str) -> str:
+    if any(each.is_end for each in registers_in(record)):
+        return "End"
+    return "Start" if _context(record) == _BEGIN else "Intermediate"
 
 
 def _context(record: str) -> str | None:

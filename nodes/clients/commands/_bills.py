@@ -3,6 +3,7 @@
 import os
 import re
 import sys
+from collections.abc import AsyncIterator, Iterator
 from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Literal
@@ -20,7 +21,7 @@ from nodes.clients.times import find_zone, midnight_ms
 from nodes.domain.ids import is_session_id
 
 if TYPE_CHECKING:
-    from nodes.clients._bill_api import Bill, Bills
+    from nodes.clients._bill_api import Bill, BillPage, Bills
 
 _Bill = Annotated[str, typer.Argument(metavar="BILL", help="The bill's id, such as server1.b17.")]
 _Reason = Annotated[str, typer.Option(help="Why. It is kept with the bill, and the driver can read it.")]
@@ -83,10 +84,24 @@ async def _list(
     context.print_tables(table if page.items else localizer("no_bills", nodes=nodes))
     if page.next_cursor is not None:
         context.print_line(localizer("bills_more", n=limit))
+    for line in _totals(context, page):
+        context.print_line(line)
+    await _name_other_nodes(context, query, page)
+
+
+def _totals(context: CommandContext, page: "BillPage") -> Iterator[str]:
+    localizer, nodes = context.localizer, ", ".join(map(plain, page.nodes))
     for total in page.totals or ():
         gross, net = (localizer.money(minor, total.currency) for minor in (total.incl_minor, total.excl_minor))
-        energy = localizer.energy(total.energy_wh)
-        context.print_line(localizer("bills_total", nodes=nodes, gross=gross, net=net, energy=energy))
+        yield localizer("bills_total", nodes=nodes, gross=gross, net=net, energy=localizer.energy(total.energy_wh))
+
+
+async def _name_other_nodes(context: CommandContext, query: dict[str, Any], page: "BillPage") -> None:
+    """Warn if the bills are those of one node only because that one has answered."""
+    if not any(query[name] for name in ("driver_id", "id_tag", "point_id", "site_id", "node")):
+        asked = {*page.nodes, *(each.get("node") for each in page.missing)}
+        if others := [plain(each.id) for each in await context.network.nodes() if each.id not in asked]:
+            context.warn(context.localizer("bills_elsewhere", nodes=", ".join(others)))
 
 
 async def _show(
@@ -124,12 +139,22 @@ async def _export(
     country: Annotated[str | None, typer.Option(metavar="CODE", help="The points' country in CDRs: BRA.")] = None,
 ) -> None:
     """Write all bills that fit the filters as CSV for a spreadsheet, or as OCPI CDRs."""
-    query = _span(context, start, until, by_end, time_zone) | _filters(context, card, point, site, server)
+    if file.suffix.lower() in (".xlsx", ".xls", ".ods", ".pdf"):
+        raise BadInput("bad.bills_suffix", file=file, csv=file.with_suffix(".csv"))
+    filters = _span(context, start, until, by_end, time_zone) | _filters(context, card, point, site, server)
     if ocpi is not None or file.suffix.lower() == ".json":
-        query |= {"format": "ocpi", "version": ocpi, "party": party, "country": country}
+        form = {"format": "ocpi", "version": ocpi, "party": party, "country": country}
     else:
-        query |= {"format": "csv", "language": locale or _locale(context), "time_zone": time_zone or _local_zone()}
-    chunks = _bills(context).export(query)
+        language = (locale or _locale(context)).partition(".")[0].replace("_", "-")  # also de_DE.UTF-8
+        form = {"format": "csv", "language": language, "time_zone": time_zone or _local_zone()}
+    await _write(file, _bills(context).export(filters | form))
+    page = await _bills(context).page(filters | {"limit": 1})
+    for line in list(_totals(context, page)) or [context.localizer("no_bills", nodes=plain(", ".join(page.nodes)))]:
+        context.warn(line)
+    await _name_other_nodes(context, filters, page)
+
+
+async def _write(file: Path, chunks: AsyncIterator[bytes]) -> None:
     if str(file) == "-":
         async for chunk in chunks:
             sys.stdout.buffer.write(chunk)

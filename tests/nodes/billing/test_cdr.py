@@ -20,7 +20,7 @@ from nodes.domain.session import ChargeState, Session, SessionStatus
 START_MS, ZONE = 1_777_878_000_000, "America/Recife"
 POINT = Point(
     "server1." + "p" * 60,
-    PointSpec("Centro", Location(-8.06, -34.87, "Rua da Aurora 10, Recife"), 22_000, None, 189),
+    PointSpec("Centro", Location(-8.06, -34.87, "Rua da Aurora 10, 50050-000 Recife"), 22_000, None, 189),
     1,
 )
 FEES = {
@@ -57,6 +57,7 @@ def drafts(written: dict[str, Any] | None, random: Random) -> tuple[Any, list[Bi
         reservation_id=f"{POINT.id}.r1-1",
         status=SessionStatus.COMPLETED,
         started_ms=START_MS,
+        reserved_ms=START_MS - 600_000,
         ended_ms=full_ms + random.randrange(2_000_000),
         energy_wh=energy_wh,
         max_power_w=22_000,
@@ -84,7 +85,7 @@ def test_a_cdr_priced_again_has_its_bills_totals(written: dict[str, Any] | None,
             both = bill, replace(rules.credit_of(bill), id="server1.b2")
             cdr, credit = (orjson.loads(orjson.dumps(CdrFormat(version).cdr(bill_json(each), tariff))) for each in both)
             for each, of in zip((cdr, credit), both, strict=True):
-                check = price_cdr(each, {}, ZONE)
+                check = price_cdr(each, {}, each["cdr_location"].get("time_zone"))
                 assert check.priced is not None, check.problems
                 assert (
                     (check.priced.excl_minor, check.priced.incl_minor)
@@ -102,6 +103,7 @@ def test_identifiers_and_places_keep_to_the_limits_of_ocpi() -> None:
         assert re.fullmatch(r"[ -~]{1,36}", name)
     assert re.fullmatch(r"BR\*ABC\*E[A-Z0-9]{1,30}", place["evse_id"])
     assert (place["address"], place["city"], place["country"]) == ("Rua da Aurora 10", "Recife", "BRA")
+    assert place["postal_code"] == "50050-000"
     assert place["coordinates"] == {"latitude": "-8.060000", "longitude": "-34.870000"}
 
 

@@ -35,7 +35,9 @@ def test_a_bill_is_shown_corrected_refunded_and_exported(
     assert "no bills at server1, server2" in bills.run("list", "--until", "2020-12").stdout
     assert "02/11/2026 is no day" in bills.run("list", "--from", "02/11/2026", code=2).stderr
 
-    bills.run("export", str(tmp_path / "bills.csv"), "--locale", "de-DE")
+    assert "name the file" in bills.run("export", str(tmp_path / "bills.xlsx"), code=2).stderr
+    said = bills.run("export", str(tmp_path / "bills.csv"), "--locale", "de_DE.UTF-8").stderr
+    assert f"total at server1, server2: R$ {(corrected['incl_minor'] - 250) / 100:.2f} (" in said
     assert ";12,500;BRL;" in (tmp_path / "bills.csv").read_text(encoding="utf-8")
     bills.run("export", str(tmp_path / "cdrs.json"))
     assert len(json.loads((tmp_path / "cdrs.json").read_text())) == 5

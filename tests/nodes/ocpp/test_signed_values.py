@@ -237,6 +237,15 @@ async def test_an_operator_sets_the_key_after_the_charge(tmp_path: Path) -> None
         assert (await place.accept(meter_keys=[b64encode(DER).decode()]))["meter_keys"] == [KEY]
         found = await place.ask("GET", f"{path}/signed-values")
         assert (found["verdict"], found["energy_matches"], found["values"][0]["data"]) == ("verified", True, BOTH)
+        signed = {"nature": "End", "plain_data": BOTH.split("|")[1], "signed_data": in_base64(BOTH)}
+        wanted = {"encoding_method": "OCMF", "public_key": b64encode(DER).decode(), "signed_values": [signed]}
+        assert (await place.ask("GET", "/v1/bills/server1.b1?format=ocpi"))["signed_data"] == wanted
+        await place.ask("POST", "/v1/bills/server1.b1/corrections", 201, reason="Not hers", driver_id="bia")
+        assert [each.get("signed_data") for each in await place.ask("GET", "/v1/bills?format=ocpi")] == [
+            wanted,
+            wanted,
+            None,
+        ]
 
 
 async def test_only_the_driver_and_operators_read_them_at_any_node(tmp_path: Path) -> None:
