@@ -82,7 +82,8 @@ class _Node:
                 by_booking[bill.session_id or bill.reservation_id].append(bill)
         for bill in by_booking.pop(None, ()):  # of energy that was assigned to a driver
             usage = Usage(bill.started_ms, bill.ended_ms, [(bill.ended_ms, _billed_wh(0, _corrections(bill)))])
-            self._report(bill, _differences(bill, self._due(bill, usage, _corrections(bill), needs_energy=True)))
+            due = self._due(bill, usage, _corrections(bill), is_free=not usage.curve[-1][1])
+            self._report(bill, _differences(bill, due))
         for session in self._database.sessions.values():
             self._check_session(session, by_booking.pop(session.id, []))
         for held in self._database.reservations.values():

@@ -15,6 +15,7 @@ from sim.audit.verdicts import Findings
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
+from sim.worlds.virtual._billing_operator import BillingOperator
 
 pytestmark = pytest.mark.long
 
@@ -85,6 +86,24 @@ def test_the_run_passes(played: Path):
 def test_damage_is_reported(run: Path, check: str, statement: str):
     execute(run, statement)
     assert check in broken(run)
+
+
+def test_a_bill_without_energy_keeps_the_price_of_its_reservation(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    async def correct_to_nothing(operator: BillingOperator, node_id: str) -> None:
+        for bill in await operator._items(node_id, "/v1/bills"):
+            if bill["energy_wh"] > 0 and bill["replaced_by"] is None:
+                await operator._issue(
+                    node_id, f"/v1/bills/{bill['id']}/corrections", {"energy_wh": 0}, {"energy_wh": 0}
+                )
+
+    monkeypatch.setattr(BillingOperator, "_correct", correct_to_nothing)
+    monkeypatch.setattr(BillingOperator, "_publish", correct_to_nothing)
+    folder = RunFolder.create(tmp_path / "run", "bills")
+    VirtualRun(load_scenario(Path("scenarios/tariff_exploration.yaml"), _SMALL), folder, "test", lambda _: None).play()
+    assert broken(folder.path) == set()
+    unused = "kind = 'bill' AND session_id IS NOT NULL AND energy_wh = 0 AND incl_minor > 0"
+    execute(folder.path, f"UPDATE bill SET excl_minor = 0, incl_minor = 0 WHERE {unused}")
+    assert "bill-differs" in broken(folder.path)
 
 
 def test_an_idle_fee_needs_a_full_battery(run: Path):
