@@ -26,7 +26,17 @@ if TYPE_CHECKING:
 
     from nodes.documents.quick_yaml import Kind
 
-from nodes.documents.problems import MAX_PROBLEMS, TOO_MANY_PROBLEMS, DocumentError, Path, Plain, Problem, found, quoted
+from nodes.documents.problems import (
+    MAX_PROBLEMS,
+    TOO_MANY_PROBLEMS,
+    DocumentError,
+    Path,
+    Plain,
+    Problem,
+    _without_comma,
+    found,
+    quoted,
+)
 
 MAX_VALUES = 1_000_000  # with aliases expanded; 20,000 points of 16 values, three times over
 CHARS_PER_VALUE = 64  # long text counts as that many values, or repeating it would get round the bound
@@ -189,9 +199,7 @@ class _Builder:
         while (event := next(self._events)).kind != "end":
             if last is not None and _is_decimal_comma(last, event):
                 number, name = f"{last.text},{event.text}", next(reversed(data))
-                message = (
-                    f"expected a decimal point, found a comma; write {number.replace(',', '.')} instead of {number}"
-                )
+                message = f"expected a decimal point, found a comma; write {_without_comma(number)} instead of {number}"
                 self._flaw(last.mark, message, (*path, name))
                 next(self._events)  # the empty value
                 continue
@@ -459,6 +467,6 @@ def json_flaw(error: json.JSONDecodeError, text: str) -> tuple[str, Mark]:
         text, max(line_start, offset - _MAX_INTEGER_CHARS), offset + _MAX_INTEGER_CHARS
     ):
         if number.start() < offset < number.end():
-            point = number[0].replace(",", ".")
+            point = _without_comma(number[0])
             message, offset = f"expected a decimal point, found a comma; write {point}", number.start()
     return f"not JSON: {message}", Lines(text).mark(offset)

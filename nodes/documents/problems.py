@@ -115,3 +115,11 @@ def one_line(message: str) -> str:
     """Return the message without line breaks, cut when it is very long."""
     flat = " ".join(message.split())
     return flat if len(flat) <= _MAX_MESSAGE_CHARS else flat[:_MAX_MESSAGE_CHARS] + "…"
+
+
+def _without_comma(number: str) -> str:
+    """Return how to write a number that has a comma. ``120,000`` has two readings, and both are named."""
+    point = number.replace(",", ".")
+    if re.fullmatch(r"[-+]?[1-9][0-9]{0,2},[0-9]{3}", number):
+        return f"{number.replace(',', '')} (if the comma separates thousands) or {point}"
+    return point
