@@ -291,11 +291,15 @@ class Stay:
                 return
 
     def _readings_count(self, session: Json, intake: Intake, supply: Supply | None) -> bool:
-        """Whether the readings from now on can change the bill: by when the energy flowed, or by showing pauses."""
+        """Whether the readings from now on can change the bill: by when the energy flowed, or by pauses where time costs."""
         driver = self.driver
         if (prices := driver.client.city.prices.get(session["point_id"])) is None or driver.now_s >= intake.full_s:
             return False
-        return supply is not None or prices.tariff_of(driver.plan.group).needs_curve
+        plan, tariff = driver.plan, prices.tariff_of(driver.plan.group)
+        if supply is None or tariff.needs_curve:
+            return tariff.needs_curve
+        may_stand = not plan.leaves_when_full or bool(plan.overstay_s)
+        return (may_stand and tariff.has_idle_fee) or any(each.dimension == "TIME" for each in tariff.components)
 
     def _send_reading(self, session: Json, intake: Intake, state: str | None = None) -> Generator[Event, Any, bool]:
         """Send the energy so far, and the vehicle's state if it has changed. Return whether the session goes on."""

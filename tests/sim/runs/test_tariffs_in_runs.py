@@ -231,3 +231,15 @@ def test_recorded_sessions_pay_idle_fees_from_their_time_of_done_charging(
     run = play_quickly(scenario_from_data(scenario, "test"), "")
     assert run is not None
     assert "1 of 3 sessions have no time of done charging" in run.files.recording.begin.warnings[-1]
+
+
+@pytest.mark.parametrize("leaves_when_full", [True, False])
+@pytest.mark.parametrize("tariff", [IDLE, IDLE | {"per_min": 0.1}, {"energy": 0.3}])
+def test_readings_that_the_model_leaves_out_change_no_bill(
+    tariff: Data, leaves_when_full: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    kind = {"stay_s": 36_000, "leaves_when_full": leaves_when_full}
+    scenario = yard(tariff, kind, power={"limit_w": 10_000, "scheduler": "first_come"})
+    revenue = quickly(scenario)[1]
+    monkeypatch.setattr("sim.fleet.charging_stay.Stay._readings_count", lambda *_: True)
+    assert quickly(scenario)[1] == revenue
