@@ -12,7 +12,7 @@ from sim.experiments.measuring import _INVESTMENT, _MARGIN, _YEARLY_REVENUE
 from sim.experiments.model import AxisRow, CellRow, Interval, Payback
 from sim.measure._economics import years_to_pay_back
 from sim.report._economics import NOT_GIVEN, amount, years
-from sim.report.wording import NOTHING, count, share
+from sim.report.wording import NOTHING, count, listed, share
 from sim.statistics.estimate import paired_difference
 
 
@@ -128,6 +128,9 @@ def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     if richest is not best:
         result = "" if richest is others[0] else f": {_result(richest)}"
         found.append(f"Of these, the margin is highest with {_titled(axes, richest.settings)}{result}.")
+    if not _meets_limits(top := _ranked(cells)[0]) and allowed:
+        missed = listed(limit for limit in top.margins if not _hold_all(top, [limit]))
+        found.append(f"Better, but missing {missed}, is {_titled(axes, top.settings)}: {_result(top)}.")
     return " ".join(found)
 
 

@@ -27,15 +27,13 @@ def economics_notes(files: RunFiles) -> Iterator[Note]:
     sites = [(at, site, site.economics) for at, site in enumerate(files.scenario.network.sites) if site.economics]
     if not sites or files.recording.begin.mode == "remote":
         return
-    for number, site, economics in sites:
-        where = f"{site.name}: " if len(sites) > 1 else ""
-        power = site.power or Power()
-        for key, text, is_warning in (
-            *_scaling(files, site),
-            *_of_energy(economics, power),
-            *_missing(economics, power),
-        ):
-            yield Note(key=f"network.sites.{number}.economics.{key}", text=where + text, is_warning=is_warning)
+    texts = [list(_of_site(files, site, economics)) for _, site, economics in sites]
+    for (number, site, _), own in zip(sites, texts, strict=True):
+        for key, text, is_warning in own:
+            is_common = all((key, text, is_warning) in each for each in texts)
+            if not is_common or own is texts[0]:
+                where = "" if is_common else f"{site.name}: "
+                yield Note(key=f"network.sites.{number}.economics.{key}", text=where + text, is_warning=is_warning)
     key = f"network.sites.{sites[0][0]}.economics"
     if _has_the_default_price(files.scenario.network):
         text = "The revenue rests on the default price of chargers. Give them a tariff, or price_per_kwh_minor."
@@ -45,6 +43,17 @@ def economics_notes(files: RunFiles) -> Iterator[Note]:
         yield Note(key=f"{key}.tax", text=text, is_warning=False)
     text = "Every year is like this one: no growth, seasons, interest, depreciation or tax on profit."
     yield Note(key=key, text=text, is_warning=False)
+
+
+def _of_site(files: RunFiles, site: Site, economics: Economics) -> Iterator[_Text]:
+    power = site.power or Power()
+    yield from _scaling(files, site)
+    yield from _of_energy(economics, power)
+    installed_w = sum(kind.count * kind.max_power_w for kind in site.charger_kinds)
+    if economics.investment.per_kw and 0 < installed_w < (power.limit_w or 0):
+        text = "The investment pays for a larger connection than all chargers together can use. Lower power.limit_w."
+        yield "investment.per_kw", text, False
+    yield from _missing(economics, power)
 
 
 def _has_the_default_price(network: Network) -> bool:

@@ -101,7 +101,8 @@ def figures(report: Report, site: SitePower) -> list[Figure]:
         per_kwh = 1000 * site.energy_cost_minor / 10 ** minor_digits(site.currency) / max(1, site.energy_wh)
         found.append(Figure(cost(site, site.energy_cost_minor), "cost of energy", f"{per_kwh:,.3f} per kWh"))
     if site.demand_charge_minor is not None:
-        found.append(Figure(cost(site, site.demand_charge_minor), "demand charge", "on the peak of 15 minutes"))
+        basis = "on the peak of 15 minutes" + ", once and without losses" * bool(report.economics)
+        found.append(Figure(cost(site, site.demand_charge_minor), "demand charge", basis))
     return found
 
 

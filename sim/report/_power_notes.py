@@ -10,6 +10,8 @@ from sim.report.wording import count, duration, listed
 from sim.scenario.power import Power
 
 _IGNORE_DEPARTURES = ("first_come", "equal_share")
+_IN_ORDER = ("first_come", "earliest_deadline", "least_laxity")
+"""They offer the first vehicles all that their chargers can give."""
 
 
 def power_notes(files: RunFiles) -> Iterator[Note]:
@@ -23,6 +25,7 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
     if vehicles := sum(files.recording.vehicle_outcomes.limited_by.get("power", {}).values()):
         text = f"{count(vehicles, 'vehicle')} left without the wanted energy, and would have got more without the limit of power."
         yield Note(key="power.limit_w", text=text, vehicles=vehicles, is_warning=False)
+        yield from _about_readings(files, limited)
     yield from _about_departures(limited)
     yield from _about_defaults(limited)
     curves = [Path(path).name for power in limited for path in (power.load, power.solar) if path is not None]
@@ -32,6 +35,19 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
             "least solar power of the run. --mode model follows the files exactly."
         )
         yield Note(key="power.load", text=text, is_warning=False)
+
+
+def _about_readings(files: RunFiles, limited: Sequence[Power]) -> Iterator[Note]:
+    """Yield why nodes deliver less than the model. It is a warning where the revenue depends on it."""
+    if names := listed(dict.fromkeys(each.scheduler for each in limited if each.scheduler in _IN_ORDER)):
+        scenario = files.scenario
+        text = (
+            f"Under {names}, nodes keep a charger's whole power for a vehicle that takes less, until two or three readings "
+            f"have shown it; one comes every {duration(scenario.fleet.meter_every_s)} (fleet.meter_every_s). --mode model "
+            "knows it at once, and can deliver much more energy. The scheduler fair, or more frequent readings, narrow the gap."
+        )
+        is_warning = any(site.economics and site.power in limited for site in scenario.network.sites)
+        yield Note(key="fleet.meter_every_s", text=text, is_warning=is_warning)
 
 
 def _about_problems(records: Sequence[Json]) -> Iterator[Note]:

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
 from sim._wording import count, numeral
-from sim.scenario._tariffs import tariff_mistakes
+from sim.scenario._tariffs import tariff_mistakes, tariffs_of
 from sim.scenario.limits import SCALARS, Comparison, Figure, Number
 from sim.scenario.schema import Scenario
 
@@ -22,6 +22,10 @@ _SHARES = (
 )
 """Figures from 0 to 1."""
 _NEED_DEPARTURES = ("earliest_deadline", "least_laxity", "cheapest")
+_LEAST_AMOUNTS = {"investment": {"fixed": 1000, "per_charger": 200}, "yearly_costs": {"fixed": 100, "per_charger": 20}}
+"""Amounts below these are mostly thousands, written as ``120.000``."""
+_PRICE_RATIO = 20
+"""Of a bought and a sold kWh, one that costs this many times the other is mostly in cents."""
 
 Finding = tuple[Path, str]
 """The path of a value, and what is wrong with it."""
@@ -35,6 +39,8 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     yield from _places(scenario)
     yield from _beside_replay(scenario)
     yield from tariff_mistakes(scenario)
+    yield from _amounts(scenario)
+    yield from _energy_prices(scenario)
     for number, limit in enumerate(scenario.slo):
         if (share := _share_in_percent(limit.comparison)) is not None:
             name, value = share
@@ -50,6 +56,37 @@ def _powers(scenario: Scenario) -> Iterator[Finding]:
         if kind.max_power_w < USUAL_POWER_W_MIN:
             message = f"{kind.max_power_w} W is below 1 kW; the unit is watts, not kilowatts"
             yield ("network", *keys, "max_power_w"), message
+
+
+def _amounts(scenario: Scenario) -> Iterator[Finding]:
+    for number, site in enumerate(scenario.network.sites):
+        for section, bounds in _LEAST_AMOUNTS.items() if site.economics else ():
+            for key, least in bounds.items():
+                given = getattr(getattr(site.economics, section), key)
+                for amount in given.values() if isinstance(given, dict) else [given]:
+                    if amount and amount < least:
+                        message = f"is read as {numeral(amount)}; write thousands without a point, such as 120000"
+                        yield ("network", "sites", number, "economics", section, key), message
+
+
+def _energy_prices(scenario: Scenario) -> Iterator[Finding]:
+    """Yield the sites that buy and sell a kWh at prices too far apart."""
+    network = scenario.network
+    for number, site in enumerate(network.sites):
+        bought = site.economics and site.economics.energy_price_per_kwh
+        if not bought or (site.power and site.power.prices):
+            continue
+        read = tariffs_of(scenario)
+        used = (network.tariff_at(("sites", number), kind) for kind in site.charger_kinds)
+        for name in dict.fromkeys(read.name_of(each) for each in used if each is not None):
+            parts = read.tariffs[name].components if name in read.tariffs else ()
+            sold = float(max((each.price for each in parts if each.dimension == "ENERGY"), default=0))
+            if sold > 0 and not 1 / _PRICE_RATIO < sold / bought < _PRICE_RATIO:
+                message = (
+                    f"the site buys a kWh for {numeral(bought)}, and sells it for {numeral(sold)} under the tariff {name}; "
+                    f"both are in {network.currency or 'BRL'}, not in cents"
+                )
+                yield ("network", "sites", number, "economics", "energy_price_per_kwh"), message
 
 
 def _schedulers(scenario: Scenario) -> Iterator[Finding]:

@@ -23,6 +23,7 @@ from sim.report.run_files import read_run_files
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
+from sim.scenario.plausibility import probable_mistakes
 from sim.statistics.estimate import estimate
 
 YARD = """
@@ -85,6 +86,45 @@ def test_a_year_is_what_a_spreadsheet_gives(yard: Path) -> None:
     assert [(limit.verdict, limit.figure) for limit in report.slo] == [("PASS", pytest.approx(4.02, abs=0.01))]
     assert not report.warnings
     assert "pays back EUR 6,000 in 4.0 years" in lines(report)[0]
+
+
+@pytest.mark.parametrize(
+    ("change", "warning"),
+    [
+        ("tariff={energy: 0.59}", ""),
+        ("tariff={energy: 0, start_fee: 5}", ""),
+        ("tariff={energy: 59}", "buys a kWh for 0.16, and sells it for 59 under"),
+        ("tariff={energy: 0.005}", "both are in EUR, not in cents"),
+        ("economics.investment.fixed=120.000", "is read as 120;"),
+        ("economics.yearly_costs.per_charger={50 kW: 2.500, 22 kW: 0}", "is read as 2.5;"),
+    ],
+)
+def test_cents_and_points_between_thousands_get_a_warning(yard: Path, change: str, warning: str) -> None:
+    yard.write_text(YARD.replace(", price_per_kwh_minor: 50", ""))
+    found = [text for _, text in probable_mistakes(load_scenario(yard, [f"{SITE}.{change}"]).scenario)]
+    assert [warning in text for text in found] == [True] * bool(warning)
+
+
+@pytest.mark.parametrize("line", ["fixed: {a: 120,000}", "fixed: 120,000"])
+def test_a_comma_between_thousands_is_not_mended_to_a_point(yard: Path, line: str) -> None:
+    yard.write_text(YARD.replace("{fixed: 500, per_charger: 100, revenue_share: 0.02}", f"\n          {line}"))
+    with pytest.raises(DocumentError, match=r"write 120000 \(if the comma separates thousands\) or 120\.000"):
+        load_scenario(yard)
+
+
+@pytest.mark.parametrize(("scheduler", "is_said"), [("first_come", True), ("fair", False)])
+def test_the_report_warns_where_nodes_sell_much_less(yard: Path, scheduler: str, is_said: bool) -> None:
+    report = report_with(yard, f"{SITE}.power={{limit_w: 20000, scheduler: {scheduler}}}", "time.duration_s=86400")
+    assert any("every 5 min (fleet.meter_every_s)" in each for each in report.warnings) is is_said
+    assert "larger connection than" not in " ".join(report.assumptions)
+
+
+def test_an_unused_connection_is_named_and_common_assumptions_come_once(yard: Path) -> None:
+    other = "    - {name: Lot, chargers: 1, economics: {investment: {fixed: 9000}}}\nfleet:"
+    yard.write_text(YARD.replace("fleet:", other))
+    texts = report_with(yard, f"{SITE}.power.limit_w=200000").assumptions
+    assert sum(each.startswith("Yard: The investment pays for a larger connection") for each in texts) == 1
+    assert [each[:12] for each in texts if "empty at the start" in each] == ["The chargers"]
 
 
 def test_revenue_is_without_tax_and_by_kind(yard: Path) -> None:
@@ -222,6 +262,8 @@ def test_the_best_keeps_the_limits_and_is_told_from_the_next_by_paired_runs() ->
     assert "Next, with 3 chargers: 5.3 years" in answer
     assert "The difference is more than chance" in answer
     assert "the margin is highest with 3 chargers" in answer
+    assert "Better, but missing served_share >= 90 %, is 1 charger: 1.0 years" in answer
+    assert "Better" not in payback_answer(AXES, cells[1:]) + payback_answer(AXES, [too_few])
     cells[2] = cell_of(3, 2_000, [580, 380, 180])
     assert "With 3 replications the two can't be told apart" in payback_answer(AXES, cells)
 
