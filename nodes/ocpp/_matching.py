@@ -80,17 +80,17 @@ class Matcher:
         """Return the id that the station itself uses for a session's transaction, unless it may also mean another running
         charge: some stations have one id for all. Otherwise the id that it was given.
         """
-        name = self._sample_id(session)
+        name = self.sample_id(session)
 
         def may_have_it(point: Point) -> bool:
             if (other := self._running(point)) is None:  # a charge may still be in the backlog
                 return self._connectors.status_of(point.id) in IN_USE
-            return self._sample_id(other) in (None, name, *NO_IDS)
+            return self.sample_id(other) in (None, name, *NO_IDS)
 
         is_ambiguous = any(may_have_it(point) for point in self._connectors.points() if point.id != session.point_id)
         return session.transaction_id if name is None or is_ambiguous else name
 
-    def _sample_id(self, session: Session) -> str | None:
+    def sample_id(self, session: Session) -> str | None:
         """Return the id that a session's last sample had, if it is known."""
         session_id, name = self._sample_ids.get(session.point_id, (None, None))
         return name if session_id == session.id else None
@@ -264,7 +264,7 @@ class Matcher:
 
     def _is_second_stop(self, stop: TransactionReport, closed: Session, running: Session) -> bool:
         """Whether a stop is of the closed charge beyond doubt: the running one has another id, or another start."""
-        if stop.seq_no is not None or self._sample_id(running) not in (None, stop.transaction_id):
+        if stop.seq_no is not None or self.sample_id(running) not in (None, stop.transaction_id):
             return True
         first_ms, first_wh = stop.readings[0]
         has_old_start = len(stop.readings) > 1 and first_wh == closed.meter_start_wh

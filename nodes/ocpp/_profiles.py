@@ -116,8 +116,9 @@ class Profiles:
         """See ``Stations.set_grant``."""
         if (link := self._link(_place(slot)[0])) is None or session.transaction_id is None:
             return Outcome.NOT_SENT
-        # If a station's samples have another id than it was given, it may know either.
-        own_id = link.actor.transactions.id_at_station(session) if slot.refusals % 2 == 0 else None
+        # If a station's samples have another id than it was given, it may know either. Its first sample may take a minute,
+        # so the last try before it is distrusted has that id. The connector tells charges with the same id apart.
+        own_id = None if slot.refusals % 3 == 1 else link.actor.transactions.id_in_samples(session)
         start_s, periods = self._start_s(link), [(0, grant.power_w)]
         if grant.until_ms is not None:
             lag_ms = link.actor.lag_ms

@@ -88,6 +88,10 @@ class Transactions:
         """Return the id that the station itself uses for a session's transaction: it may not be the one that it was given."""
         return self._matcher.id_at_station(session)
 
+    def id_in_samples(self, session: Session) -> str | None:
+        """Return the id that a session's last sample had, if it is known. Other charges may have the same."""
+        return self._matcher.sample_id(session)
+
     async def _record(self, match: Match, may_begin: bool) -> TransactionAnswer:
         name, report, session = match.name, match.report, match.session
         before = next((each for each in self._connectors.record.pending if each.id == name), None)

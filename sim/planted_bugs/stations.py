@@ -241,7 +241,7 @@ def stop_by_shared_id(original: Callable[..., str | None], matcher: Matcher, ses
     """A remote stop uses the station's own id although its other connector's charge has the same (``id-max``, ``id-zero``).
     Reported as ``stopped-unasked`` and ``stop-not-repeated``.
     """
-    return matcher._sample_id(session)
+    return matcher.sample_id(session)
 
 
 @planted_bug("nodes.ocpp.station_warnings:StationWarnings.warn", "P11", budget_seeds=50, needs_stations=True)
