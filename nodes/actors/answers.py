@@ -16,6 +16,7 @@ from nodes.domain.commands import (
     ReportChargeState,
     ReportFault,
     ReportStationState,
+    ReportTransaction,
     Reserve,
     ReserveNow,
     StartReservation,
@@ -59,6 +60,8 @@ def success_answer(
 
     ``point`` is the subject's. One that was taken out of service is returned with the reservations that this affects.
     """
+    if isinstance(command, ReportTransaction):  # the node's own, for each meter value: nobody reads the session
+        return Answer(200, b"{}", witness)
     created = changed and isinstance(command, _CREATING)
     if isinstance(subject, Point) and (isinstance(command, ReportFault) or getattr(command, "maintenance", None)):
         affected = {"affected_reservations": affected_json(subject, _AFFECTED_MAX)}

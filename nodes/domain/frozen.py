@@ -31,20 +31,17 @@ def replaced(record: T, **changes: Any) -> T:
     """
     kind: Any = type(record)
     names, values_of = _getter(kind)
-    if values_of is None:
-        copy: T = kind(**{name: getattr(record, name) for name in names})
-    else:
-        copy = kind(*values_of(record))
+    values = values_of(record)
+    copy: T = kind(*values) if names is None else kind(**dict(zip(names, values, strict=False)))
     for name, value in changes.items():
         setattr(copy, name, value)
     return copy
 
 
 @cache
-def _getter(kind: Any) -> tuple[tuple[str, ...], Callable[[Any], tuple[Any, ...]] | None]:
-    """Return the names of a record's arguments, and a function that reads them if they can be given by position."""
+def _getter(kind: Any) -> tuple[tuple[str, ...] | None, Callable[[Any], tuple[Any, ...]]]:
+    """Return the names of a record's arguments, or None if they can be given by position, and a function that reads them."""
     names = tuple(each.name for each in fields(kind) if each.init)
-    takes_all_by_position = (
-        names == kind.__match_args__ and len(names) > 1
-    )  # ``attrgetter`` makes no tuple of one value
-    return names, attrgetter(*names) if takes_all_by_position else None
+    if len(names) < 2:  # ``attrgetter`` makes no tuple of one value
+        return names, lambda record: tuple(getattr(record, name) for name in names)
+    return None if names == kind.__match_args__ else names, attrgetter(*names)

@@ -17,6 +17,11 @@ _SIGNED_MAX = 3
 
 def joined(before: PendingTransaction | None, transaction_id: str, report: TransactionReport) -> PendingTransaction:
     """Return what is known of a transaction with one more report."""
+    if before is None and report.phase is Phase.UPDATED and report.id_tag is None and not report.signed:
+        readings = tuple(sorted(set(report.readings)))  # the usual sample, without the copies below
+        return PendingTransaction(
+            id=transaction_id, began_ms=report.at_ms, connector=report.connector, readings=readings
+        )
     known = before or PendingTransaction(id=transaction_id, began_ms=report.at_ms)
     if report.id_tag is not None and (known.id_tag is None or (authorizes(report) and counted_wh(known) <= STANDBY_WH)):
         known = replace(known, id_tag=report.id_tag, refused_driver=None)

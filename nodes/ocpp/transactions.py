@@ -221,7 +221,8 @@ class Transactions:
         self, point: Point, session: Session, known: PendingTransaction, report: TransactionReport
     ) -> CardAnswer | None:
         """Add a report to its session. Returns whether its card may charge."""
-        known = replace(known, id=session.transaction_id or known.id)
+        if session.transaction_id and session.transaction_id != known.id:
+            known = replace(known, id=session.transaction_id)
         card = self._check(report, point)
         if report.card_use is not None:
             self.stopping[point.id] = session.id if report.card_use is CardUse.STOPS else ""

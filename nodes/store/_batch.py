@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import astuple, dataclass
 from hashlib import sha256
+from operator import itemgetter
 from typing import Any, Protocol
 
 from sqlalchemy import BigInteger, Table
@@ -15,6 +16,8 @@ from sqlalchemy.types import TypeEngine
 from nodes.domain._readings import Reading
 from nodes.domain.allotment import Allotment
 from nodes.domain.bill import DueBill
+from nodes.domain.events import SessionMetered
+from nodes.domain.session import Session
 from nodes.domain.site import Site
 from nodes.domain.station import Station
 from nodes.domain.trip import TRIP_EVENTS
@@ -32,6 +35,7 @@ from nodes.store.models import (
     PointRow,
     ReadingRow,
     Row,
+    SessionRow,
     SignedValueRow,
     SiteRow,
     StationRow,
@@ -117,6 +121,11 @@ _SAVE = {model.record: _save(model.record, model) for model in Row.__subclasses_
 """The statement that writes a record, by its class."""
 _ADD_EVENT = _insert(JournalRow.__table__, ("ver", "node", "epoch", "point_id", "point_seq", "type", "at_ms", "data"))
 _SET_POINT_VERSION = _update(PointRow.__table__, "epoch", "seq", "updated_ms")
+_INDEXED = {"id", "point_id", "driver_id", "status", "started_ms", "station_id", "transaction_id", "stop_reason"}
+_METERED = {name: place for place, name in enumerate(row_format(Session).columns) if name not in _INDEXED}
+_METER_SESSION = _update(SessionRow.__table__, *_METERED)
+"""Writes a session that was only read: that changes no indexed column, and SQLite rewrites the index of each that is assigned."""
+_metered_values = itemgetter(*_METERED.values(), 0)
 _SET_NODE_VERSION = _update(NodeRow.__table__, "ver")
 _DELETE = {model.record: _delete(model.__table__) for model in (StationRow, SiteRow, AllotmentRow, DueBillRow)}
 _SAVE_ANSWER = _upsert(
@@ -133,6 +142,7 @@ _ADD_SIGNED_VALUE = _insert(SignedValueRow.__table__, SignedValueRow.__table__.c
 STATEMENTS = (
     _ADD_EVENT,
     *_SAVE.values(),
+    _METER_SESSION,
     _SET_POINT_VERSION,  # after the point's row, which may be from an earlier event of the batch
     _SET_NODE_VERSION,
     *_DELETE.values(),
@@ -153,9 +163,15 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
             rows[_DELETE[type(record)]].append((record.id,))
         else:
             states.append(snapshot(record))
+    not_metered = (each.changed or () for each in batch.events if not isinstance(each.event, SessionMetered))
+    whole = {values[0] for changed in not_metered for _, values in changed}
     for kind, values in states:
         assert kind in _SAVE, f"{kind.__name__} has no model in nodes/store/models.py"
-        rows[_SAVE[kind]].append(row_format(kind).row(values))
+        row = row_format(kind).row(values)
+        if kind is Session and row[0] not in whole:
+            rows[_METER_SESSION].append(_metered_values(row))
+        else:
+            rows[_SAVE[kind]].append(row)
     if batch.events:
         rows[_ADD_EVENT] = [_journal_row(each, node_id) for each in batch.events]
         rows[_SET_POINT_VERSION] = _point_versions(batch.events)

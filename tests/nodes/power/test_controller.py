@@ -9,11 +9,13 @@ import pytest
 
 from nodes.domain.commands import Meter, PlugIn, StateNeeds, Stop
 from nodes.domain.site import GridLimit, MeterValue
+from nodes.domain.station import Card
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
 from nodes.power._safety import OVERLOAD_MS, Outcome
 from nodes.requests.request import FollowPower, ReadSession
 from sim.battery import linear_taper
+from sim.charger.energy import Vehicle
 from sim.scenario.quirks import Quirk
 from tests.nodes.ocpp.virtual_site import VERSIONS
 from tests.nodes.power.garage import MAX_W, SITE, Charger, Garage, play
@@ -175,6 +177,23 @@ def test_a_station_that_keeps_no_limit_counts_with_its_maximum(
         assert "counts with its maximum of 11,040 W" in (bad.warning or "")
         assert good.warning is None
         assert f'recarga_site_points{{site="{SITE}",state="{state}"}} 1.0' in garage.node.metrics.text().decode()
+
+    play(tmp_path, story)
+
+
+def test_two_connectors_with_the_same_transaction_id_get_their_shares(tmp_path: Path) -> None:
+    async def story(garage: Garage) -> None:
+        charger = await garage.add(connectors=2, quirks=(Quirk.ID_MINUS_ONE,))
+        await garage.operator.put("CP1", None, dict(zip("12", garage.points, strict=True)), None)
+        await garage.operator.put_card(Card(id_tag="SECOND", driver_id="second", created_ms=0))
+        garage.define(limit_w=LIMIT_W, scheduler="equal_share")
+        await garage.wait(70)
+        await charger.arrive()
+        charger.station.plug_in(2, Vehicle(capacity_wh=500_000, power_w=MAX_W))
+        assert await charger.station.present_card(2, "SECOND")
+        await garage.wait(300)
+        now_ms = charger.station.clock.now_ms()
+        assert [round(each.read(now_ms).power_w) for each in charger.station.connectors.values()] == [6_900, 6_900]
 
     play(tmp_path, story)
 
