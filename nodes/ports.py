@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Protocol, runtime_checkable
 
+from nodes.domain._company import Company
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
 from nodes.domain.allotment import Allotment
@@ -88,7 +89,7 @@ class Buggify(Protocol):
 
 DriverBooking = Reservation | Session | Trip
 """A driver's booking."""
-Registered = Station | Card | Site | Allotment | TariffVersion | GroupVersion | Bill | DueBill
+Registered = Station | Card | Site | Allotment | TariffVersion | GroupVersion | Bill | DueBill | Company
 """A record that is written without an event."""
 Snapshot = tuple[type, tuple[Any, ...]]
 """A record at one moment: its class, and the values of its columns, the id first."""
@@ -157,6 +158,7 @@ class Recovered:
     """The last version of each tariff, and the versions that the points, their bookings and these name."""
     groups: list[GroupVersion] = field(default_factory=list)
     """The last version of each."""
+    company: Company | None = None
 
 
 class Store(Protocol):

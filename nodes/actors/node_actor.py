@@ -80,6 +80,8 @@ class NodeActor:
         self.recovered_stations, self.recovered_cards = recovered.stations, recovered.cards
         self.recovered_sites, self.recovered_allotments = recovered.sites, recovered.allotments
         self.tariffs = Catalog(recovered.tariffs, recovered.groups)
+        self.recovered_company = recovered.company
+        self.tariffs.company = None if recovered.company is None else recovered.company.name
         self.recovered_bill_number, self.recovered_due_bills = recovered.bill_number, recovered.due_bills
         limits = config.limits
         self.journal = Journal(

@@ -81,7 +81,7 @@ class GroupVersion:
 class Catalog:
     """The versions that a node's rules can read: the last of each name, and older ones that bookings in memory name."""
 
-    __slots__ = ("_prices", "groups", "last", "site_of", "versions")
+    __slots__ = ("_prices", "company", "groups", "last", "site_of", "versions")
 
     def __init__(self, versions: Iterable[TariffVersion] = (), groups: Iterable[GroupVersion] = ()) -> None:
         self.versions: dict[str, TariffVersion] = {}
@@ -90,6 +90,8 @@ class Catalog:
         """By name, deletions included."""
         self.groups = {group.name: group for group in groups}
         """The last version of each, deletions included."""
+        self.company: str | None = None
+        """The name of the node's company."""
         self.site_of: Callable[[str], Site | None] = lambda _point_id: None
         self._prices: dict[tuple[str, str | None, int], tuple[int, int, int]] = {}
         for version in versions:

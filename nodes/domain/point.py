@@ -34,6 +34,8 @@ from nodes.domain.session import Session
 _DAY_S = 86_400
 CANCEL_ANYWAY_MS = 300_000
 """For how long after it was made a reservation can be cancelled if its start is nearer than ``cancel_until_s``."""
+_SET_BY_NODE = ("tariff_id", "retired_ms", "company")
+"""Public fields of ``PointSpec`` that neither a new point nor a points file can give."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,6 +160,10 @@ class PointSpec:
     """The version in force, which the node sets. None: the price per kWh is all that a charge costs."""
     own_price_minor: Annotated[int | None, Layout(is_public=False, since=9)] = None
     """While a tariff is in force: the price per kWh that it has again without one."""
+    retired_ms: Annotated[Millis | None, Layout(since=10)] = None
+    """Since when it is retired: not listed, and under maintenance, which is what older nodes and clients see of that."""
+    company: Annotated[Name | None, Layout(since=10)] = None
+    """The name of its node's company, which the node sets."""
 
     def __post_init__(self) -> None:
         check_ranges(self)

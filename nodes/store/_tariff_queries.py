@@ -1,4 +1,4 @@
-"""Reads versions of tariffs and groups."""
+"""Reads a node's catalog: versions of tariffs and groups, and its company."""
 
 from collections.abc import Collection, Iterable
 from typing import Any
@@ -6,10 +6,11 @@ from typing import Any
 from sqlalchemy import Connection
 from sqlmodel import col, func, select, tuple_
 
+from nodes.domain._company import Company
 from nodes.domain.catalog import GroupVersion, TariffVersion
 from nodes.domain.point import Point
 from nodes.store._rows import row_reader
-from nodes.store.models import GroupRow, TariffRow
+from nodes.store.models import CompanyRow, GroupRow, TariffRow
 
 _tariff_from = row_reader(TariffVersion)
 _group_from = row_reader(GroupVersion)
@@ -37,6 +38,11 @@ def load_tariffs(connection: Connection, points: Iterable[Point]) -> list[Tariff
     found |= _by_ids(connection, named - found.keys())
     of_groups = {tariff_id for version in found.values() for _, tariff_id in version.groups}
     return list((found | _by_ids(connection, of_groups - found.keys())).values())
+
+
+def load_company(connection: Connection) -> Company | None:
+    """Return the node's company, if it ever had a name."""
+    return next(map(row_reader(Company), connection.execute(select(CompanyRow))), None)
 
 
 def load_groups(connection: Connection) -> list[GroupVersion]:

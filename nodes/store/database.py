@@ -226,6 +226,7 @@ class Database:
             recovered.due_bills = _bills.load_due_bills(connection)
             recovered.tariffs = _tariff_queries.load_tariffs(connection, points.values())
             recovered.groups = _tariff_queries.load_groups(connection)
+            recovered.company = _tariff_queries.load_company(connection)
         return recovered
 
     def _create(self, connection: Connection, now_ms: int) -> None:

@@ -12,6 +12,7 @@ from typing import Any, ClassVar
 from sqlalchemy import BigInteger, Index, Integer, MetaData, String, Table, Text, column, text
 from sqlmodel import Field, SQLModel
 
+from nodes.domain._company import Company
 from nodes.domain.allotment import Allotment
 from nodes.domain.bill import Bill, DueBill
 from nodes.domain.catalog import GroupVersion, TariffVersion
@@ -85,6 +86,19 @@ class PointRow(Row, table=True):
     tariff: str | None = Field(default=None, sa_type=_STRING)
     tariff_id: str | None = Field(default=None, sa_type=_STRING)
     own_price_minor: int | None = None
+    retired_ms: int | None = Field(default=None, sa_type=BigInteger)
+    company: str | None = Field(default=None, sa_type=_STRING)
+
+
+class CompanyRow(Row, table=True):
+    """The node's company; at most one row."""
+
+    record = Company
+    __tablename__ = "company"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    name: str | None = Field(default=None, sa_type=_STRING)
+    file_name: str | None = Field(default=None, sa_type=_STRING)
 
 
 class ReservationRow(Row, table=True):

@@ -28,7 +28,7 @@ from nodes.api.schemas.fields import (
 from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveNow
 from nodes.domain.fields import MAX_NAME_CHARS, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
-from nodes.domain.point import Connector, Location, PointSpec, Terms
+from nodes.domain.point import _SET_BY_NODE, Connector, Location, PointSpec, Terms
 from nodes.domain.tariff_rules import NO_OWN_PRICE, NO_TARIFF
 from nodes.requests.request import Nearby, PingPayload, PlanTrip, StopWish, coordinator_of
 from nodes.responses.record_models import ModelOf, field
@@ -89,8 +89,8 @@ class _NewPoint(Body):
 
 
 def _point_field(member: Member) -> tuple[Any, Any] | None:
-    """Field rule of a new point: the node sets the version of its tariff."""
-    return None if member.name == "tariff_id" else request_field(member)
+    """Field rule of a new point: without what the node sets."""
+    return None if member.name in _SET_BY_NODE else request_field(member)
 
 
 class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):

@@ -106,8 +106,17 @@ CREATE TABLE charging_point (
   tariff VARCHAR,
   tariff_id VARCHAR,
   own_price_minor INTEGER,
+  retired_ms BIGINT,
+  company VARCHAR,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
+
+CREATE TABLE company (
+  id VARCHAR NOT NULL,
+  name VARCHAR,
+  file_name VARCHAR,
+  PRIMARY KEY (id)
+);
 
 CREATE TABLE driver_group (
   id VARCHAR NOT NULL,

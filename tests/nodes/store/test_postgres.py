@@ -223,7 +223,11 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
         store_at(url, "server2").open(NOW)
 
 
-AS_SCHEMA_8 = """
+AS_SCHEMA_9 = """
+    drop table company;
+    alter table charging_point drop retired_ms, drop company;
+    update node set schema_version = 9;"""
+AS_SCHEMA_8 = f"""{AS_SCHEMA_9}
     drop table tariff, driver_group;
     drop table reading, signed_value;
     drop table bill, bill_due;
@@ -255,7 +259,7 @@ AS_SCHEMA_4 = f"""{AS_SCHEMA_5}
 
 
 @pytest.mark.parametrize(
-    "as_older", [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6, AS_SCHEMA_7, AS_SCHEMA_8], ids=list("45678")
+    "as_older", [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6, AS_SCHEMA_7, AS_SCHEMA_8, AS_SCHEMA_9], ids=list("456789")
 )
 async def test_stations_and_cards_of_older_schemas_stay_as_they_are(
     postgres_server: Postgres, url: URL, as_older: str
