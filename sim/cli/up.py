@@ -6,9 +6,10 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sim.cli.terminal import CommandError, JsonOption, console, foreseen, say
+from sim.cli.terminal import CommandError, JsonOption, console, foreseen, say, warn
 
 if TYPE_CHECKING:
+    from sim.charger.background import StationPlan
     from sim.fleet.city import City
 
 
@@ -29,28 +30,65 @@ def up(
             help="Simulated charging stations at some of the points, where drivers charge in the background.",
         ),
     ] = True,
+    history: Annotated[
+        bool | None,
+        typer.Option(
+            "--history/--no-history",
+            help="Begin a new data folder with a week of charges and bills. Default: unless --no-stations.",
+        ),
+    ] = None,
 ) -> None:
     """Start a broker and nodes on this machine, print their addresses, and keep them running until Ctrl-C."""
     with foreseen(json=json):
         try:
-            asyncio.run(_up(nodes, points_per_node, port, data, json=json, has_stations=stations))
+            city = _city(nodes, points_per_node)
+            is_new = not data.exists() or (data.is_dir() and not any(data.iterdir()))
+            if is_new and (stations if history is None else history):
+                _write_history(city, data, json=json, has_stations=stations)
+            elif history:
+                warn([f"{data}/ isn't new, so no history is added; name another folder with --data"], json=json)
+            asyncio.run(_up(city, port, data, json=json, has_stations=stations))
         except KeyboardInterrupt:
             raise CommandError("interrupted before the network was up") from None
 
 
-async def _up(nodes: int, points_per_node: int, port: int, data: Path, *, json: bool, has_stations: bool) -> None:
-    from nodes.util.process import stop_signals
+def _city(nodes: int, points_per_node: int) -> "City":
     from sim.cli._demo_tariffs import add_tariffs
     from sim.engine.randomness import Randomness
     from sim.fleet.city import build_city
     from sim.fleet.places import place_points
-    from sim.report.wording import count
     from sim.scenario.schema import Network
-    from sim.worlds.local import LocalWorld
 
     city = build_city(Network(nodes=nodes, points_per_node=points_per_node), 1.0, Randomness(1))
     place_points(city)
     add_tariffs(city)
+    return city
+
+
+def _write_history(city: "City", data: Path, *, json: bool, has_stations: bool) -> None:
+    from sim.cli._demo_history import write_history
+
+    if not json:
+        console().print("simulating a week of charges for the new data folder; --no-history leaves that out")
+    write_history(city, data, _stations(city, dict.fromkeys(city.node_ids, "")) if has_stations else ())
+
+
+def _stations(city: "City", urls: dict[str, str]) -> list["StationPlan"]:
+    from sim.charger.background import plan_stations
+
+    points = {
+        node_id: [(f"{node_id}.{point['id']}", point["max_power_w"]) for point in file["points"]]
+        for node_id, file in city.files.items()
+    }
+    return plan_stations(urls, points)
+
+
+async def _up(city: "City", port: int, data: Path, *, json: bool, has_stations: bool) -> None:
+    from nodes.util.process import stop_signals
+    from sim.report.wording import count
+    from sim.worlds.local import LocalWorld
+
+    nodes = len(city.node_ids)
     world = LocalWorld(city, data)
     if not json:
         console().print(f"starting {count(nodes, 'node')} and a broker; databases and logs are in {data}/")
@@ -82,17 +120,13 @@ async def _up(nodes: int, points_per_node: int, port: int, data: Path, *, json: 
 
 async def _charge(city: "City", urls: dict[str, str], *, json: bool) -> None:
     """Let drivers charge at some points of each node, until this is cancelled."""
-    from sim.charger.background import charge_in_background, plan_stations
+    from sim.charger.background import charge_in_background
 
     def tell(text: str) -> None:
         if not json:
             console().print(text)
 
-    points = {
-        node_id: [(f"{node_id}.{point['id']}", point["max_power_w"]) for point in file["points"]]
-        for node_id, file in city.files.items()
-    }
-    await charge_in_background(plan_stations(urls, points), tell)
+    await charge_in_background(_stations(city, urls), tell)
 
 
 def _say_where(urls: dict[str, str], *, json: bool, has_stations: bool) -> None:
@@ -105,5 +139,5 @@ def _say_where(urls: dict[str, str], *, json: bool, has_stations: bool) -> None:
     console().print(f"\nthe network is up; try: curl '{first}/v1/points?available=true&limit=3'")
     if has_stations:
         console().print(f"drivers begin to charge; see what ana pays: {first}/ui/#/mine (enter the name ana)")
-        console().print(f"see how a site shares its power: {first}/ui/#/operator")
+        console().print(f"see the company's day: {first}/ui/#/operator")
     console().print("Ctrl-C stops everything")
