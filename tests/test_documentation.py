@@ -112,7 +112,7 @@ def test_names_that_are_gone_are_found() -> None:
     ("library", "file", "mark"),
     [
         ("MQTT.js", "nodes/web/static/vendor/mqtt.esm.js", '{version:"%s"}'),
-        ("uPlot", "sim/report/assets/uplot/uPlot.iife.min.js", "uPlot (v%s)"),
+        ("uPlot", "nodes/web/static/vendor/uplot/uPlot.iife.min.js", "uPlot (v%s)"),
     ],
 )
 def test_bundled_libraries_have_their_documented_versions(library: str, file: str, mark: str) -> None:

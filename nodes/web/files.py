@@ -26,6 +26,7 @@ from nodes._redaction import redacted_url
 from nodes.errors import ConfigError
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.util.http_headers import accepts_gzip, is_unmodified
+from nodes.web._tiles import OPENSTREETMAP, Tiles
 from nodes.web.modules import split_modules
 
 # routes
@@ -45,14 +46,18 @@ _POLICY = (
 """Only this server's files and API; no inline scripts or styles, and no HTML made of text (trusted types)."""
 
 
-def web_routes(prefix: str, broker: str | None = None) -> list[Route]:
+def web_routes(prefix: str, broker: str | None = None, tiles: Tiles | None = OPENSTREETMAP) -> list[Route]:
     """Return the routes below ``prefix``: empty, or such as ``/ui``, which redirects to ``/ui/``.
 
-    ``broker``: WebSocket URL of the MQTT broker that pages subscribe to; the policy allows that connection. The routes are
-    plain Starlette ones, so that they do not appear in the API's OpenAPI document.
+    ``broker``: WebSocket URL of the MQTT broker that pages subscribe to. ``tiles``: the server of the map's streets,
+    or None. The policy allows both. The routes are plain Starlette ones, so that they do not appear in the API's
+    OpenAPI document.
     """
     policy = _POLICY if broker is None else f"{_POLICY}; connect-src 'self' {origin(broker)}"
-    endpoints = _Endpoints(broker, "../" * prefix.count("/") or "./", _HEADERS | {"Content-Security-Policy": policy})
+    if tiles is not None:
+        policy += f"; img-src 'self' {origin(tiles.url)}"
+    api = "../" * prefix.count("/") or "./"
+    endpoints = _Endpoints(broker, api, tiles, _HEADERS | {"Content-Security-Policy": policy})
     routes = [
         Route(f"{prefix}/", endpoints.page, name="web page"),
         Route(prefix + "/{version}/{path:path}", endpoints.file, name="web file"),
@@ -68,6 +73,7 @@ class _Endpoints:
 
     broker: str | None
     api: str
+    tiles: Tiles | None
     headers: dict[str, str]
 
     async def redirect(self, request: Request) -> Response:
@@ -76,12 +82,12 @@ class _Endpoints:
 
     async def page(self, request: Request) -> Response:
         """Return the page. Browsers revalidate it, so that they see a new version at the next visit."""
-        current = await asyncio.to_thread(site, self.broker, self.api)
+        current = await asyncio.to_thread(site, self.broker, self.api, self.tiles)
         return self._respond(request, current.page, _REVALIDATE)
 
     async def file(self, request: Request) -> Response:
         """Return a file. A page that was open during an upgrade asks for an old version and gets the present one."""
-        current = await asyncio.to_thread(site, self.broker, self.api)
+        current = await asyncio.to_thread(site, self.broker, self.api, self.tiles)
         asset = current.files.get(request.path_params["path"])
         if asset is None:
             raise HTTPException(404, "there is no such file")
@@ -108,14 +114,17 @@ _MEDIA_TYPES = {
     ".html": "text/html; charset=utf-8",
 }
 _PROBLEM_TEXTS = "js/problem_texts.js"
-"""The only generated module; its texts come from ``nodes/responses/problem_types.json``."""
+"""A generated module; its texts come from ``nodes/responses/problem_types.json``."""
+
+_CHARTS, _CHARTS_SCRIPT = "vendor/uplot.js", "vendor/uplot/uPlot.iife.min.js"
+"""uPlot as a module, made of the script that reports include: the policy lets no page add a script element."""
 
 _SCRIPT, _STYLE = "js/joined.js", "joined.css"
 """The modules of a first visit, and its style sheets in the page's order. The single files are served, too."""
 
 # Parts of the page on disk that are replaced
 _SETTINGS = "<!-- settings -->"
-"""For the URLs of the API and the broker."""
+"""For the URLs of the API, the broker and the tile server."""
 _LINK = '="static/'
 _STYLES = re.compile(r'(?:<link rel="stylesheet" href="static/[\w.]+">\n)+')
 _ENTRY = "js/main.js"
@@ -144,14 +153,15 @@ class Site:
 
 
 @cache
-def site(broker: str | None = None, api: str = "./") -> Site:
-    """Return the site. The first call reads and compresses some sixty files, so run it in a thread.
+def site(broker: str | None = None, api: str = "./", tiles: Tiles | None = OPENSTREETMAP) -> Site:
+    """Return the site. The first call reads and compresses over a hundred files, so run it in a thread.
 
-    ``broker``: as in ``web_routes``; ``api``: URL of the API relative to the page.
+    ``broker``, ``tiles``: as in ``web_routes``; ``api``: URL of the API relative to the page.
     """
     paths = sorted(path for path in _FOLDER.rglob("*") if path.is_file())
     bodies = {path.relative_to(_FOLDER).as_posix(): path.read_bytes() for path in paths}
     bodies[_PROBLEM_TEXTS] = _problem_texts()
+    bodies[_CHARTS] = bodies.pop(_CHARTS_SCRIPT) + b"\nexport default uPlot;\n"
     page = bodies.pop(_PAGE).decode()
     scripts = {Path(name).stem: body.decode() for name, body in bodies.items() if name.startswith("js/")}
     for name, source in split_modules(scripts, Path(_ENTRY).stem, Path(_SCRIPT).stem).items():
@@ -159,6 +169,8 @@ def site(broker: str | None = None, api: str = "./") -> Site:
     bodies[_STYLE] = b"".join(bodies[name] for name in re.findall(r'"static/([\w.]+\.css)"', page))
     version = _fingerprint(*(part for name, body in bodies.items() for part in (name.encode(), body)))
     settings = {"recarga-api": api} | ({} if broker is None else {"recarga-broker": broker})
+    if tiles is not None:
+        settings |= {"recarga-tiles": tiles.url, "recarga-tiles-credit": tiles.credit}
     tags = "\n".join(f'<meta name="{name}" content="{html.escape(value)}">' for name, value in settings.items())
     page = _STYLES.sub(f'<link rel="stylesheet" href="static/{_STYLE}">\n', page).replace(_ENTRY, _SCRIPT)
     page = page.replace(_LINK, f'="{version}/').replace(_SETTINGS, tags)

@@ -141,6 +141,7 @@ _SERVERS_FIRST = (
     "appendix",
 )
 _ASSETS = files("sim.report") / "assets"
+_UPLOT = files("nodes.web") / "static" / "vendor" / "uplot"
 
 
 def render(report: Report, table_files: Collection[str] = ()) -> str:
@@ -315,16 +316,12 @@ def _states(report: Report) -> Mapping[str, str]:
 
 
 def _assets(report: Report) -> Mapping[str, object]:
-    named = {"script": "report.js"}
-    named |= {
-        "chart_style": "uplot/uPlot.min.css",
-        "chart_script": "uplot/uPlot.iife.min.js",
-        "chart_licence": "uplot/LICENSE",
-    }
+    uplot = {"chart_style": "uPlot.min.css", "chart_script": "uPlot.iife.min.js", "chart_licence": "LICENSE"}
     return {
         "series": chart_data(report),
         "style": Markup(_asset("report.css") + _asset("sequence.css")),  # noqa: S704 - files of ours
-        **{name: Markup(_asset(path)) for name, path in named.items()},  # noqa: S704 - files of ours
+        "script": Markup(_asset("report.js")),  # noqa: S704 - a file of ours
+        **{name: Markup((_UPLOT / file).read_text(encoding="utf-8")) for name, file in uplot.items()},  # noqa: S704
     }
 
 

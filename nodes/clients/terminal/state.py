@@ -14,7 +14,7 @@ STOPS_MAX = 20
 """The nodes' limit for a trip."""
 
 _POWER = re.compile(r"(?:>=?|≥) ?(\d{1,4}(?:[.,]\d{1,3})?)(?: ?kw)?(?!\S)", re.ASCII)
-_FREE = ("free", "livre")
+_FREE = ("available", "disponivel", "free", "livre")
 _NODE = ("node:", "servidor:")
 
 
@@ -39,7 +39,7 @@ class PointFilter:
 
 
 def parse_filter(text: str, *, free_only: bool = False) -> PointFilter:
-    """Parse the filter line: words, ``free``, ``>50kW``, ``node:server1``."""
+    """Parse the filter line: words, ``available``, ``>50kW``, ``node:server1``."""
     words: list[str] = []
     is_free, min_power_w, node = free_only, 0, ""
     typed = _normalized(text)

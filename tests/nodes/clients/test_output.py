@@ -95,12 +95,12 @@ def test_seconds_do_not_make_a_taken_time_look_free() -> None:
     localizer, end = Localizer("en"), NOON + HOUR + 40_000
     body = {"type": "urn:recarga:problem:window-taken", "taken_start_ms": NOON, "taken_end_ms": end}
     assert localizer.explain(problem_from(409, body, None), NOON) == "that time is taken (12:00–13:01)"
-    assert localizer.offer((end, end + HOUR), NOON) == "free 13:01–14:00"
+    assert localizer.offer((end, end + HOUR), NOON) == "available 13:01–14:00"
     taken = point(status="CHARGING", next_free={"start_ms": end, "end_ms": None})
-    assert point_status(taken, localizer, NOON).plain == "charging, free 13:01"
+    assert point_status(taken, localizer, NOON).plain == "charging, available 13:01"
     until = {"until_ms": end, "open_ended": True, "no_show_ms": None}
     longer = point(status="CHARGING", next_free={"start_ms": end, "end_ms": None}, taken=until)
-    assert point_status(longer, localizer, NOON).plain == "charging, free 13:01 or later"
+    assert point_status(longer, localizer, NOON).plain == "charging, available 13:01 or later"
 
 
 def test_a_point_out_of_service_says_why_and_terms_of_zero_what_they_mean() -> None:
@@ -189,7 +189,7 @@ def test_the_language_comes_from_the_environment(monkeypatch: pytest.MonkeyPatch
 
 def test_an_unknown_status_is_shown_as_it_is() -> None:
     """Newer nodes may have others."""
-    assert Localizer("pt").status("AVAILABLE") == "livre"
+    assert Localizer("pt").status("AVAILABLE") == "disponível"
     assert Localizer("pt").status("MELTING\x1b") == "MELTING�"
 
 

@@ -10,7 +10,7 @@ from tests.nodes.web.network import Network
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
 BACKGROUND = "getComputedStyle(document.body.parentElement).backgroundColor"
-VIEWS = ("", "point/server2.lagoa", "trip", "mine", "operator")
+VIEWS = ("", "point/server2.lagoa", "trip", "mine", "operator/points", "operator/servers")
 
 
 def views(page: Any, url: str) -> Any:
@@ -18,7 +18,7 @@ def views(page: Any, url: str) -> Any:
     for view in VIEWS:
         page.goto(f"{url}/#/{view}")
         page.wait_for_selector("h1, .points .row")
-        wait_until(page, "document.querySelectorAll('.skeleton').length === 0")
+        wait_until(page, "document.querySelectorAll('.skeleton, .loading-view').length === 0")
         yield view
 
 

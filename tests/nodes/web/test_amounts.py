@@ -48,7 +48,7 @@ def test_amounts_are_parsed_exactly_or_rejected(network: Network, user: BrowserU
 
 
 def test_an_invalid_price_shows_an_error_and_changes_nothing(network: Network, user: BrowserUser) -> None:
-    page = user.open(network.client_1.url, "/#/operator")
+    page = user.open(network.client_1.url, "/#/operator/points")
     field = page.get_by_label("Price per kWh of Arena um")
     before = price_of(network, "server1.arena")
     for typed in ("", "-", "1.234,50", "abc"):
@@ -67,7 +67,7 @@ def test_an_invalid_price_shows_an_error_and_changes_nothing(network: Network, u
 def test_prices_may_have_a_decimal_comma(
     network: Network, user: BrowserUser, language: str, typed: str, shown: str
 ) -> None:
-    page = user.open(network.client_2.url, "/#/operator", language=language)
+    page = user.open(network.client_2.url, "/#/operator/points", language=language)
     field = page.locator("tr", has_text="server1.largo").locator("input")
     type_into(field, typed)
     page.wait_for_selector(".toast.good")
@@ -77,7 +77,7 @@ def test_prices_may_have_a_decimal_comma(
 
 def test_a_very_different_price_needs_a_confirmation(network: Network, user: BrowserUser) -> None:
     """A missing decimal mark makes a price a hundred times higher."""
-    page = user.open(network.client_1.url, "/#/operator")
+    page = user.open(network.client_1.url, "/#/operator/points")
     field = page.get_by_label("Price per kWh of Porto um")
     type_into(field, "189")
     page.wait_for_selector("dialog >> text=from R$1.89 to R$189.00")
@@ -97,7 +97,7 @@ def test_a_very_different_price_needs_a_confirmation(network: Network, user: Bro
 def test_the_form_for_a_point_shows_all_errors_and_sends_nothing_until_they_are_fixed(
     network: Network, user: BrowserUser
 ) -> None:
-    page = user.open(network.client_1.url, "/#/operator", language="pt-BR", zone="America/Recife")
+    page = user.open(network.client_1.url, "/#/operator/points", language="pt-BR", zone="America/Recife")
     page.wait_for_selector("#new-node option >> nth=1", state="attached")
     asked: list[str] = []
     page.on("request", lambda request: asked.append(request.method))

@@ -115,6 +115,7 @@ def test_an_operator_sees_the_operators_page(protected: ProtectedNode, user: Bro
     sign_in(page, protected.token("ops", "operator"))
     page.wait_for_selector(".light.live")
     page.get_by_role("link", name="Operator").click()
+    page.get_by_role("link", name="Points and sites").click()
     press_and_confirm(page.get_by_role("switch", name="Farol in service"))
     page.wait_for_selector("[role=switch][aria-checked=false]")
 
@@ -162,6 +163,7 @@ def test_a_tab_notices_that_another_tab_has_changed_the_user(protected: Protecte
     sign_in(first, protected.token("ops", "operator"))
     first.wait_for_selector(".who >> text=ops")
     first.get_by_role("link", name="Operator").click()
+    first.get_by_role("link", name="Points and sites").click()
     first.wait_for_selector("tbody tr")
     second = second_page(first, protected.web.url)
     second.wait_for_selector(".who >> text=ops")

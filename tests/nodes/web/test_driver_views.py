@@ -382,7 +382,7 @@ def test_names_are_never_parsed_as_html(network: Network, user: BrowserUser) -> 
     slot(page, "10:00").click()
     page.get_by_role("button", name="Reserve", exact=True).click()
     page.wait_for_selector(".note.good")
-    for view in ("mine", "trip", "operator", ""):
+    for view in ("mine", "trip", "operator/points", ""):
         page.goto(f"{network.client_1.url}/#/{view}")
         page.wait_for_selector("h1")
         assert page.locator("#evil, img, main script").count() == 0

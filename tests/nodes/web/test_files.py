@@ -31,9 +31,11 @@ SCRIPTS = {
 
 
 def words(language: str) -> dict[str, str]:
-    """The words of a language, by key."""
-    source = SCRIPTS[f"{language}.js"] + SCRIPTS[f"billing_{language}.js"]
-    own = dict(re.findall(r'^  "?([\w.-]+)"?: "(.*)",$', source, re.MULTILINE))
+    """The words of a language, by key: of the files named after it, and of its half of those that have both."""
+    whole = [text for name, text in SCRIPTS.items() if re.fullmatch(rf"(\w+_)?{language}\.js", name)]
+    halves = [text.split('"pt-BR": {') for text in SCRIPTS.values() if "addTexts(" in text and '"pt-BR": {' in text]
+    source = "".join(whole + [half[language == "pt"] for half in halves])
+    own = dict(re.findall(r'^ +"?([\w.-]+)"?: "(.*)",$', source, re.MULTILINE))
     return own | {f"problem.{kind.slug}": getattr(kind, language) for kind in PROBLEMS}
 
 
@@ -54,6 +56,13 @@ def test_every_key_in_the_scripts_has_a_text() -> None:
     assert {key for key in asked if key not in english and f"{key}.other" not in english} == set()
 
 
+def test_a_first_visit_has_its_own_texts_and_none_of_the_operators_code() -> None:
+    joined = site().files["js/joined.js"].body.decode()
+    asked = set(re.findall(r'\bt\("([\w.]+)"', joined))
+    assert {key for key in asked if not re.search(rf'\n +"?{key}(\.other)?"?: ', joined)} == set()
+    assert not re.search(r"const \$(operator_\w+|page_parts|chart|map_streets) = ", joined)
+
+
 @pytest.mark.parametrize("language", ["en", "pt"])
 def test_reasons_for_a_nodes_state_have_the_right_placeholders(language: str) -> None:
     own = words(language)
@@ -68,7 +77,7 @@ def test_scripts_create_no_html_and_use_no_other_server() -> None:
         assert not re.search(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|\beval\(|new Function", text), (
             name
         )
-        assert not re.search(r"https?://(?!www\.w3\.org/2000/svg)", text), name
+        assert name == "outside_links.js" or not re.search(r"https?://(?!www\.w3\.org/2000/svg)", text), name
         assert "sessionStorage" not in text, name
     assert [name for name, text in SCRIPTS.items() if "localStorage" in text] == ["settings.js"]
 
@@ -87,12 +96,12 @@ def test_all_scripts_and_styles_are_joined_or_loaded_later() -> None:
     loaded, waiting = set(), ["joined.js"]
     while waiting:
         loaded.add(name := waiting.pop())
-        waiting += set(re.findall(r'"\./(\w+\.js)"', files[f"js/{name}"])) - loaded
+        waiting += set(re.findall(r'"\./(\w+\.js)"', files.get(f"js/{name}", ""))) - loaded
     assert {"receipt_view.js", "tariffs_view.js", "bill_dialogs.js"} <= loaded
     for name in SCRIPTS.keys() - {"main.js"}:
         assert (f"const ${name.removesuffix('.js')} = " in files["js/joined.js"]) != (name in loaded), name
     for path in STATIC.glob("*.css"):
-        is_loaded_later = any(f'"../{path.name}"' in files[f"js/{name}"] for name in loaded)
+        is_loaded_later = any(f'addStyles("{path.name}")' in files.get(f"js/{name}", "") for name in loaded)
         assert (path.read_text() in files["joined.css"]) != is_loaded_later, path.name
 
 

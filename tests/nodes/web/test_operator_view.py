@@ -10,8 +10,8 @@ pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
 
 def test_points_are_created_and_changed_on_another_node(network: Network, user: BrowserUser) -> None:
-    page = user.open(network.client_1.url, "/#/operator")
-    page.wait_for_selector(".node:nth-child(2) .state >> text=Alive")
+    page = user.open(network.client_1.url, "/#/operator/points")
+    page.wait_for_selector("#new-node option:nth-child(2)", state="attached")
     page.get_by_label("Name", exact=True).fill("Praça da Sé 1")
     page.locator("#new-node").select_option("server2")
     page.get_by_label("Latitude").fill("-12.9733")
@@ -50,8 +50,8 @@ def test_points_are_created_and_changed_on_another_node(network: Network, user: 
 
 
 def test_a_refused_point_keeps_the_forms_input(network: Network, user: BrowserUser) -> None:
-    page = user.open(network.client_1.url, "/#/operator", expects=is_conflict)
-    page.wait_for_selector(".node:nth-child(2)")
+    page = user.open(network.client_1.url, "/#/operator/points", expects=is_conflict)
+    page.wait_for_selector("#new-node option:nth-child(2)", state="attached")
     page.get_by_label("Name", exact=True).fill("Farol")
     page.locator("#new-node").select_option("server1")
     page.get_by_role("button", name="Create point").click()
@@ -74,7 +74,7 @@ def test_the_table_is_readable_and_usable_on_a_phone(
     network: Network, user: BrowserUser, width: int, language: str
 ) -> None:
     """Rows are shown as cards, and are still a table to screen readers."""
-    page = user.open(network.client_1.url, "/#/operator", width=width, language=language)
+    page = user.open(network.client_1.url, "/#/operator/points", width=width, language=language)
     page.wait_for_selector("tbody tr >> nth=15")
     assert page.evaluate(NARROW) == []
     assert page.evaluate("document.querySelector('.scrolls').scrollWidth") <= width
@@ -83,7 +83,7 @@ def test_the_table_is_readable_and_usable_on_a_phone(
 
 
 def test_an_error_message_does_not_move_a_button_that_is_being_pressed(network: Network, user: BrowserUser) -> None:
-    page = user.open(network.client_1.url, "/#/operator")
+    page = user.open(network.client_1.url, "/#/operator/points")
     page.get_by_label("Price per kWh of Arena um").fill("x")
     switch = page.get_by_role("switch", name="Campus um in service")
     switch.hover()

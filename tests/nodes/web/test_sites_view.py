@@ -33,7 +33,7 @@ def assert_accessible(page: Any) -> None:
 def test_an_operator_sets_up_changes_limits_and_deletes_a_site(url: str, user: BrowserUser) -> None:
     other = {"name": "Zone " * 30, "limit_w": 11_000, "points": ["largo"]}
     assert ask(f"{url}/v1/sites/patio-b-1-b", "PUT", other).status == 200  # it has the id that NAME would get
-    page = user.open(url, "/ui/#/operator", width=320, expects=lambda text: "422" in text or "404" in text)
+    page = user.open(url, "/ui/#/operator/points", width=320, expects=lambda text: "422" in text or "404" in text)
     dialog, site_url = page.get_by_role("dialog"), f"{url}/v1/sites/patio-b-1-b-2"
     page.get_by_role("button", name="New site").click()
     dialog.get_by_label("Name", exact=True).fill(NAME)
@@ -114,7 +114,7 @@ def test_a_driver_sees_their_share_and_states_needs_and_the_operator_sees_a_refu
         (session,) = ask(f"{url}/v1/sessions?driver_id=Rui").json["items"]
         assert (session["departure_ms"], session["wanted_wh"]) == (4_102_466_400_000, 30_500)
 
-        page.goto(f"{url}/ui/#/operator")
+        page.goto(f"{url}/ui/#/operator/points")
         page.get_by_text("Porto has accepted no limit, so it counts with its full 22 kW").wait_for()
         page.locator(".shares li", has_text="Farol").get_by_text("5.5 kW of 22 kW granted").wait_for()
         page.get_by_role("img", name="at most 5.5 kW granted").wait_for()

@@ -23,7 +23,7 @@ def test_a_new_station_is_accepted_and_starts_a_charge(
 ) -> None:
     """Through a web server that prefers another node than the station's."""
     name = f"BOX-{width}"
-    page = user.open(network.client_1.url, "/#/operator", width=width)
+    page = user.open(network.client_1.url, "/#/operator/stations", width=width)
     with charging_station(network.server2.url, name, "--protocol", protocol, "--interval", "1", "--power", "22000"):
         station = page.locator(".station", has_text=name)
         station.get_by_role("button", name="Accept").click()
@@ -32,14 +32,11 @@ def test_a_new_station_is_accepted_and_starts_a_charge(
         page.locator("dialog .primary").click()
         page.wait_for_selector(f".toast >> text={name} has been accepted")
         station.get_by_text(f"{slug.capitalize()} dois").wait_for()
-        station.locator("li", has_text=f"{slug.capitalize()} dois").get_by_text("Free").wait_for()
+        station.locator("li", has_text=f"{slug.capitalize()} dois").get_by_text("Available").wait_for()
         press_and_confirm(station.get_by_role("button", name=f"{name}, connector 2: unlock"))
         page.wait_for_selector(f".toast >> text={name}: the connector is unlocked.")
 
-        page.get_by_label("Card number").fill(f"CARD-{width}")
-        page.get_by_label("Driver", exact=True).fill("Bia")
-        page.get_by_role("button", name="Save card").click()
-        page.wait_for_selector(f".toast >> text=Bia can charge with CARD-{width}")
+        assert ask(f"{network.server2.url}/v1/cards/CARD-{width}", "PUT", {"driver_id": "Bia"}).status == 200
         station.get_by_role("button", name=f"{name}, connector 2: start charging").click()
         page.get_by_role("dialog").get_by_label("Card number").fill(f"CARD-{width}")
         page.locator("dialog .primary").click()
@@ -81,7 +78,7 @@ def test_a_refused_message_is_shown_as_text_and_the_station_is_made_lenient(
         assert json.loads(connection.recv())[0] == 4
         connection.send(json.dumps([2, "2", "Authorize", {"idTag": [boot["chargePointVendor"]]}]))
         assert json.loads(connection.recv())[0] == 4
-        page = user.open(network.client_1.url, "/#/operator", width=width)
+        page = user.open(network.client_1.url, "/#/operator/stations", width=width)
         station = page.locator(".station", has_text=name)
         station.get_by_text(boot["chargePointVendor"]).wait_for()
         station.get_by_role("button", name="Accept").click()
@@ -96,7 +93,7 @@ def test_a_refused_message_is_shown_as_text_and_the_station_is_made_lenient(
 
 def test_a_card_is_blocked_with_a_switch(network: Network, user: BrowserUser) -> None:
     assert ask(f"{network.server1.url}/v1/cards/LOST", "PUT", {"driver_id": "Eva"}).status == 200
-    page = user.open(network.client_1.url, "/#/operator")
+    page = user.open(network.client_1.url, "/#/operator/cards")
     page.get_by_role("switch", name="LOST may charge").click()
     page.wait_for_selector(".toast >> text=LOST is blocked")
     for node in (network.server1, network.server2):
@@ -105,7 +102,7 @@ def test_a_card_is_blocked_with_a_switch(network: Network, user: BrowserUser) ->
 
 
 def test_a_card_stays_concurrent_when_it_is_blocked(network: Network, user: BrowserUser) -> None:
-    page = user.open(network.client_1.url, "/#/operator")
+    page = user.open(network.client_1.url, "/#/operator/cards")
     page.get_by_label("Card number").fill("FREE VEND")
     page.get_by_label("Driver", exact=True).fill("Guests")
     page.get_by_label("Charges at once").select_option("several")
@@ -119,7 +116,7 @@ def test_a_card_stays_concurrent_when_it_is_blocked(network: Network, user: Brow
 
 def test_a_card_is_deleted_on_the_nodes_that_have_it(network: Network, user: BrowserUser) -> None:
     assert ask(f"{network.server2.url}/v1/cards/OLD", "PUT", {"driver_id": "Eva"}).status == 200
-    page = user.open(network.client_1.url, "/#/operator", expects=lambda text: "404" in text)
+    page = user.open(network.client_1.url, "/#/operator/cards", expects=lambda text: "404" in text)
     press_and_confirm(page.get_by_role("button", name="Delete OLD"))
     page.wait_for_selector(".toast >> text=OLD has been deleted")
     page.get_by_role("button", name="Delete OLD").wait_for(state="detached")
@@ -132,7 +129,7 @@ def test_a_station_gets_a_certificate_name_and_is_deleted_after_two_questions(
     point = {"id": "gone", "name": "Cais", "max_power_w": 22_000, "price_per_kwh_minor": 189}
     assert ask(f"{network.server2.url}/v1/points", "POST", point).status == 201
     assert ask(url, "PUT", {"connectors": {"1": "server2.gone"}}).status == 200
-    page = user.open(network.client_1.url, "/#/operator", expects=lambda text: "409" in text)
+    page = user.open(network.client_1.url, "/#/operator/stations", expects=lambda text: "409" in text)
     station = page.locator(".station", has_text="GONE")
     with charging_station(network.server2.url, "GONE"):
         station.get_by_text("Online").wait_for()
@@ -153,7 +150,7 @@ def test_energy_that_fits_no_charge_is_shown_and_dismissed(network: Network, use
     name = f"STRAY-{width}"
     assert ask(f"{network.server2.url}/v1/stations/{name}", "PUT", {"registration": "ACCEPTED"}).status == 200
     charge_without_a_point(network.server2.url, name)
-    page = user.open(network.client_1.url, "/#/operator", width=width)
+    page = user.open(network.client_1.url, "/#/operator/stations", width=width)
     report = page.locator(".station", has_text=name).locator(".unassigned li", has_text="Not billed: 6.50 kWh")
     assert "The connector has no point" in report.inner_text()
     press_and_confirm(report.get_by_role("button", name="Dismiss"))

@@ -157,7 +157,7 @@ def test_an_operator_writes_assigns_and_changes_tariffs(server: Process, user: B
     card("night").get_by_role("button", name="Versions").click()
     dialog.get_by_text("Group staff: tiers").wait_for()
 
-    page.goto(f"{url}/ui/#/operator")
+    page.goto(f"{url}/ui/#/operator/points")
     price = page.get_by_label("Price per kWh of Praça")
     price.fill("0.289")
     price.press("Tab")
@@ -193,7 +193,7 @@ def test_a_receipt_has_the_signed_values_and_stray_energy_is_billed(server: Proc
 
     done(f"{url}/v1/stations/STRAY", "PUT", {"registration": "ACCEPTED"})
     charge_without_a_point(url, "STRAY")
-    page.goto(f"{url}/ui/#/operator")
+    page.goto(f"{url}/ui/#/operator/stations")
     page.get_by_role("button", name="Cobrar").click()
     dialog = page.get_by_role("dialog")
     dialog.get_by_label("Motorista", exact=True).fill("Eva")

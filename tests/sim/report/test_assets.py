@@ -5,7 +5,7 @@ from importlib.resources import files
 from sim.report.html import render
 from tests.sim.report.conftest import Reported
 
-UPLOT = files("sim.report") / "assets" / "uplot"
+UPLOT = files("nodes.web") / "static" / "vendor" / "uplot"
 
 
 def test_uplot_comes_with_its_licence_in_the_package_and_in_every_page(reported: Reported) -> None:

@@ -2,14 +2,12 @@
 
 import { billingEn } from "./billing_en.js";
 import { billingPt } from "./billing_pt.js";
-import { h } from "./dom.js";
 import { quantity, unitPrice } from "./format.js";
 import { addTexts, t, tOrNull } from "./i18n.js";
+import { addStyles } from "./lazy_view.js";
 
 addTexts({ en: billingEn, "pt-BR": billingPt });
-await new Promise((resolve) => {
-  document.head.append(h("link", { rel: "stylesheet", href: new URL("../billing.css", import.meta.url), onload: resolve, onerror: resolve }));
-});
+await addStyles("billing.css");
 
 /** Return what a bill's line is for. */
 export function lineName({ kind, unit, unit_price: price }) {

@@ -1,17 +1,25 @@
-// Shows a view whose modules are not part of a first visit.
+// Loads views and style sheets that are not part of a first visit.
 
 import { h, setChildren } from "./dom.js";
 import { t } from "./i18n.js";
 
-/** Show the view that `loading` resolves to. Returns a function that ends it, also before it has arrived. */
-export function lazyView(place, loading, ...values) {
+const views = new Map(); // by the function that has loaded them
+
+/**
+ * Show the view that `load()` resolves to, at once if it has been loaded before. Returns a function that ends it, also
+ * before it has arrived.
+ */
+export function lazyView(place, load, ...values) {
+  if (views.has(load)) return views.get(load)(place, ...values) ?? (() => {});
   let isOver = false;
   let end;
   const reload = h("button", { type: "button", onclick: () => location.reload() }, t("link.try_now")); // browsers remember a failed import
-  loading.then(
+  setChildren(place, h("p", { class: "empty loading-view", role: "status" }, h("span", { class: "spinner" }), t("loading")));
+  load().then(
     (view) => {
+      views.set(load, view);
       if (isOver) return;
-      end = view(place, ...values);
+      end = view(setChildren(place), ...values);
       place.querySelector("h1")?.focus({ preventScroll: true });
     },
     () => isOver || setChildren(place, h("div", { class: "empty", role: "alert" }, h("p", {}, t("problem.unreachable")), reload)),
@@ -21,3 +29,9 @@ export function lazyView(place, loading, ...values) {
     end?.();
   };
 }
+
+/** Add a style sheet of the folder `static`. Resolves when it applies, or has failed. */
+export const addStyles = (name) =>
+  new Promise((resolve) => {
+    document.head.append(h("link", { rel: "stylesheet", href: new URL(`../${name}`, import.meta.url), onload: resolve, onerror: resolve }));
+  });

@@ -11,7 +11,6 @@ import { t } from "./i18n.js";
 import { authenticate, identity, isOperator, onIdentity } from "./identity.js";
 import { lazyView } from "./lazy_view.js";
 import { mapPage } from "./map_page.js";
-import { operatorView } from "./operator_view.js";
 import { markReported, resumeRequests } from "./outbox.js";
 import { pageLayout } from "./page_layout.js";
 import { followPoints, refreshPoints } from "./point_store.js";
@@ -23,7 +22,9 @@ const VIEW_REPORTS_MS = 3_000; // time for the request's own view to show the re
 /** Views that a first visit doesn't load: the link that is marked for each, and its module. */
 const LAZY_VIEWS = {
   receipt: { link: "mine", load: async () => (await import("./receipt_view.js")).receiptView },
-  tariffs: { link: "operator", load: async () => (await import("./tariffs_view.js")).tariffsView },
+  charges: { link: "mine", load: async () => (await import("./my_charges_page.js")).view },
+  invite: { link: "", load: async () => (await import("./invite_page.js")).view },
+  operator: { link: "operator", load: async () => (await import("./operator_frame.js")).view },
 };
 
 const app = document.getElementById("app");
@@ -43,14 +44,17 @@ function decoded(part) {
   }
 }
 
-/** Parse the fragment: `#/point/server1.centro-01` -> ["point", "server1.centro-01"]. */
+/** Parse the fragment into a view and its argument: `#/point/server1.centro-01` -> ["point", "server1.centro-01"]. */
 function route() {
-  const [view = "", id = "", node = ""] = location.hash.replace(/^#\/?/, "").split("/").map(decoded);
+  const [path, search = ""] = location.hash.replace(/^#\/?/, "").split(/\?(.*)/);
+  const [view, ...parts] = path.split("/").map(decoded);
+  const [id = ""] = parts;
+  const query = Object.fromEntries(new URLSearchParams(search));
   if (view === "point" && /^[a-z0-9-]+\.[a-z0-9-]+$/.test(id)) return ["point", id];
   if (view === "mine" || view === "trip") return [view, null];
   if (view === "receipt" && /^[a-z0-9-]+\.[a-z0-9.-]+$/.test(id)) return [view, id];
-  if (view === "operator" && id === "tariffs" && isOperator()) return [id, /^[a-z0-9-]+$/.test(node) ? node : null];
-  if (view === "operator" && isOperator()) return [view, null];
+  if (view === "charges" || view === "invite") return [view, { id: parts.join("/") || null, query }];
+  if (view === "operator" && isOperator()) return [view, { parts, query }];
   return ["", null];
 }
 
@@ -75,17 +79,18 @@ function leave() {
 
 function show() {
   const [view, id] = route();
-  const isSwitch = shownRoute !== null && shownRoute !== `${view}/${id}`;
+  const next = JSON.stringify([view, id]);
+  const isSwitch = shownRoute !== null && shownRoute !== next;
   leave();
-  shownRoute = `${view}/${id}`;
+  shownRoute = next;
   const lazy = LAZY_VIEWS[view];
   layout.setCurrent(view === "point" ? "" : (lazy?.link ?? view));
-  document.title = `${view === "point" ? id : t(`nav.${lazy?.link ?? (view || "map")}`)} · Recarga`; // the point's view knows its name
+  document.title = `${view === "point" ? id : t(`nav.${(lazy?.link ?? view) || "map"}`)} · Recarga`; // the point's view knows its name
   if (["", "point", "trip"].includes(view)) {
     if (layout.main.firstChild !== map.element) setChildren(layout.main, map.element);
     map.show(view, id);
-  } else if (lazy !== undefined) endView = lazyView(setChildren(layout.main), lazy.load(), id);
-  else endView = (view === "mine" ? bookingsView : operatorView)(setChildren(layout.main));
+  } else if (lazy !== undefined) endView = lazyView(setChildren(layout.main), lazy.load, id);
+  else endView = bookingsView(setChildren(layout.main));
   if (isSwitch) layout.main.querySelector("h1")?.focus({ preventScroll: true });
   restoreScroll(view);
 }

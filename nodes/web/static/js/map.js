@@ -1,4 +1,4 @@
-// Map of the points by latitude and longitude, without tiles. Pan and zoom by pointer, wheel, touch and keyboard.
+// Map of the points by latitude and longitude. Pan and zoom by pointer, wheel, touch and keyboard.
 
 import { h, keyed, s, setChildren, setProp, setText } from "./dom.js";
 import { distance } from "./format.js";
@@ -9,6 +9,7 @@ import { drawGraticule } from "./map_graticule.js";
 import { mapKeys } from "./map_keys.js";
 import { keyOf, placeLabels } from "./map_labels.js";
 import { drawCluster, drawPoint } from "./map_marks.js";
+import { streetsSwitch } from "./map_streets_switch.js";
 import { clusters, fitting, projection, roundUp } from "./projection.js";
 import { mark, shown, STATUSES } from "./status.js";
 
@@ -49,6 +50,7 @@ export function createMap({ onPick }) {
     picture, empty, tip, scale, legend, buttons, hint,
   );
   const state = { points: [], selected: null, size: { width: 0, height: 0 }, center: { lat: 0, lon: 0 }, pixels: 1, isComplete: false, isFitted: false, you: null, stops: [] };
+  const drawStreets = streetsSwitch(element, draw);
   let animation = null;
 
   function button(name, label, onclick) {
@@ -65,6 +67,7 @@ export function createMap({ onPick }) {
     if (state.size.width === 0 || !state.isFitted) return;
     const at = view();
     setProp(picture, "viewBox", `0 0 ${state.size.width} ${state.size.height}`);
+    drawStreets(at, state.size);
     drawGraticule(lines, at, state.size);
     drawScale(at);
     drawRoute(at);

@@ -18,7 +18,7 @@ export function pointList() {
   let last = [[], null];
   const items = h("ul", { class: "points" });
   const reason = h("p", {});
-  const create = h("a", { class: "button primary", href: "#/operator" }, t("list.create"));
+  const create = h("a", { class: "button primary", href: "#/operator/points" }, t("list.create"));
   const empty = h("div", { class: "empty", hidden: true }, reason, create);
   const more = h("button", { type: "button", class: "link wide", hidden: true, onclick: () => show(...last, (most += 200)) }, t("list.more"));
   const element = h("div", { class: "list" }, items, empty, more);

@@ -3,7 +3,7 @@
 import { Problem } from "./api.js";
 import { bookingForm } from "./booking_form.js";
 import { storeBooking } from "./bookings.js";
-import { h, setChildren, setText } from "./dom.js";
+import { h, setChildren, setProp, setText } from "./dom.js";
 import { estimate, estimateText, offerLine, readTariff, showWhenKnown } from "./estimate.js";
 import { connectorName } from "./filters.js";
 import { ago, duration, moment, power, rate } from "./format.js";
@@ -14,6 +14,7 @@ import { allowedLength, lengthSelect } from "./length_select.js";
 import { needsFields } from "./needs_fields.js";
 import { outOfServiceNote } from "./out_of_service.js";
 import { submit } from "./outbox.js";
+import { directionsTo } from "./outside_links.js";
 import { availability } from "./point_list.js";
 import { onPoints, points, refreshPoint } from "./point_store.js";
 import { explain, explainFailure } from "./problems.js";
@@ -81,8 +82,10 @@ function descriptionOf(version) {
 }
 
 function drawHead(head, point) {
-  if (head.firstChild === null) setChildren(head, h("h1", { tabindex: -1 }), h("p", { class: "soft" }), h("p", { class: "line" }));
-  const [title, where, line] = head.children;
+  if (head.firstChild === null) setChildren(head, h("h1", { tabindex: -1 }), h("p", { class: "soft" }), h("p", { class: "line" }), h("a", { class: "button directions", target: "_blank", rel: "noopener" }, icon("directions"), t("point.directions")));
+  const [title, where, line, directions] = head.children;
+  setProp(directions, "href", directionsTo(point.location));
+  directions.hidden = !directions.hasAttribute("href");
   setText(title, point.name);
   document.title = `${point.name} · Recarga`;
   setText(where, [point.location.address, point.id].filter(Boolean).join(" · "));

@@ -1,19 +1,24 @@
-// Equirectangular projection of the map, and helpers for zoom, scale and clusters. East-west distances are right at
-// the latitude of the centre, which is accurate enough for a city.
+// Web Mercator projection of the map, which is that of street tiles, and helpers for zoom, scale and clusters.
 
 const DEGREE_M = 111_194.93; // along a meridian, on a sphere of 6,371,008.8 m
 const STEPS = [1, 2, 5];
+const RADIAN = Math.PI / 180;
+const EDGE = 85.05112878; // the latitude at which the world is a square
 
-/** Return a projection centred on `{lat, lon}` with `pixels` per degree of latitude. */
+/** Return how far north a latitude is drawn, in degrees of longitude. */
+export const mercator = (lat) => Math.asinh(Math.tan(Math.max(-EDGE, Math.min(EDGE, lat)) * RADIAN)) / RADIAN;
+const latitude = (north) => Math.atan(Math.sinh(Math.max(-180, Math.min(180, north)) * RADIAN)) / RADIAN;
+
+/** Return a projection centred on `{lat, lon}` with `pixels` per degree of latitude there. */
 export function projection({ lat, lon }, pixels, { width, height }) {
-  const squeeze = Math.cos((lat * Math.PI) / 180);
+  const squeeze = Math.cos(latitude(mercator(lat)) * RADIAN);
   return {
     pixels,
     squeeze,
     x: (degrees) => width / 2 + (degrees - lon) * squeeze * pixels,
-    y: (degrees) => height / 2 - (degrees - lat) * pixels,
+    y: (degrees) => height / 2 - (mercator(degrees) - mercator(lat)) * squeeze * pixels,
     lon: (x) => lon + (x - width / 2) / (squeeze * pixels),
-    lat: (y) => lat - (y - height / 2) / pixels,
+    lat: (y) => latitude(mercator(lat) - (y - height / 2) / (squeeze * pixels)),
     metresPerPixel: DEGREE_M / pixels,
   };
 }
@@ -21,13 +26,13 @@ export function projection({ lat, lon }, pixels, { width, height }) {
 /** Return the centre and the scale that show all places ({lat, lon}). */
 export function fitting(places, { width, height }, margin = 48) {
   if (places.length === 0) return { center: { lat: 0, lon: 0 }, pixels: Math.min(width / 360, height / 180) };
-  const [south, north] = range(places.map(({ lat }) => lat));
+  const [south, north] = range(places.map(({ lat }) => mercator(lat)));
   const [west, east] = range(places.map(({ lon }) => lon));
-  const center = { lat: (south + north) / 2, lon: (west + east) / 2 };
-  const squeeze = Math.cos((center.lat * Math.PI) / 180);
+  const center = { lat: latitude((south + north) / 2), lon: (west + east) / 2 };
+  const squeeze = Math.cos(center.lat * RADIAN);
   const pixels = Math.min(
     Math.max(1, width - 2 * margin) / Math.max(1e-9, (east - west) * squeeze),
-    Math.max(1, height - 2 * margin) / Math.max(1e-9, north - south),
+    Math.max(1, height - 2 * margin) / Math.max(1e-9, (north - south) * squeeze),
     40_000,
   );
   return { center, pixels };

@@ -9,7 +9,9 @@ import { formField } from "./form_field.js";
 import { t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { mayManage } from "./identity.js";
+import { pageHeader } from "./page_parts.js";
 import { explain } from "./problems.js";
+import { receiptSearch } from "./receipt_search.js";
 import { assignTariff, editGroup, groupsText, showVersions } from "./tariff_dialogs.js";
 import { editTariff } from "./tariff_form.js";
 import { tariffLine } from "./tariff_line.js";
@@ -17,16 +19,16 @@ import { toast } from "./toast.js";
 
 const DRIVERS_SHOWN = 8;
 
-/** Show the page of the node `wanted`, or of the first that the operator manages. Returns a function that ends it. */
-export function tariffsView(place, wanted) {
+/** Show the page of the node with this `id`, or of the first that the operator manages. Returns a function that ends it. */
+export function view(root, { id: wanted }) {
   let catalog = null; // {node, tariffs, groups}
   const server = formField({ id: "tariffs-node", label: t("new.node"), options: [], onchange: () => (location.hash = `#/operator/tariffs/${server.input.value}`) });
   server.element.hidden = true;
   const error = h("p", { class: "error", role: "alert" });
   const tariffs = section("tariffs", () => saveTariff(null));
   const groups = section("groups", () => saveGroup(null));
-  const back = h("a", { class: "back", href: "#/operator" }, icon("back"), t("operator.title"));
-  setChildren(place, h("div", { class: "page wide catalog" }, back, h("div", { class: "split" }, h("h1", { tabindex: -1 }, t("operator.tariffs")), server.element), error, tariffs.element, groups.element));
+  root.classList.add("catalog");
+  setChildren(root, pageHeader({ title: t("operator.tariffs"), actions: [receiptSearch(), server.element] }), error, tariffs.element, groups.element);
 
   function section(kind, create) {
     const list = h("ul", { class: "nodes" });

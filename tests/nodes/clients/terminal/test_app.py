@@ -64,7 +64,7 @@ async def test_a_reservation_appears_live_in_another_client(nodes: Nodes) -> Non
         await terminal.until(lambda: terminal.app.state.reservations, "reserved")
         assert [reservation.point_id for reservation in terminal.app.state.reservations.values()] == ["server1.b"]
         await other.until(lambda: other.app.state.points["server1.b"].status == "RESERVED", "seen by the other client")
-        await other.until(lambda: "reserved, free" in other.text, "shown by the other client")
+        await other.until(lambda: "reserved, available" in other.text, "shown by the other client")
         await terminal.press("r")
         await terminal.fill("+9d", "30m")
         await terminal.until(lambda: len(terminal.app.state.reservations) == 2, "another")
@@ -201,7 +201,7 @@ async def test_the_client_fails_over_to_the_second_node(nodes: Nodes) -> None:
 
 async def test_the_application_is_translated_to_portuguese(nodes: Nodes) -> None:
     async with running_app(nodes[0].url, language="pt") as terminal:
-        await terminal.shows("1 Pontos", "ao vivo", "Reservar", "livre")
+        await terminal.shows("1 Pontos", "ao vivo", "Reservar", "disponível")
 
 
 async def test_a_click_activates_a_tab(nodes: Nodes) -> None:

@@ -27,6 +27,8 @@ from tests.nodes.clients.terminal.examples import point
         (">50.125", False),
         ("free", True),
         ("livre", True),
+        ("available", True),
+        ("Disponível", True),
         ("node:server1", True),
         ("servidor:server2", False),
     ],

@@ -44,7 +44,7 @@ async def test_a_waiting_station_is_accepted_unlocked_and_restarted(nodes: Nodes
             await terminal.pilot.pause()
             terminal.app.screen.query_one("#submit").focus()
             await terminal.press("enter")
-            await terminal.shows("2: server2.b, free")
+            await terminal.shows("2: server2.b, available")
             assert status(nodes[1])["2"] == "Available"
             await terminal.press("u")
             await terminal.until(lambda: isinstance(terminal.app.screen, ConfirmScreen), "which connector")

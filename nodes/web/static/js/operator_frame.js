@@ -1,0 +1,37 @@
+// Navigation around the operator's pages. Each page is a module that is loaded when it is first opened.
+
+import { h, setChildren } from "./dom.js";
+import { t } from "./i18n.js";
+import { icon } from "./icons.js";
+import { addStyles, lazyView } from "./lazy_view.js";
+import "./operator_texts.js";
+import { address } from "./page_parts.js";
+
+await addStyles("operator.css");
+
+/** The pages in the order of the navigation, by their part of the address. A module exports `view(root, {id, query})`. */
+const PAGES = new Map([
+  ["", { symbol: "chart", load: async () => (await import("./today_page.js")).view }],
+  ["charges", { symbol: "list", load: async () => (await import("./charges_page.js")).view }],
+  ["points", { symbol: "pin", load: async () => (await import("./points_page.js")).view }],
+  ["stations", { symbol: "plug", load: async () => (await import("./stations_page.js")).view }],
+  ["drivers", { symbol: "person", load: async () => (await import("./drivers_page.js")).view }],
+  ["cards", { symbol: "card", load: async () => (await import("./cards_page.js")).view }],
+  ["tariffs", { symbol: "tag", load: async () => (await import("./tariffs_view.js")).view }],
+  ["servers", { symbol: "server", load: async () => (await import("./servers_page.js")).view }],
+]);
+
+const titleOf = (page) => t(`page.${page || "today"}`);
+
+/** Show the page that `parts` of the address name, or else the first. Returns a function that ends it. */
+export function view(place, { parts: [wanted = "", id], query }) {
+  const page = PAGES.has(wanted) ? wanted : "";
+  const links = [...PAGES].map(([name, { symbol }]) => h("a", { href: address(name), "aria-current": name === page ? "page" : null }, icon(symbol), titleOf(name)));
+  const nav = h("nav", { class: "operator-nav", "aria-label": t("page.all") }, links);
+  const root = h("div", { class: "page wide" });
+  setChildren(place, h("div", { class: "operator-frame" }, nav, root));
+  const current = nav.querySelector("[aria-current]");
+  nav.scrollLeft = current.offsetLeft - (nav.clientWidth - current.offsetWidth) / 2;
+  document.title = `${titleOf(page)} · Recarga`;
+  return lazyView(root, PAGES.get(page).load, { id: (page === wanted && id) || null, query });
+}
