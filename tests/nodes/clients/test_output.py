@@ -196,7 +196,9 @@ def test_an_unknown_status_is_shown_as_it_is() -> None:
 @pytest.mark.parametrize(("language", "file"), [("en", "en.js"), ("pt", "pt.js")])
 def test_statuses_have_the_same_names_in_the_web_client(language: str, file: str) -> None:
     """*Reserved* is left out: in Portuguese, a point and a reservation differ in gender."""
-    text = (Path(web.__file__).parent / "static" / "js" / file).read_text(encoding="utf-8")
+    scripts = Path(web.__file__).parent / "static" / "js"
+    of_servers = (scripts / "servers_texts.js").read_text(encoding="utf-8").split('"pt-BR"')[language == "pt"]
+    text = (scripts / file).read_text(encoding="utf-8") + of_servers
     theirs = dict(re.findall(r'"(?:status|reservation|node)\.([A-Z_]+)": "([^"]+)"', text))
     del theirs["RESERVED"]
     assert len(theirs) > 10

@@ -125,7 +125,7 @@ async def test_the_nodes_pane_shows_the_selected_nodes_details(nodes: Nodes) -> 
         await terminal.press("4")
         await terminal.shows("server1", "this client is connected", "start no. ", "events behind: 0")
         await terminal.press("down")
-        await terminal.shows("last contact", nodes[1].url.removeprefix("http://"), "alive, since")
+        await terminal.shows("last contact", nodes[1].url.removeprefix("http://"), "running, since")
 
 
 @pytest.mark.parametrize(("role", "is_operator"), [(Role.OPERATOR, True), (Role.DRIVER, False), (Role.READER, False)])
