@@ -209,6 +209,22 @@ TEXTS: dict[str, tuple[str, str]] = {
         "only the newest {n} are shown; use --limit, or export all",
         "só aparecem as {n} mais recentes; use --limit ou exporte todas",
     ),
+    "figures.charges": ("charges", "recargas"),
+    "figures.revenue": ("revenue", "receita"),
+    "figures.utilisation": ("utilisation", "ocupação"),
+    "figures.total": ("total", "total"),
+    "figures.day_before": ("day before", "dia anterior"),
+    "figures.day_before_by_now": ("yesterday by now", "ontem até esta hora"),
+    "figures.month_before": ("month before", "mês anterior"),
+    "figures.month_before_by_now": ("month before by now", "mês anterior até aqui"),
+    "figures.basis": (
+        "billed at {nodes}, with taxes; times in {zone}",
+        "cobrado em {nodes}, com impostos; fuso {zone}",
+    ),
+    "figures.missing": (
+        "the figures are incomplete, no answer from {node}",
+        "faltam os números de {node}, que não responde",
+    ),
     "bills_total": (
         "total at {nodes}: {gross} ({net} before taxes), {energy}",
         "total em {nodes}: {gross} ({net} sem impostos), {energy}",

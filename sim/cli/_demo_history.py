@@ -54,9 +54,9 @@ _ARRIVALS = (2, 1, 1, 1, 1, 3, 6, 11, 14, 11, 9, 10, 13, 12, 9, 9, 11, 15, 17, 1
 """Weights of the hours of a day, in this machine's time zone."""
 _POINTS_MAX = 60
 """Points of the network that have a history, beside those of stations. With ``_CHARGES_MAX`` it bounds the time taken."""
-_CHARGES_MAX = 480
+_CHARGES_MAX = 420
 _CHARGES_PER_POINT = 14
-_FILLS = (0.2, 0.4, 0.6, 0.78, 0.92, 1.0)
+_FILLS = (0.29, 0.58, 0.84, 1.0)
 """The share of a charge's energy at each reading: the power falls towards the end."""
 
 
