@@ -261,6 +261,7 @@ class Node:
     async def stop(self) -> None:
         """Stop in order: stations, requests, the journal, event streams, probes, the broker, connections, the store."""
         self.power.stop()
+        self.stations.history.save()
         self.stations.close()
         await self.billing.issuer.stop()
         await self.trips.stop()

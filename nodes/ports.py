@@ -13,6 +13,7 @@ from typing import Any, Protocol, runtime_checkable
 from nodes.domain._company import Company
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
+from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
 from nodes.domain.bill import Bill, BillQuery, BillTotals, DueBill
 from nodes.domain.catalog import GroupVersion, TariffVersion
@@ -89,7 +90,20 @@ class Buggify(Protocol):
 
 DriverBooking = Reservation | Session | Trip
 """A driver's booking."""
-Registered = Station | Card | Site | Allotment | TariffVersion | GroupVersion | Bill | DueBill | Company
+Registered = (
+    StationEvent
+    | OnlineSpan
+    | NodeRun
+    | Station
+    | Card
+    | Site
+    | Allotment
+    | TariffVersion
+    | GroupVersion
+    | Bill
+    | DueBill
+    | Company
+)
 """A record that is written without an event."""
 Snapshot = tuple[type, tuple[Any, ...]]
 """A record at one moment: its class, and the values of its columns, the id first."""
@@ -118,7 +132,7 @@ class Batch:
 
     events: list[JournalEvent] = field(default_factory=list)
     answers: list[CachedResponse] = field(default_factory=list)
-    registered: dict[tuple[type, str], Registered] = field(default_factory=dict)
+    registered: dict[tuple[type, str | int], Registered] = field(default_factory=dict)
     """Records in their new state, by type and id. One that changes often is written once."""
     readings: list[tuple[str, Reading]] = field(default_factory=list)
     """This and the following: each with its session's id."""
@@ -226,6 +240,12 @@ class Store(Protocol):
 
     async def sum_bills(self, query: BillQuery) -> list[BillTotals]:
         """Return the totals of all durable bills that fit the query's filters, sorted by currency."""
+
+    async def list_station_events(self, query: EventQuery) -> list[StationEvent]:
+        """Return durable events of stations, newest first."""
+
+    async def find_online_times(self, station_id: str) -> tuple[list[OnlineSpan], list[NodeRun]]:
+        """Return when a station was connected, and when the node ran."""
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order."""

@@ -41,6 +41,11 @@ class StationCalls:
         self._calls += 1
         return f"{self._epoch}-{self._calls}"
 
+    def new_number(self) -> int:
+        """Return a number for a request. It fits OCPP's integers, and is unlike the small ones that operators choose."""
+        self._calls += 1
+        return (self._epoch % 1_000 + 1) * 1_000_000 + self._calls % 1_000_000
+
     async def is_running(self, actor: StationActor, connector: int, session: Session) -> bool | None:
         """Ask a station whether a session's transaction goes on. None: it doesn't say.
 

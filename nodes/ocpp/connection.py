@@ -72,6 +72,16 @@ class Observer(Protocol):
         """Whether a response is taken although it violates its schema."""
 
 
+class _Tap(Protocol):
+    """Records a connection, and changes nothing."""
+
+    def on_frame(self, data: str | bytes, is_sent: bool) -> None:
+        """A message has arrived, or is sent."""
+
+    def on_call_ended(self, action: str, payload: Json, outcome: object) -> None:
+        """An own call has ended with a response or an exception."""
+
+
 class _WaitingCall(NamedTuple):
     message_id: str
     action: str
@@ -106,6 +116,7 @@ class Connection:
         *,
         observer: Observer | None = None,
         after: "Connection | None" = None,
+        tap: _Tap | None = None,
     ) -> None:
         """``new_id`` returns message ids, each only once for a station. Without ``answer_invalid`` such calls are refused.
         ``after``: the peer's connection before, whose calls are processed first.
@@ -113,6 +124,9 @@ class Connection:
         self.version = version
         self.ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when the connection has ended."""
+        self.close_reason: str | None = None
+        """Why this side has closed it."""
+        self._tap = tap
         self._link = link
         self._answer = answer
         self._answer_invalid = answer_invalid
@@ -137,6 +151,8 @@ class Connection:
     def receive(self, text: str | bytes) -> None:
         """Take a message that has arrived."""
         data = text.encode(errors="replace") if isinstance(text, str) else text
+        if self._tap is not None:
+            self._tap.on_frame(data, False)
         try:
             frame = read_frame(data)
         except CallFailed as error:
@@ -169,6 +185,19 @@ class Connection:
         ``timeout_s`` begins when the call is sent. Before, it waits for its turn, three times as long at most (``NotSent``).
         Raises ``CallFailed`` if the response is an error or invalid, ``TimeoutError`` and ``Disconnected`` if there is none.
         """
+        try:
+            response = await self._call(action, payload, timeout_s, message_id, is_lenient)
+        except (CallFailed, TimeoutError, Disconnected) as error:
+            if self._tap is not None:
+                self._tap.on_call_ended(action, payload, error)
+            raise
+        if self._tap is not None:
+            self._tap.on_call_ended(action, payload, response)
+        return response
+
+    async def _call(
+        self, action: str, payload: Json, timeout_s: float, message_id: str | None, is_lenient: bool
+    ) -> Json:
         try:
             async with asyncio.timeout(_TURN_TIMEOUTS * timeout_s):
                 await self._turn.acquire()
@@ -203,6 +232,7 @@ class Connection:
 
     def close(self, code: int, reason: str, *, keeps_calls: bool = False) -> None:
         """Close the connection. The peer's calls that wait are dropped, unless ``keeps_calls``."""
+        self.close_reason = self.close_reason or reason
         self._link.close(code, reason)
         self._end(keeps_calls=keeps_calls)
 
@@ -299,7 +329,10 @@ class Connection:
 
     def _send(self, frame: list[Any]) -> None:
         if not self.ended.done():
-            self._link.send(orjson.dumps(frame).decode())
+            text = orjson.dumps(frame).decode()
+            if self._tap is not None:
+                self._tap.on_frame(text, True)
+            self._link.send(text)
 
 
 def _id_of(frame: object) -> str:

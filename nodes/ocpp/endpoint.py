@@ -13,6 +13,7 @@ from urllib.parse import unquote_to_bytes
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
+from nodes.domain._station_events import EventKind
 from nodes.domain.station import STATION_ID_PATTERN, Station
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.ocpp.connection import Connection
@@ -87,6 +88,7 @@ class StationEndpoint:
             self._refused(reason)
             if station is not None:
                 self._gateway.actor(name).warnings.keep(f"{CONNECTION_REFUSED}: {reason}")
+                self._gateway.history.add(name, EventKind.CONNECTION, "refused", reason)
             with suppress(TooManyRequests):
                 self._rates.take("warnings", _WARNINGS)
                 _log.warning("connection to %r from %s refused: %s", scope["path"][:100], _address(scope), reason)
@@ -177,6 +179,7 @@ class StationEndpoint:
         if message.get("code") in (_TOO_LARGE, _REFUSED) and not connection.ended.done():
             advice = "" if actor.is_trusted else ". A station that isn't accepted has smaller limits"
             reason = message.get("reason") or message["code"]
+            connection.close_reason = f"a limit was exceeded: {reason}"
             actor.warnings.warn_of_message(f"a connection was closed because of a limit: {reason}{advice}")
 
 

@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain._station_events import EventKind
 from nodes.domain.events import (
     SessionAttached,
     SessionMetered,
@@ -22,6 +23,7 @@ from nodes.errors import NodeBusy, RequestError
 from nodes.ocpp._app_tags import AppTags
 from nodes.ocpp._calls import CALL_TIMEOUT_S, StationCalls
 from nodes.ocpp._forgotten_charges import ForgottenCharges
+from nodes.ocpp._history import StationHistory
 from nodes.ocpp._instructions import PLUG_IN_S, RESERVE_AHEAD_MS, Instructions
 from nodes.ocpp._profiles import Profiles
 from nodes.ocpp._running_costs import RunningCosts
@@ -70,6 +72,7 @@ class StationGateway(StationCalls):
         self.registry = StationRegistry(
             node_actor.journal, clock, node_actor.recovered_stations, node_actor.recovered_cards, random_bytes
         )
+        self.history = StationHistory(self.registry, node_actor.journal, store, clock)
         self._node_actor = node_actor
         self._store = store
         self._ask = ask
@@ -135,6 +138,7 @@ class StationGateway(StationCalls):
     def start(self) -> None:
         """Give stations the time to connect, and drivers who had started by app the time to plug in."""
         self._states.start()
+        self.history.start()
         self._app_tags.replace_app_cards(self._clock.now_ms() + RESERVE_AHEAD_MS)
         for point_id in self.registry.connectors:
             point = self._node_actor.point(point_id)
@@ -144,6 +148,11 @@ class StationGateway(StationCalls):
             sessions = () if point is None else (point.session, *point.open_sessions.values())
             if any(each is not None and each.tariff_id is not None for each in sessions):
                 self.later(0, partial(self._report_silence, self.actor(self.registry.connectors[point_id][0])))
+
+    def close(self) -> None:
+        """See ``StationCalls.close``."""
+        self.history.close()
+        super().close()
 
     async def _report_silence(self, actor: StationActor) -> None:
         """Stop the idle fees of a station that has no connection. If its points are busy, its next message does that."""
@@ -166,6 +175,9 @@ class StationGateway(StationCalls):
         actor.certificate_name = certificate_name
         connection = actor.connect(dialect, link, self.new_id)
         now_ms = actor.cards.connected_ms = self._clock.now_ms()
+        is_back = station.last_seen_ms is not None and station.last_seen_ms < self.history.started_ms
+        self.history.add(station_id, EventKind.CONNECTION, "connected-after-start" if is_back else "connected")
+        self.history.on_connected(station_id)
         self.registry.note(replace(station, protocol=version.value, last_seen_ms=now_ms))
         self._on_link(station)
         if station.registration is Registration.ACCEPTED:
@@ -175,6 +187,7 @@ class StationGateway(StationCalls):
 
     def _forget(self, station_id: str) -> None:
         self.actors.pop(station_id).is_deleted = True
+        self.history.forget(station_id)
 
     def _after_quiet(self, actor: StationActor, connection: Connection) -> None:
         """A station has had the time to boot and to report by itself."""
@@ -210,6 +223,8 @@ class StationGateway(StationCalls):
             return
         if actor.connection is connection:
             actor.connection = None
+            self.history.add(station_id, EventKind.CONNECTION, "disconnected", connection.close_reason)
+            self.history.on_disconnected(station_id)
             self._on_link(actor.record)
             if actor.record.registration is Registration.ACCEPTED:
                 self._states.on_disconnected(station_id)
@@ -269,6 +284,7 @@ class StationGateway(StationCalls):
                 self._clock,
                 self._ask,
                 self,
+                self.history,
             )
         return self.actors[station_id]
 

@@ -7,8 +7,10 @@ from typing import Any
 import orjson
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain._station_events import EventKind
 from nodes.domain.station import Card, CardStatus, ConnectorPoint, Registration, Station
 from nodes.ocpp._profiles import PROFILE_ACTIONS
+from nodes.ocpp._recorder import event_json
 from nodes.ocpp.connection import Disconnected
 from nodes.ocpp.gateway import CALL_TIMEOUT_S, StationGateway
 from nodes.ocpp.messages import ACCEPTING, status_in
@@ -34,6 +36,7 @@ BOOT_AGAIN_S = 3.0 * PENDING_S
 """Stations ask again by themselves after ``PENDING_S``; some don't, and are triggered."""
 REPORTED_MS = 10_000
 """A station sends what it has stored without pauses. After that time without a report, it has no more."""
+_REFUSED_CARDS = 10
 _HEARTBEAT = "TriggerMessage", {"requestedMessage": "Heartbeat"}
 _BOOT = "TriggerMessage", {"requestedMessage": "BootNotification"}
 
@@ -56,6 +59,14 @@ class StationOperator:
         """Return a station."""
         station = self._registry.find(station_id)
         return _unknown(station_id) if station is None else Answer(200, orjson.dumps(self._json(station)))
+
+    async def with_refused_cards(self, station_id: str) -> Answer:
+        """Return a station with the cards that it has refused last."""
+        refused = await self._gateway.history.read(station_id, (EventKind.CARD,), _REFUSED_CARDS)
+        if (station := self._registry.find(station_id)) is None:
+            return _unknown(station_id)
+        more = {"refused_cards": [event_json(each) for each in refused]} if refused else {}
+        return Answer(200, orjson.dumps(self._json(station) | more))
 
     async def put(
         self,
@@ -99,6 +110,7 @@ class StationOperator:
         was, is_new = station.registration, station_id not in self._registry.stations
         station = replace(station, registration=registration or (Registration.ACCEPTED if is_new else was), **changes)
         await self._registry.save(station)
+        self._gateway.history.on_stored(station_id)
         actor = self._gateway.actors.get(station_id)
         if actor is not None and lenient:
             actor.warnings.withdraw(MAKE_LENIENT)

@@ -12,11 +12,14 @@ from functools import partial
 from typing import Protocol
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain._station_events import EventKind
 from nodes.domain.commands import StateNeeds
 from nodes.domain.point import Point
 from nodes.domain.station import Registration, Station
 from nodes.errors import StoreError
 from nodes.ocpp._charge_states import ChargeStates
+from nodes.ocpp._history import StationHistory
+from nodes.ocpp._recorder import Recorder
 from nodes.ocpp.authorization import Authorization
 from nodes.ocpp.connection import Connection, Link, TryLater
 from nodes.ocpp.connectors import IN_USE, Connectors
@@ -119,6 +122,7 @@ class StationActor:
         clock: Clock,
         ask: Ask,
         host: StationHost,
+        history: StationHistory | None = None,
     ) -> None:
         """``ask`` sends commands to points."""
         self.id = station_id
@@ -147,6 +151,10 @@ class StationActor:
         self.warnings = StationWarnings(station_id, registry, clock)
         self.transactions = Transactions(self.connectors, self.cards, self.warnings, registry, node_actor, store, clock)
         self.states = ChargeStates(self.connectors, clock)
+        history = history or StationHistory(registry, node_actor.journal, store, clock)
+        self.recorder = Recorder(history, registry, self.connectors, self.cards, clock)
+        self.report_readers: dict[int, Callable[[Json], None]] = {}
+        """By the id of a request: who waits for the parts of its ``NotifyReport``."""
         self.status_ms = 0
         """When it last reported the state of a connector that had none."""
         self.has_booted = False
@@ -186,7 +194,14 @@ class StationActor:
         self.states.on_connected(self.heard_ms)
         answer, answer_invalid = partial(self.answer, dialect), partial(self.answer_invalid, dialect)
         self.connection = self._last_connection = Connection(
-            dialect.version, link, answer, new_id, answer_invalid, observer=self, after=self._last_connection
+            dialect.version,
+            link,
+            answer,
+            new_id,
+            answer_invalid,
+            observer=self,
+            after=self._last_connection,
+            tap=self.recorder,
         )
         return self.connection
 
@@ -207,6 +222,7 @@ class StationActor:
     def on_refused(self, error: CallFailed) -> None:
         """See ``Observer.on_refused``."""
         self.heard_ms = self._clock.now_ms()
+        self.recorder.add(EventKind.MESSAGE, "unreadable", error.description)
         self.warnings.warn_of_message(f"a message was refused, and what it reports is lost: {error.description}")
 
     def tolerates(self, action: str, response: object, error: CallFailed) -> bool:
@@ -238,6 +254,9 @@ class StationActor:
             except StoreError as error:
                 raise TryLater(str(error)) from error
             self._host.check_history()
+            self.recorder.on_answered(action, payload, response)
+        if action == "NotifyReport" and (read := self.report_readers.get(payload["requestId"])) is not None:
+            read(payload)
         is_of_this_connection = dialect is self.dialect  # each has its own
         if is_of_this_connection and self.record.registration is Registration.ACCEPTED:
             self.be_ready(self.connection)
@@ -257,6 +276,7 @@ class StationActor:
             return await self._answer_in_turn(dialect, action, readable.payload)
         advice = "" if readable is None else f". {MAKE_LENIENT}"
         name = "a call" if error.code is ErrorCode.NOT_IMPLEMENTED else action
+        self.recorder.on_invalid(name, payload, error)
         self.warnings.warn_of_message(f"{name} was refused: {error.description}{advice}")
         if readable is not None and action in _WITH_ENERGY:
             with suppress(CallFailed):
@@ -291,7 +311,11 @@ class StationActor:
         if isinstance(message, Heartbeat):
             return dialect.heard(now_ms)
         if self.record.registration is not Registration.ACCEPTED:
-            return await self._answer_not_accepted(dialect, action, message)
+            try:
+                return await self._answer_not_accepted(dialect, action, message)
+            except CallFailed:
+                self.recorder.on_not_accepted(action, payload)
+                raise
         if isinstance(message, TransactionReport):
             self._lags_ms.append(now_ms - (message.readings[-1][0] if message.readings else message.at_ms))
             self.lag_ms = min(self._lags_ms)

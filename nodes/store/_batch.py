@@ -4,7 +4,7 @@ The domain has applied the events, and each brings the records that it changed. 
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import astuple, dataclass
 from hashlib import sha256
 from operator import itemgetter
@@ -14,6 +14,7 @@ from sqlalchemy import BigInteger, Table
 from sqlalchemy.types import TypeEngine
 
 from nodes.domain._readings import Reading
+from nodes.domain._station_events import EVENTS_KEPT, SPANS_KEPT, EventKind, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
 from nodes.domain.bill import DueBill
 from nodes.domain.events import SessionMetered
@@ -32,12 +33,15 @@ from nodes.store.models import (
     DueBillRow,
     JournalRow,
     NodeRow,
+    NodeRunRow,
+    OnlineSpanRow,
     PointRow,
     ReadingRow,
     Row,
     SessionRow,
     SignedValueRow,
     SiteRow,
+    StationEventRow,
     StationRow,
 )
 
@@ -110,6 +114,18 @@ def _prune(table: Table) -> Statement:
     return Statement({"checked": BigInteger(), "expired_ms": BigInteger()}, delete("?", "?"), for_all)
 
 
+def _trim(table: Table, *columns: str) -> Statement:
+    """Of the rows with these values, keep only as many as the last parameter says: those with the highest ids."""
+    delete, newest = f"delete from {table.name} where id in", f"select id from {table.name} where"
+    of_one = " and ".join(f"{name} = ?" for name in columns) or "true"
+    of_all = " and ".join(f"{name} = given.{name}" for name in columns) or "true"
+    return Statement(
+        {name: table.c[name].type for name in columns} | {"kept": BigInteger()},
+        f"{delete} ({newest} {of_one} order by id desc limit -1 offset ?)",
+        f"{delete} (select older.id from given, lateral ({newest} {of_all} order by id desc offset given.kept) as older)",
+    )
+
+
 def _save(record: type, model: type[Row]) -> Statement:
     columns = row_format(record).columns
     if missing := [name for name in columns if name not in model.model_fields]:
@@ -138,6 +154,9 @@ _ADD_READING = _insert(
 )
 """Stations repeat readings at the end of a transaction, often with fewer values."""
 _ADD_SIGNED_VALUE = _insert(SignedValueRow.__table__, SignedValueRow.__table__.c.keys(), "on conflict do nothing")
+_TRIM_EVENTS = _trim(StationEventRow.__table__, "station_id", "kind")
+_TRIM_SPANS = _trim(OnlineSpanRow.__table__, "station_id")
+_TRIM_RUNS = _trim(NodeRunRow.__table__)
 
 STATEMENTS = (
     _ADD_EVENT,
@@ -146,6 +165,9 @@ STATEMENTS = (
     _SET_POINT_VERSION,  # after the point's row, which may be from an earlier event of the batch
     _SET_NODE_VERSION,
     *_DELETE.values(),
+    _TRIM_EVENTS,
+    _TRIM_SPANS,
+    _TRIM_RUNS,
     _ADD_READING,
     _ADD_SIGNED_VALUE,
     _SAVE_ANSWER,
@@ -165,6 +187,8 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
             states.append(snapshot(record))
     not_metered = (each.changed or () for each in batch.events if not isinstance(each.event, SessionMetered))
     whole = {values[0] for changed in not_metered for _, values in changed}
+    for statement, parameters in dict.fromkeys(_trims(batch.registered.values())):
+        rows[statement].append(parameters)
     for kind, values in states:
         assert kind in _SAVE, f"{kind.__name__} has no model in nodes/store/models.py"
         row = row_format(kind).row(values)
@@ -186,6 +210,20 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
         rows[_SAVE_ANSWER] = [_answer_row(cached) for cached in last_of_keys.values()]
         rows[_PRUNE_ANSWERS] = [(_PRUNE_FACTOR * len(batch.answers), expired_ms)]
     return rows
+
+
+def _trims(records: Iterable[object]) -> Iterator[tuple[Statement, Sequence[Any]]]:
+    """Yield what bounds the history that these records add to, and deletes that of deleted stations."""
+    for record in records:
+        if isinstance(record, StationEvent):
+            yield _TRIM_EVENTS, (record.station_id, record.kind.value, EVENTS_KEPT)
+        elif isinstance(record, OnlineSpan):
+            yield _TRIM_SPANS, (record.station_id, SPANS_KEPT)
+        elif isinstance(record, NodeRun):
+            yield _TRIM_RUNS, (SPANS_KEPT,)
+        elif isinstance(record, Station) and record.is_deleted:
+            yield from ((_TRIM_EVENTS, (record.id, kind.value, 0)) for kind in EventKind)
+            yield _TRIM_SPANS, (record.id, 0)
 
 
 def _last_states(events: Iterable[JournalEvent]) -> list[Snapshot]:

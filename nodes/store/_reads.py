@@ -6,6 +6,7 @@ from typing import TypeVar, TypeVarTuple
 
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
+from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.bill import Bill, BillQuery, BillTotals
 from nodes.domain.catalog import GroupVersion, TariffVersion
 from nodes.domain.point import PointSpec
@@ -98,6 +99,14 @@ class DatabaseReads(ABC):
     async def sum_bills(self, query: BillQuery) -> list[BillTotals]:
         """See ``Store.sum_bills``."""
         return await self._read_many(self._database.sum_bills, query)
+
+    async def list_station_events(self, query: EventQuery) -> list[StationEvent]:
+        """See ``Store.list_station_events``."""
+        return await self._read_many(self._database.list_station_events, query)
+
+    async def find_online_times(self, station_id: str) -> tuple[list[OnlineSpan], list[NodeRun]]:
+        """See ``Store.find_online_times``."""
+        return await self._read_many(self._database.find_online_times, station_id)
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

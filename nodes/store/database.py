@@ -14,6 +14,7 @@ from sqlmodel import col, func, insert, select, update
 
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
+from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.bill import Bill, BillQuery, BillTotals
 from nodes.domain.catalog import GroupVersion, TariffVersion
 from nodes.domain.point import PointSpec
@@ -24,7 +25,7 @@ from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, St
 from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
-from nodes.store import _bills, _tariff_queries, queries
+from nodes.store import _bills, _station_queries, _tariff_queries, queries
 from nodes.store._batch import BatchWriter, rows_of
 from nodes.store.export import ExportedTable, export_lines
 from nodes.store.medium import Medium
@@ -185,6 +186,14 @@ class Database:
     def sum_bills(self, query: BillQuery) -> list[BillTotals]:
         """See ``Store.sum_bills``."""
         return self._read(lambda connection: _bills.sum_bills(connection, query))
+
+    def list_station_events(self, query: EventQuery) -> list[StationEvent]:
+        """See ``Store.list_station_events``."""
+        return self._read(lambda connection: _station_queries.station_events(connection, query))
+
+    def find_online_times(self, station_id: str) -> tuple[list[OnlineSpan], list[NodeRun]]:
+        """See ``Store.find_online_times``."""
+        return self._read(lambda connection: _station_queries.online_times(connection, station_id))
 
     def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

@@ -13,6 +13,7 @@ from sqlalchemy import BigInteger, Index, Integer, MetaData, String, Table, Text
 from sqlmodel import Field, SQLModel
 
 from nodes.domain._company import Company
+from nodes.domain._station_events import NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
 from nodes.domain.bill import Bill, DueBill
 from nodes.domain.catalog import GroupVersion, TariffVersion
@@ -346,6 +347,55 @@ class StationRow(Row, table=True):
     unassigned: str | None = Field(default=None, sa_type=_JSON)
     app_tags: str | None = Field(default=None, sa_type=_JSON)
     meter_keys: str | None = Field(default=None, sa_type=_JSON)
+
+
+class StationEventRow(Row, table=True):
+    """An entry of a station's history. The last 100 of each kind and station are kept."""
+
+    record = StationEvent
+    __tablename__ = "station_event"
+    __table_args__ = (
+        Index("station_event_station", "station_id", "kind", "id"),
+        Index("station_event_kind", "kind", "id"),
+    )
+
+    id: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
+    station_id: str = Field(sa_type=_STRING)
+    kind: str = Field(sa_type=_STRING)
+    code: str = Field(sa_type=_STRING)
+    at_ms: int = Field(sa_type=BigInteger)
+    last_ms: int = Field(sa_type=BigInteger)
+    count: int = Field(sa_type=BigInteger)
+    connector: int | None = None
+    id_tag: str | None = Field(default=None, sa_type=_STRING)
+    detail: str | None = Field(default=None, sa_type=_STRING)
+
+
+class OnlineSpanRow(Row, table=True):
+    """A time for which a station was connected. The last 1,000 of each station are kept."""
+
+    record = OnlineSpan
+    __tablename__ = "station_online"
+    __table_args__ = (Index("station_online_station", "station_id", "id"),)
+
+    id: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
+    station_id: str = Field(sa_type=_STRING)
+    epoch: int = Field(sa_type=BigInteger)
+    from_ms: int = Field(sa_type=BigInteger)
+    resumed_ms: int = Field(sa_type=BigInteger)
+    gaps_ms: int = Field(sa_type=BigInteger)
+    to_ms: int | None = Field(default=None, sa_type=BigInteger)
+
+
+class NodeRunRow(Row, table=True):
+    """A time for which the node ran with stations. The last 1,000 are kept."""
+
+    record = NodeRun
+    __tablename__ = "node_run"
+
+    id: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
+    started_ms: int = Field(sa_type=BigInteger)
+    alive_ms: int = Field(sa_type=BigInteger)
 
 
 class CardRow(Row, table=True):

@@ -170,6 +170,13 @@ CREATE TABLE node (
   PRIMARY KEY (id)
 );
 
+CREATE TABLE node_run (
+  id INTEGER NOT NULL,
+  started_ms BIGINT NOT NULL,
+  alive_ms BIGINT NOT NULL,
+  PRIMARY KEY (id)
+);
+
 CREATE TABLE reading (
   session_id VARCHAR NOT NULL,
   at_ms BIGINT NOT NULL,
@@ -312,6 +319,37 @@ CREATE TABLE station (
   meter_keys TEXT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
+
+CREATE TABLE station_event (
+  id INTEGER NOT NULL,
+  station_id VARCHAR NOT NULL,
+  kind VARCHAR NOT NULL,
+  code VARCHAR NOT NULL,
+  at_ms BIGINT NOT NULL,
+  last_ms BIGINT NOT NULL,
+  count BIGINT NOT NULL,
+  connector INTEGER,
+  id_tag VARCHAR,
+  detail VARCHAR,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX station_event_kind ON station_event (kind, id);
+
+CREATE INDEX station_event_station ON station_event (station_id, kind, id);
+
+CREATE TABLE station_online (
+  id INTEGER NOT NULL,
+  station_id VARCHAR NOT NULL,
+  epoch BIGINT NOT NULL,
+  from_ms BIGINT NOT NULL,
+  resumed_ms BIGINT NOT NULL,
+  gaps_ms BIGINT NOT NULL,
+  to_ms BIGINT,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX station_online_station ON station_online (station_id, id);
 
 CREATE TABLE tariff (
   id VARCHAR NOT NULL,

@@ -224,6 +224,7 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 
 
 AS_SCHEMA_9 = """
+    drop table station_event, station_online, node_run;
     drop table company;
     alter table charging_point drop retired_ms, drop company;
     update node set schema_version = 9;"""

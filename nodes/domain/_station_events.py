@@ -1,0 +1,116 @@
+"""The history of stations: what has happened at them, and when they and their node were there."""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Annotated
+
+from nodes.domain.fields import Millis, Value
+
+EVENTS_KEPT = 100
+"""Of each kind and station, so that a station that keeps reconnecting doesn't displace its faults."""
+SPANS_KEPT = 1_000
+"""Spans of one station, and runs of the node. A station adds one an hour at most, and one with each run."""
+
+
+class EventKind(StrEnum):
+    """What an event of a station is about."""
+
+    CONNECTION = "connection"
+    BOOT = "boot"
+    FAULT = "fault"
+    SECURITY = "security"
+    FIRMWARE = "firmware"
+    CARD = "card"
+    """A card was refused."""
+    COMMAND = "command"
+    """A call to the station has failed."""
+    MESSAGE = "message"
+    """A message of the station was refused."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StationEvent:
+    """An entry of a station's history."""
+
+    id: Annotated[int, Value("later entries of a node have higher ones", 4_294_967_297)]
+    station_id: str
+    kind: EventKind
+    code: Annotated[str, Value("what has happened, or why a card was refused; `skipped`: too many at once", "unknown")]
+    at_ms: Millis
+    last_ms: Millis
+    count: Annotated[int, Value("how often it has happened from `at_ms` to `last_ms`", 1)] = 1
+    connector: int | None = None
+    id_tag: Annotated[str | None, Value("the refused card, unless it is a PIN or an app's", "04A1B2C3")] = None
+    detail: Annotated[str | None, Value("in English, or in the station's own words", "Rejected")] = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class EventQuery:
+    """Asks for events, newest first."""
+
+    station_id: str | None = None
+    """None: of all stations."""
+    kinds: tuple[EventKind, ...] = ()
+    """Empty: all."""
+    before: int | None = None
+    """Only those with a lower id."""
+    limit: int = 50
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NodeRun:
+    """The time for which a process of the node has run."""
+
+    id: int
+    """Its epoch."""
+    started_ms: Millis
+    alive_ms: Millis
+    """When it stopped, or was last known to run."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OnlineSpan:
+    """A station's connections that began within one hour and one run of the node."""
+
+    id: int
+    station_id: str
+    epoch: int
+    from_ms: Millis
+    resumed_ms: Millis
+    """When the last of them began."""
+    gaps_ms: int = 0
+    """The time between them."""
+    to_ms: Millis | None = None
+    """None: it lasts as long as its run."""
+
+
+@dataclass(frozen=True, slots=True)
+class Uptime:
+    """How a period divides."""
+
+    from_ms: Annotated[int, Value("its beginning, or the station's first known connection", 1_793_602_800_000)]
+    online_ms: int
+    offline_ms: Annotated[int, Value("the node ran, and the station wasn't connected", 0)]
+    node_down_ms: Annotated[int, Value("the node didn't run", 0)]
+
+
+def uptime(spans: Sequence[OnlineSpan], runs: Iterable[NodeRun], from_ms: int, to_ms: int) -> Uptime:
+    """Divide a period, as far as there are records of it."""
+    by_epoch = {run.id: run for run in runs}
+    spans = [each for each in spans if each.epoch in by_epoch]
+    known = [each.from_ms for each in spans] or [run.started_ms for run in by_epoch.values()]
+    from_ms = min(to_ms, max(from_ms, min(known, default=to_ms)))
+
+    def overlap_ms(start_ms: int, end_ms: int) -> int:
+        return max(0, min(end_ms, to_ms) - max(start_ms, from_ms))
+
+    online_ms = 0
+    for span in spans:
+        online_ms += overlap_ms(span.resumed_ms, span.to_ms or by_epoch[span.epoch].alive_ms)
+        if flapping_ms := overlap_ms(span.from_ms, span.resumed_ms):  # its gaps count as evenly spread
+            online_ms += max(0, flapping_ms - span.gaps_ms * flapping_ms // (span.resumed_ms - span.from_ms))
+    # Runs and spans overlap if the clock was set back.
+    running_ms = min(to_ms - from_ms, sum(overlap_ms(run.started_ms, run.alive_ms) for run in by_epoch.values()))
+    online_ms = min(online_ms, running_ms)
+    return Uptime(from_ms, online_ms, running_ms - online_ms, to_ms - from_ms - running_ms)
