@@ -82,6 +82,16 @@ def group_findings(
             yield Finding(at, f"the tariff {other} is in {tariffs[other].currency}, and this one in {tariff.currency}")
 
 
+def untaxed_groups(tariff: Tariff, groups: Mapping[str, str], tariffs: Mapping[str, Tariff]) -> Iterator[str]:
+    """Yield a warning for each group that pays no tax although others do: its tariff inherits nothing."""
+    if not any(each.taxes for each in tariff.components):
+        return
+    for group, name in groups.items():
+        priced = [each for each in tariffs[name].components if each.price] if name in tariffs else []
+        if priced and not any(each.taxes for each in priced):
+            yield f"groups.{group}: the tariff {name} has no taxes, and doesn't get those of this one"
+
+
 def has_groups_itself(group: str, other: str) -> Finding:
     """Return the finding that the tariff of a group has groups."""
     return Finding(("groups", group), f"the tariff {other} has groups itself, which a group's tariff can't have")

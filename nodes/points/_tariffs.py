@@ -14,7 +14,14 @@ from nodes.domain.ids import is_slug, slug_from
 from nodes.domain.point import PointSpec
 from nodes.domain.pricing import Tariff, price_now_minor, write_tariff
 from nodes.domain.tariff_rules import NO_OWN_PRICE, NO_TARIFF, misfit
-from nodes.points._catalog import TariffCatalog, TariffEntry, group_findings, has_groups_itself, read_entry
+from nodes.points._catalog import (
+    TariffCatalog,
+    TariffEntry,
+    group_findings,
+    has_groups_itself,
+    read_entry,
+    untaxed_groups,
+)
 from nodes.points.context import Context
 from nodes.points.draft import DEFAULTS_KEY, Draft
 from nodes.util.time_zones import is_time_zone
@@ -174,6 +181,8 @@ class TariffsReader:
             nested = (each for each in groups.items() if each[1] in tariffs and entries.tariffs[each[1]].groups)
             findings = findings or [has_groups_itself(*each) for each in nested]
             self._problems += _problems(entries.places[name], findings)
+            for warning in untaxed_groups(tariffs[name], groups, tariffs):
+                self._context.notes.add(warning, f"tariff {name}")
         if len(tariffs) > MAX_TARIFFS:
             too_many = Finding((), f"expected at most {MAX_TARIFFS:,} different tariffs, found {len(tariffs):,}")
             self._problems += _problems(entries.places[list(tariffs)[MAX_TARIFFS]], [too_many])

@@ -31,7 +31,7 @@ from nodes.domain.catalog import TariffVersion, name_in
 from nodes.domain.ids import NODE_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.pricing import write_tariff
 from nodes.node import Node
-from nodes.points._catalog import TariffEntry, read_entry
+from nodes.points._catalog import TariffEntry, read_entry, untaxed_groups
 from nodes.points.context import named
 from nodes.requests.principal import Role
 from nodes.responses.answer import Answer
@@ -180,6 +180,8 @@ async def _put(node: Node, http: HttpRequest, body: dict[str, Any], own: str) ->
     groups = entry.groups if "groups" in body else node.tariffs.groups_of(own)
     if findings := node.tariffs.conflicts(own, entry.tariff, groups):
         raise _invalid(findings)
+    others = {each.name: each.tariff for each in node.tariffs.catalog.all_current()}
+    warnings += untaxed_groups(entry.tariff, groups, others)
     node.tariffs.put([replace(entry, groups=groups)], _operator(http))
     version = node.tariffs.catalog.last[own]
     await node.tariffs.settled()

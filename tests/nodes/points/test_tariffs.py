@@ -136,3 +136,10 @@ async def test_an_upgrade_changes_no_price(tmp_path: Path, caplog: pytest.LogCap
         async with running_node(tmp_path, points=path) as client:
             assert await prices(client) == {entry.slug: ("", 29)}
     assert caplog.text.count(f"an earlier version read (server1.{entry.slug}: t-1)") == 1
+
+
+def test_a_group_that_pays_no_tax_gets_a_warning(tmp_path: Path) -> None:
+    taxed = FILE.replace("energy: 0.289,", "energy: 0.289, vat: 19, tax_included: true,")
+    warning = "groups.staff: the tariff cheap has no taxes, and doesn't get those of this one (tariff standard)"
+    assert warning in read_points_file(written(tmp_path, taxed)).warnings
+    assert warning not in read_points_file(written(tmp_path, FILE)).warnings
