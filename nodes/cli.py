@@ -35,6 +35,16 @@ WebBroker = Annotated[
         "while its server is down.",
     ),
 ]
+_WebTiles = Annotated[
+    str | None,
+    typer.Option(
+        envvar="RECARGA_WEB_TILES",
+        help="Tile server for the map's streets, such as https://host/{z}/{x}/{y}.png, or off. By default OpenStreetMap's.",
+    ),
+]
+_WebTilesCredit = Annotated[
+    str | None, typer.Option(envvar="RECARGA_WEB_TILES_CREDIT", help="Attribution that the map shows for these tiles.")
+]
 TlsCert = Annotated[
     Path | None, typer.Option(envvar="RECARGA_TLS_CERT", help="File with the certificate chain (PEM), to serve HTTPS.")
 ]
@@ -187,6 +197,8 @@ def node(
             help="How long a bill waits for a station to report the end of a charge (docs/bills.md).",
         ),
     ] = Limits().bill_wait_s,
+    web_tiles: _WebTiles = None,
+    web_tiles_credit: _WebTilesCredit = None,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     from nodes.http_server.root_path import parse_root_path
@@ -194,6 +206,7 @@ def node(
     from nodes.runtime.assembly import Settings
     from nodes.runtime.process import serve
     from nodes.store.postgres.url import parse_database_url
+    from nodes.web._tiles import parse_tiles
     from nodes.web.files import parse_web_broker
 
     def ready(started: Node) -> None:
@@ -227,6 +240,7 @@ def node(
             auth_keys_json=os.environ.get("RECARGA_AUTH_KEYS_JSON") or None,
             seed_contract=seed_contract,
             web_broker=None if web_broker is None else parse_web_broker(web_broker),
+            web_tiles=parse_tiles(web_tiles, web_tiles_credit),
             root_path=parse_root_path(root_path),
             logs_requests=log_format is LogFormat.JSON,
             traces=traces,

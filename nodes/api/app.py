@@ -41,6 +41,7 @@ from nodes.auth.authenticator import Authenticator
 from nodes.auth.permissions import LegacyApi
 from nodes.node import Node
 from nodes.version import VERSION
+from nodes.web._tiles import OPENSTREETMAP, Tiles
 from nodes.web.files import web_routes
 
 _ROUTERS = (
@@ -92,11 +93,12 @@ def create_app(
     authenticator: Authenticator | None = None,
     seed_contract: LegacyApi = LegacyApi.TOKEN,
     web_broker: str | None = None,
+    web_tiles: Tiles | None = OPENSTREETMAP,
 ) -> FastAPI:
     """Return the ASGI application of a node.
 
     Without an ``authenticator`` every caller may do everything. ``seed_contract`` says who may use the legacy API.
-    ``web_broker`` is the broker's WebSocket URL for the pages of the web client.
+    ``web_broker`` is the broker's WebSocket URL for the pages of the web client, ``web_tiles`` their map's streets.
     """
     app = _Application(
         title="Recarga node",
@@ -127,7 +129,7 @@ def create_app(
     routers = _ROUTERS if seed_contract is LegacyApi.OFF else (*_ROUTERS, legacy_router)
     for make_router in routers:
         app.router.routes.extend(make_router(handler).routes)  # included routers are matched several times as slowly
-    app.router.routes.extend(web_routes("/ui", web_broker))
+    app.router.routes.extend(web_routes("/ui", web_broker, web_tiles))
     app.router.routes.extend(docs_routes())
     if authenticator is not None:
         guard(app, node, seed_contract)

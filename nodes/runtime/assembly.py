@@ -22,6 +22,7 @@ from nodes.node import Node
 from nodes.requests.principal import Role
 from nodes.store.sql_store import SqlStore
 from nodes.util.clocks import LaboratoryTime, LiveClock
+from nodes.web._tiles import OPENSTREETMAP, Tiles
 
 if TYPE_CHECKING:
     from nodes.runtime.traces import Traces  # needs an extra
@@ -66,6 +67,8 @@ class Settings:
     """The authorities of charging stations' client certificates (PEM)."""
     station_port: int | None = None
     """A second port, which demands such a certificate."""
+    web_tiles: Tiles | None = OPENSTREETMAP
+    """The server of the map's streets; None: no streets."""
 
     @property
     def has_keys(self) -> bool:

@@ -93,7 +93,7 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
         for each in sockets:
             each.close()
         raise
-    app: ASGIApp = create_app(node, authenticator, settings.seed_contract, settings.web_broker)
+    app: ASGIApp = create_app(node, authenticator, settings.seed_contract, settings.web_broker, settings.web_tiles)
     app = StationEndpoint(app, node.stations, node.clock, node.metrics.refused)
     if settings.root_path:
         app = RootPath(app, settings.root_path)

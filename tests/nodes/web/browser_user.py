@@ -23,6 +23,8 @@ class BrowserUser:
     errors: list[str] = field(default_factory=list)
     """Console errors, uncaught errors, dialogs, and requests to other hosts."""
     contexts: list[Any] = field(default_factory=list)
+    other_hosts: set[str] = field(default_factory=set)
+    """Hosts, with their ports, that pages may ask besides their own."""
 
     def open(
         self,
@@ -73,7 +75,7 @@ class BrowserUser:
             context.close()
 
     def _check_host(self, url: str, here: str) -> None:
-        if urlsplit(url).netloc != here:
+        if urlsplit(url).netloc not in {here, *self.other_hosts}:
             self.errors.append(f"request to another host: {url}")
 
 
