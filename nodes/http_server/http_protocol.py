@@ -13,7 +13,6 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from nodes.auth.rate_limits import address_name
 from nodes.config import Limits
-from nodes.http_server.websocket_protocol import LimitedWebSocket
 
 
 class ConnectionCounter:
@@ -214,11 +213,11 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         return b"\r\n".join([line, *headers, b"", b""])
 
     def handle_websocket_upgrade(self) -> None:
-        """See ``HttpToolsProtocol``. From now on the connection belongs to a ``LimitedWebSocket``."""
+        """See ``HttpToolsProtocol``. From now on the connection belongs to the configuration's WebSocket protocol."""
         address, self.address = self.address, None
         assert address is not None
         self.ws_protocol_class = partial(  # type: ignore[assignment] # uvicorn calls it like the class
-            LimitedWebSocket,
+            self.config.ws_protocol_class,  # type: ignore[arg-type] # not None, or there would be no upgrade
             leave=partial(self.connection_counter.remove, address),
             stalled_timeout_s=self.limits.stalled_timeout_s,
         )

@@ -6,6 +6,7 @@
 import asyncio
 import logging
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 
 import aiohttp
@@ -50,7 +51,7 @@ def create_proxy(proxy: "Proxy", broker: str | None = None) -> Starlette:
     """Return the application. ``broker``: WebSocket URL of the broker for browsers (``nodes.web.files``)."""
     api = [Route(path, proxy.answer, methods=_METHODS) for path in _PROXIED_PATHS]
     return Starlette(
-        routes=[*api, *web_routes("", broker)],
+        routes=[*api, Route("/ocpp", proxy.nodes_for_stations), *web_routes("", broker)],
         exception_handlers={HTTPException: _on_http_error, ClientDisconnect: _on_disconnect},
     )
 
@@ -102,6 +103,11 @@ class Proxy:
             self._in_flight -= 1
             raise
         return self._stream(response)
+
+    async def nodes_for_stations(self, _: Request) -> Response:
+        """Return the ids of the nodes that stations reach through this server, for the address that the page shows."""
+        body = orjson.dumps({"nodes": sorted(await self._upstream.urls_by_node())})
+        return Response(body, headers={"Cache-Control": "no-store"}, media_type="application/json")
 
     def close(self) -> None:
         """End event streams and refuse new requests; others in flight continue."""
@@ -279,6 +285,7 @@ class Upstream:
         self._first = 0
         self._only_guarded = only_guarded
         self._guarded: set[str] = set()
+        self._by_node: dict[str, str] = {}
         self._session: aiohttp.ClientSession | None = None
 
     async def start(self) -> None:
@@ -317,6 +324,25 @@ class Upstream:
         if refused is not None and not may_be_done:
             return refused
         raise NoNodeAnswers(may_be_done=may_be_done and call.method not in ("GET", "HEAD"))
+
+    async def url_for_station(self, node_id: str | None) -> str | None:
+        """Return the URL of a node, if it is known and may be used. None stands for the first one."""
+        if node_id is not None and node_id not in self._by_node:
+            await self.urls_by_node()
+        url = self._urls[0] if node_id is None else self._by_node.get(node_id)
+        return None if url is None or (self._only_guarded and not await self._is_guarded(url)) else url
+
+    async def urls_by_node(self) -> dict[str, str]:
+        """Return the URLs of the nodes that have said their id. Asks those that haven't."""
+
+        async def identify(url: str) -> None:
+            with suppress(aiohttp.ClientError, TimeoutError):
+                async with await self._request(url, Call("GET", "/healthz", [], b"", CONNECT_TIMEOUT_S)) as response:
+                    if isinstance(node_id := _member(await response.content.read(_SMALL_BYTES), "node"), str):
+                        self._by_node[node_id] = url
+
+        await asyncio.gather(*(identify(url) for url in self._urls if url not in self._by_node.values()))
+        return self._by_node
 
     async def _request(self, url: str, call: Call) -> aiohttp.ClientResponse:
         assert self._session is not None, "not started"

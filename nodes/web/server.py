@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -13,6 +14,7 @@ from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
 from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
 from nodes.util.process import is_loopback, stop_signals
+from nodes.web._station_tunnel import StationTunnel
 from nodes.web.proxy import Proxy, Upstream, create_proxy
 
 _SHUTDOWN_S = 5
@@ -42,6 +44,7 @@ async def serve_web(
     if root_path:
         app = RootPath(app, root_path)
     config = uvicorn_config(app, host, port, Limits(), tls)
+    config.ws = partial(StationTunnel, upstream, root_path)  # type: ignore[assignment] # uvicorn calls it like a class
     config.timeout_graceful_shutdown = _SHUTDOWN_S
     server = HttpServer(config)
     await upstream.start()
