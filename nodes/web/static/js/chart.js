@@ -39,7 +39,7 @@ export function chart({ label, series, formatX = String, formatY = String, forma
     if (kind !== "bars") return { stroke, width: 2, dash: dashed ? [6, 5] : undefined, fill: fill ? () => paint(color, 0.15) : undefined, paths: kind === "steps" ? uPlot.paths.stepped({ align: 1 }) : undefined, points: { show: () => data[0].length === 1 } };
     const width = (0.76 * step()) / bars.length;
     const x0 = { unit: 1, values: () => data[0].map((x) => x + (bars.indexOf(each) - bars.length / 2) * width) };
-    return { stroke, fill: stroke, width: 0, points: { show: false }, paths: uPlot.paths.bars({ radius: 0.2, disp: { x0, size: { unit: 1, values: () => [width] } } }) };
+    return { stroke, fill: stroke, width: 0, points: { show: false }, paths: uPlot.paths.bars({ radius: 0.12, disp: { x0, size: { unit: 1, values: () => [width] } } }) };
   }
 
   const step = () => (data[0].length > 1 ? data[0][1] - data[0][0] : 1);

@@ -117,7 +117,7 @@ export const pt = {
   "map.cluster.other": "{n} pontos, disponíveis: {free}",
 
   "filter.text": "Nome, rua ou código",
-  "filter.free": "Disponíveis agora",
+  "filter.free": "Disponíveis",
   "filter.near": "Perto de mim",
   "filter.more": "Filtros",
   "filter.any": "Qualquer",
