@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Protocol, runtime_checkable
 
+from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
 from nodes.domain._company import Company
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
@@ -246,6 +247,9 @@ class Store(Protocol):
 
     async def find_online_times(self, station_id: str) -> tuple[list[OnlineSpan], list[NodeRun]]:
         """Return when a station was connected, and when the node ran."""
+
+    async def list_charges(self, query: ChargeQuery) -> tuple[list[Charge], list[ChargeTotals]]:
+        """Return durable charges, among them the page that the query asks for, and totals that add up to all that fit."""
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order."""

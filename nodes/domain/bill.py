@@ -185,6 +185,8 @@ class BillQuery:
     after: tuple[int, int] | None = None
     """Time and number of the last bill of the page before."""
     limit: int = 1
+    driver_contains: str | None = None
+    """A part of the driver's name, whatever its case and accents."""
 
 
 @statically_frozen

@@ -16,7 +16,7 @@ from sqlalchemy.types import TypeEngine
 from nodes.domain._readings import Reading
 from nodes.domain._station_events import EVENTS_KEPT, SPANS_KEPT, EventKind, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
-from nodes.domain.bill import DueBill
+from nodes.domain.bill import Bill, DueBill
 from nodes.domain.events import SessionMetered
 from nodes.domain.session import Session
 from nodes.domain.site import Site
@@ -34,6 +34,7 @@ from nodes.store.models import (
     JournalRow,
     NodeRow,
     NodeRunRow,
+    OldChargeRow,
     OnlineSpanRow,
     PointRow,
     ReadingRow,
@@ -44,6 +45,7 @@ from nodes.store.models import (
     StationEventRow,
     StationRow,
 )
+from nodes.util._names import folded
 
 _PRUNE_FACTOR = 2
 """Expired responses to check per response written: deletes them in bounded steps."""
@@ -130,7 +132,9 @@ def _save(record: type, model: type[Row]) -> Statement:
     columns = row_format(record).columns
     if missing := [name for name in columns if name not in model.model_fields]:
         raise TypeError(f"{record.__name__}.{missing[0]} has no column in {model.__name__} (nodes/store/models.py)")
-    return (_insert if model is BillRow else _upsert)(model.__table__, columns)  # no bill is ever written twice
+    if model is BillRow:
+        return _insert(model.__table__, (*columns, "folded_driver"))  # no bill is ever written twice
+    return _upsert(model.__table__, columns)
 
 
 _SAVE = {model.record: _save(model.record, model) for model in Row.__subclasses__() if model.record is not None}
@@ -144,6 +148,7 @@ _METER_SESSION = _update(SessionRow.__table__, *_METERED)
 _metered_values = itemgetter(*_METERED.values(), 0)
 _SET_NODE_VERSION = _update(NodeRow.__table__, "ver")
 _DELETE = {model.record: _delete(model.__table__) for model in (StationRow, SiteRow, AllotmentRow, DueBillRow)}
+_DELETE_OLD_CHARGE = _delete(OldChargeRow.__table__)
 _SAVE_ANSWER = _upsert(
     AnswerRow.__table__, ("key", "fingerprint", "status", "body", "location", "epoch", "seq", "created_ms")
 )
@@ -165,6 +170,7 @@ STATEMENTS = (
     _SET_POINT_VERSION,  # after the point's row, which may be from an earlier event of the batch
     _SET_NODE_VERSION,
     *_DELETE.values(),
+    _DELETE_OLD_CHARGE,
     _TRIM_EVENTS,
     _TRIM_SPANS,
     _TRIM_RUNS,
@@ -183,6 +189,9 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     for record in batch.registered.values():
         if isinstance(record, (Station, Site, Allotment, DueBill)) and record.is_deleted:  # a card keeps its row
             rows[_DELETE[type(record)]].append((record.id,))
+        elif isinstance(record, Bill):
+            rows[_SAVE[Bill]].append((*row_format(Bill).row(snapshot(record)[1]), folded(record.driver_id)))
+            rows[_DELETE_OLD_CHARGE].append((record.session_id,))
         else:
             states.append(snapshot(record))
     not_metered = (each.changed or () for each in batch.events if not isinstance(each.event, SessionMetered))

@@ -2,12 +2,13 @@
 
 from typing import Any
 
-from sqlalchemy import ColumnElement, Connection, case
+from sqlalchemy import ColumnElement, Connection, Select, case
 from sqlmodel import col, func, select, tuple_
 
 from nodes.domain.bill import Bill, BillKind, BillQuery, BillTotals, DueBill
 from nodes.store._rows import row_reader
 from nodes.store.models import BillRow, DueBillRow
+from nodes.util._names import folded
 
 _bill_from = row_reader(Bill)
 _due_from = row_reader(DueBill)
@@ -33,7 +34,7 @@ def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str
     page = (
         BillRow.__table__.select()
         .add_columns(_REPLACING.scalar_subquery().label("replaced_by"))
-        .where(*_conditions(query))
+        .where(*_conditions(query, is_ordered=True))
         .limit(query.limit)
     )
     if query.after is not None:
@@ -44,31 +45,41 @@ def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str
 
 def sum_bills(connection: Connection, query: BillQuery) -> list[BillTotals]:
     """Return the totals of all bills that fit the filters, by currency."""
-    currency = col(BillRow.currency)
     is_credit = case((col(BillRow.kind) == BillKind.CREDIT.value, 1), else_=0)
-    sums = [func.sum(each) for each in (is_credit, BillRow.energy_wh, BillRow.excl_minor, BillRow.incl_minor)]
-    columns: list[Any] = [func.min(currency), func.max(currency), func.count(), *sums]
-    totals = select(*columns).where(*_conditions(query))
-    rows = connection.execute(totals).all()
-    if rows[0][0] != rows[0][1]:  # grouping sorts the rows, which takes several times as long as adding them
-        rows = connection.execute(totals.group_by(currency).order_by(currency)).all()
-    return [
-        BillTotals(code, count - int(credited), int(credited), *map(int, amounts))
-        for code, _, count, credited, *amounts in rows
-        if count
+    sums: list[Any] = [
+        func.sum(each) for each in (is_credit, BillRow.energy_wh, BillRow.excl_minor, BillRow.incl_minor)
     ]
+    totals = select(func.count(), *sums).where(*_conditions(query))
+    return [
+        BillTotals(currency, count - credited, credited, *amounts)
+        for currency, (count, credited, *amounts) in by_currency(connection, totals, BillRow.currency)
+    ]
+
+
+def by_currency(connection: Connection, sums: Select[Any], currency: Any) -> list[tuple[str, list[int]]]:
+    """Return the sums of a query for each currency that it has rows of."""
+    sums = sums.add_columns(func.min(currency), func.max(currency))
+    rows = connection.execute(sums).all()
+    if rows[0][-2] != rows[0][-1]:  # grouping sorts the rows, which takes several times as long as adding them
+        rows = connection.execute(sums.group_by(currency).order_by(currency)).all()
+    return [(code, [*map(int, values)]) for *values, _, code in rows if code is not None]
 
 
 def _time(query: BillQuery) -> Any:
     return col(BillRow.ended_ms if query.is_by_end else BillRow.issued_ms)
 
 
-def _conditions(query: BillQuery) -> list[ColumnElement[bool]]:
+def _conditions(query: BillQuery, *, is_ordered: bool = False) -> list[ColumnElement[bool]]:
+    # A site may have nearly all bills, and its index has neither names nor the order of the end.
+    is_by_time = query.is_by_end and (is_ordered or query.driver_contains is not None)
     found: list[ColumnElement[bool]] = []
     for name in _FILTERS:
         if (value := getattr(query, name)) is not None:
             # Without statistics SQLite may take the index of the widest filter. An expression leaves it only the first.
-            found.append((getattr(BillRow, name).concat("") if found else getattr(BillRow, name)) == value)
+            is_indexed = not found and not (name == "site_id" and is_by_time)
+            found.append((getattr(BillRow, name) if is_indexed else getattr(BillRow, name).concat("")) == value)
+    if query.driver_contains is not None:
+        found.append(col(BillRow.folded_driver).contains(folded(query.driver_contains), autoescape=True))
     if query.from_ms is not None:
         found.append(_time(query) >= query.from_ms)
     if query.until_ms is not None:

@@ -4,6 +4,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable
 from typing import TypeVar, TypeVarTuple
 
+from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
 from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
@@ -107,6 +108,10 @@ class DatabaseReads(ABC):
     async def find_online_times(self, station_id: str) -> tuple[list[OnlineSpan], list[NodeRun]]:
         """See ``Store.find_online_times``."""
         return await self._read_many(self._database.find_online_times, station_id)
+
+    async def list_charges(self, query: ChargeQuery) -> tuple[list[Charge], list[ChargeTotals]]:
+        """See ``Store.list_charges``."""
+        return await self._read_many(self._database.list_charges, query)
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from sqlalchemy import Connection, Executable
 from sqlmodel import col, func, insert, select, update
 
+from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
 from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
@@ -25,7 +26,7 @@ from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, St
 from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
-from nodes.store import _bills, _station_queries, _tariff_queries, queries
+from nodes.store import _bills, _charges, _station_queries, _tariff_queries, queries
 from nodes.store._batch import BatchWriter, rows_of
 from nodes.store.export import ExportedTable, export_lines
 from nodes.store.medium import Medium
@@ -194,6 +195,10 @@ class Database:
     def find_online_times(self, station_id: str) -> tuple[list[OnlineSpan], list[NodeRun]]:
         """See ``Store.find_online_times``."""
         return self._read(lambda connection: _station_queries.online_times(connection, station_id))
+
+    def list_charges(self, query: ChargeQuery) -> tuple[list[Charge], list[ChargeTotals]]:
+        """See ``Store.list_charges``."""
+        return self._read(lambda connection: _charges.list_charges(connection, query))
 
     def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

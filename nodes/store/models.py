@@ -139,6 +139,8 @@ class ReservationRow(Row, table=True):
 
 
 _AT_STATION = column("station_id").is_not(None)
+NOT_COMPLETED = text("status <> 'COMPLETED'")
+"""Sessions that run or are invalid. Written out, as ``OF_SETTINGS`` is."""
 
 
 class SessionRow(Row, table=True):
@@ -150,6 +152,7 @@ class SessionRow(Row, table=True):
         Index("session_driver", "driver_id", "started_ms", "id", "status"),
         Index("session_transaction", "station_id", "transaction_id", sqlite_where=_AT_STATION),
         Index("session_open", "point_id", sqlite_where=_AT_STATION & column("stop_reason").is_(None)),
+        Index("session_not_completed", "id", sqlite_where=NOT_COMPLETED),
     )
 
     id: str = Field(sa_type=_STRING, primary_key=True)
@@ -231,7 +234,7 @@ class BillRow(Row, table=True):
     __tablename__ = "bill"
     __table_args__ = (
         Index("bill_issued", "issued_ms", "number", *_SUMMED),
-        Index("bill_ended", "ended_ms", "number", *_SUMMED),
+        Index("bill_ended", "ended_ms", "number", *_SUMMED, "site_id", "folded_driver"),
         Index(
             "bill_site",
             "site_id",
@@ -279,6 +282,26 @@ class BillRow(Row, table=True):
     corrections: str | None = Field(default=None, sa_type=_JSON)
     has_net_prices: bool
     session_seq: int | None = Field(default=None, sa_type=BigInteger)
+    folded_driver: str | None = Field(default=None, sa_type=_STRING)
+    """``driver_id`` without case and accents, for searches. The store derives it."""
+
+
+class OldChargeRow(Row, table=True):
+    """What lists need of a session that was over before nodes issued bills. Deleted if it gets one after all."""
+
+    __tablename__ = "old_charge"
+    __table_args__ = (Index("old_charge_id", "id", unique=True), _IN_ORDER_OF_IDS)
+
+    ended_ms: int = Field(sa_type=BigInteger, primary_key=True)
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    point_id: str = Field(sa_type=_STRING)
+    driver_id: str = Field(sa_type=_STRING)
+    folded_driver: str = Field(sa_type=_STRING)
+    id_tag: str | None = Field(default=None, sa_type=_STRING)
+    started_ms: int = Field(sa_type=BigInteger)
+    energy_wh: int = Field(sa_type=BigInteger)
+    cost_minor: int = Field(sa_type=BigInteger)
+    currency: str = Field(sa_type=_STRING)
 
 
 class DueBillRow(Row, table=True):

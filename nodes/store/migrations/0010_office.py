@@ -1,7 +1,9 @@
 """What an operator's day needs: retired points and the company's name."""
 
+import unicodedata
+
 from alembic.operations import Operations
-from sqlalchemy import BigInteger, Column, Integer
+from sqlalchemy import BigInteger, Column, Integer, text
 
 from nodes.store.migrations._types import STRING
 
@@ -10,6 +12,7 @@ def upgrade(op: Operations) -> None:
     """Upgrade schema 9 to 10."""
     _add_points(op)
     _add_station_history(op)
+    _add_charges(op)
 
 
 def _add_points(op: Operations) -> None:
@@ -44,3 +47,47 @@ def _add_station_history(op: Operations) -> None:
     op.create_index("station_event_station", "station_event", ["station_id", "kind", "id"])
     op.create_index("station_event_kind", "station_event", ["kind", "id"])
     op.create_index("station_online_station", "station_online", ["station_id", "id"])
+
+
+def _add_charges(op: Operations) -> None:
+    """What the list of charges reads: folded names, and the sessions that have no bill."""
+    op.drop_index("bill_ended", "bill")
+    op.add_column("bill", Column("folded_driver", STRING))
+    op.create_table(
+        "old_charge",
+        Column("ended_ms", BigInteger, primary_key=True, autoincrement=False),
+        Column("id", STRING, primary_key=True),
+        Column("point_id", STRING, nullable=False),
+        Column("driver_id", STRING, nullable=False),
+        Column("folded_driver", STRING, nullable=False),
+        Column("id_tag", STRING),
+        Column("started_ms", BigInteger, nullable=False),
+        Column("energy_wh", BigInteger, nullable=False),
+        Column("cost_minor", BigInteger, nullable=False),
+        Column("currency", STRING, nullable=False),
+        sqlite_with_rowid=False,
+    )
+    names = op.create_table("folded_name", Column("id", STRING, primary_key=True), Column("folded", STRING))
+    drivers = text("select driver_id from session union select driver_id from bill").columns(driver_id=STRING)
+    op.bulk_insert(names, [{"id": name, "folded": _folded(name)} for name in op.get_bind().scalars(drivers).all()])
+    op.execute("update bill set folded_driver = (select folded from folded_name where folded_name.id = driver_id)")
+    op.execute(
+        "insert into old_charge"
+        " select ended_ms, session.id, point_id, driver_id, folded, id_tag, started_ms, energy_wh, cost_minor, currency"
+        " from session join folded_name on folded_name.id = driver_id"
+        " where status = 'COMPLETED' and not exists (select 1 from bill where session_id = session.id)"
+        " and not exists (select 1 from bill_due where bill_due.id = session.id) order by ended_ms"
+    )
+    op.drop_table("folded_name")
+    op.create_index("old_charge_id", "old_charge", ["id"], unique=True)
+    summed = ["currency", "kind", "energy_wh", "excl_minor", "incl_minor"]
+    op.create_index("bill_ended", "bill", ["ended_ms", "number", *summed, "site_id", "folded_driver"])
+    where = text("status <> 'COMPLETED'")
+    op.create_index("session_not_completed", "session", ["id"], sqlite_where=where, postgresql_where=where)
+
+
+def _folded(name: str) -> str:
+    """Return what ``nodes.util._names.folded`` does in this version."""
+    marks = dict.fromkeys(range(0x300, 0x370)) | str.maketrans("øłđħ\N{LATIN SMALL LETTER DOTLESS I}", "oldhi")
+    bare = unicodedata.normalize("NFKD", name).casefold().translate(marks)
+    return " ".join(unicodedata.normalize("NFC", bare).lower().split())

@@ -42,6 +42,7 @@ CREATE TABLE bill (
   corrections TEXT,
   has_net_prices BOOLEAN NOT NULL,
   session_seq BIGINT,
+  folded_driver VARCHAR,
   PRIMARY KEY (number)
 );
 
@@ -49,7 +50,7 @@ CREATE INDEX bill_card ON bill (id_tag, issued_ms) WHERE id_tag IS NOT NULL;
 
 CREATE INDEX bill_driver ON bill (driver_id, issued_ms);
 
-CREATE INDEX bill_ended ON bill (ended_ms, number, currency, kind, energy_wh, excl_minor, incl_minor);
+CREATE INDEX bill_ended ON bill (ended_ms, number, currency, kind, energy_wh, excl_minor, incl_minor, site_id, folded_driver);
 
 CREATE INDEX bill_issued ON bill (issued_ms, number, currency, kind, energy_wh, excl_minor, incl_minor);
 
@@ -177,6 +178,22 @@ CREATE TABLE node_run (
   PRIMARY KEY (id)
 );
 
+CREATE TABLE old_charge (
+  ended_ms BIGINT NOT NULL,
+  id VARCHAR NOT NULL,
+  point_id VARCHAR NOT NULL,
+  driver_id VARCHAR NOT NULL,
+  folded_driver VARCHAR NOT NULL,
+  id_tag VARCHAR,
+  started_ms BIGINT NOT NULL,
+  energy_wh BIGINT NOT NULL,
+  cost_minor BIGINT NOT NULL,
+  currency VARCHAR NOT NULL,
+  PRIMARY KEY (ended_ms, id)
+) WITHOUT ROWID;
+
+CREATE UNIQUE INDEX old_charge_id ON old_charge (id);
+
 CREATE TABLE reading (
   session_id VARCHAR NOT NULL,
   at_ms BIGINT NOT NULL,
@@ -258,6 +275,8 @@ CREATE TABLE session (
 );
 
 CREATE INDEX session_driver ON session (driver_id, started_ms, id, status);
+
+CREATE INDEX session_not_completed ON session (id) WHERE status <> 'COMPLETED';
 
 CREATE INDEX session_open ON session (point_id) WHERE station_id IS NOT NULL AND stop_reason IS NULL;
 

@@ -25,7 +25,7 @@ COLUMNS = [column for table in Row.metadata.tables.values() for column in table.
 )
 def test_a_model_has_a_column_for_every_stored_field_of_its_record(model) -> None:
     fields = {member.column: member for _, member in _stored_fields(model.record)}
-    assert set(model.model_fields) == set(fields)
+    assert set(model.model_fields) - {"folded_driver"} == set(fields)
     assert [
         name for name, member in fields.items() if member.is_optional and not model.__table__.c[name].nullable
     ] == []

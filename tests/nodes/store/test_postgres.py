@@ -224,6 +224,10 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 
 
 AS_SCHEMA_9 = """
+    drop table old_charge;
+    drop index session_not_completed;
+    alter table bill drop folded_driver;
+    create index bill_ended on bill (ended_ms, number, currency, kind, energy_wh, excl_minor, incl_minor);
     drop table station_event, station_online, node_run;
     drop table company;
     alter table charging_point drop retired_ms, drop company;
