@@ -9,7 +9,7 @@ import { connectorName } from "./filters.js";
 import { ago, duration, moment, power, rate } from "./format.js";
 import { language, t } from "./i18n.js";
 import { icon } from "./icons.js";
-import { driver, promptForName } from "./identity.js";
+import { driver, isOperator, mayManage, promptForName } from "./identity.js";
 import { allowedLength, lengthSelect } from "./length_select.js";
 import { needsFields } from "./needs_fields.js";
 import { outOfServiceNote } from "./out_of_service.js";
@@ -35,9 +35,10 @@ export function pointView(place, id, { onReady }) {
   const description = h("p", { class: "soft small tariff-text" });
   const charge = plugIn();
   const outOfService = outOfServiceNote();
+  const running = h("div", { hidden: true });
   const rest = h("div", {}, h("p", { class: "skeleton" }));
   const back = h("a", { class: "back", href: "#/" }, icon("back"), t("point.all"));
-  setChildren(place, back, head, outOfService.element, tariff, description, facts, charge.element, rest);
+  setChildren(place, back, head, outOfService.element, tariff, description, facts, running, charge.element, rest);
 
   function draw() {
     const point = points.get(id);
@@ -51,6 +52,7 @@ export function pointView(place, id, { onReady }) {
     }
     outOfService.draw(point);
     charge.draw(point);
+    drawRunning(running, point);
     if (form === null) {
       form = bookingForm(point, {
         onTrip(startMs, endMs) {
@@ -79,6 +81,16 @@ export function pointView(place, id, { onReady }) {
 function descriptionOf(version) {
   const texts = version?.summary.texts ?? {};
   return texts[language().slice(0, 2)] ?? Object.values(texts)[0] ?? "";
+}
+
+/** Let an operator stop the point's charge. Drivers never load that code. */
+async function drawRunning(place, point) {
+  const sessionId = (isOperator() && mayManage(point.node) && point.session_id) || "";
+  if (place.dataset.session === sessionId) return;
+  place.dataset.session = sessionId;
+  place.hidden = sessionId === "";
+  const module = place.hidden ? null : await import("./stop_charge.js").catch(() => null);
+  if (place.dataset.session === sessionId) setChildren(place, module?.operatorsCharge(sessionId));
 }
 
 function drawHead(head, point) {
