@@ -12,6 +12,7 @@ from typing import Any, Protocol, runtime_checkable
 
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
 from nodes.domain._company import Company
+from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
 from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
@@ -250,6 +251,9 @@ class Store(Protocol):
 
     async def list_charges(self, query: ChargeQuery) -> tuple[list[Charge], list[ChargeTotals]]:
         """Return durable charges, among them the page that the query asks for, and totals that add up to all that fit."""
+
+    async def read_figures(self, edges_ms: Sequence[int]) -> list[Figures]:
+        """Return the figures of durable bills and points between each two of these ascending times."""
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order."""

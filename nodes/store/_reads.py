@@ -1,10 +1,11 @@
 """The reads of the ``Store`` port, for stores that have a ``Database``. They differ only in where a read blocks."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TypeVar, TypeVarTuple
 
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
+from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
 from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
@@ -112,6 +113,10 @@ class DatabaseReads(ABC):
     async def list_charges(self, query: ChargeQuery) -> tuple[list[Charge], list[ChargeTotals]]:
         """See ``Store.list_charges``."""
         return await self._read_many(self._database.list_charges, query)
+
+    async def read_figures(self, edges_ms: Sequence[int]) -> list[Figures]:
+        """See ``Store.read_figures``."""
+        return await self._read_many(self._database.read_figures, edges_ms)
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

@@ -4,7 +4,7 @@ runs them in threads.
 
 import logging
 import os
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Sequence
 from importlib import import_module
 from pathlib import Path
 from typing import Any, TypeVar
@@ -13,6 +13,7 @@ from sqlalchemy import Connection, Executable
 from sqlmodel import col, func, insert, select, update
 
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
+from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
 from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
@@ -28,6 +29,7 @@ from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
 from nodes.store import _bills, _charges, _station_queries, _tariff_queries, queries
 from nodes.store._batch import BatchWriter, rows_of
+from nodes.store._figures import read_figures
 from nodes.store.export import ExportedTable, export_lines
 from nodes.store.medium import Medium
 from nodes.store.models import (
@@ -199,6 +201,10 @@ class Database:
     def list_charges(self, query: ChargeQuery) -> tuple[list[Charge], list[ChargeTotals]]:
         """See ``Store.list_charges``."""
         return self._read(lambda connection: _charges.list_charges(connection, query))
+
+    def read_figures(self, edges_ms: Sequence[int]) -> list[Figures]:
+        """See ``Store.read_figures``."""
+        return self._read(lambda connection: read_figures(connection, edges_ms))
 
     def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

@@ -487,4 +487,7 @@ async def test_bills_come_back_by_their_filters(world: StoreWorld) -> None:
         BillTotals("BRL", 2, 1, 5, 0, 7),
         BillTotals("EUR", 1, 0, 5, 0, 2**40),
     ]
+    before, figures = await store.read_figures([NOW - 1, NOW, NOW + 1])
+    assert (before.revenue, figures.charges, figures.energy_wh, figures.occupied_ms) == ([], 2, 10, 0)
+    assert {each.currency: each.incl_minor for each in figures.revenue} == {"BRL": 7, "EUR": 2**40}
     await store.close()
