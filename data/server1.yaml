@@ -1,7 +1,7 @@
 # Points of server1 (Costa Leste), read at every start (docs/points_files.md).
 defaults:
   currency: BRL
-  terms: {no_show_s: 900, max_window_s: 14400}
+  terms: {no_show_s: 900, max_window_s: 14400, max_reservations: 5, max_reserved_s: 43200}
 
 tariffs:
   city:

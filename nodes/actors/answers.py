@@ -11,6 +11,7 @@ from nodes.domain.commands import (
     CommitStop,
     CreatePoint,
     Meter,
+    MoveReservation,
     PlugIn,
     PrepareStop,
     ReportChargeState,
@@ -46,7 +47,7 @@ def subject_id(action: Action) -> str | None:
     """Return the reservation or session that a request is about, if it is about one."""
     if isinstance(action, Reserve):  # the most frequent; each class that doesn't match takes time
         return None
-    if isinstance(action, (Cancel, CommitStop, StartReservation, ReadReservation)):
+    if isinstance(action, (Cancel, CommitStop, StartReservation, ReadReservation, MoveReservation)):
         return action.reservation_id
     if isinstance(action, (Meter, Stop, StateNeeds, ReadSession)):
         return action.session_id
@@ -99,7 +100,8 @@ def _may_touch(command: Command, ended: Reservation | Session) -> bool:
     """Whether the command's driver may read the subject."""
     if isinstance(command, Cancel):
         return isinstance(ended, Reservation) and may_cancel(command, ended)
-    driver_id = command.driver_id if isinstance(command, (StartReservation, Meter, Stop, StateNeeds)) else None
+    of_drivers = (StartReservation, MoveReservation, Meter, Stop, StateNeeds)
+    driver_id = command.driver_id if isinstance(command, of_drivers) else None
     return driver_id in (None, ended.driver_id)
 
 

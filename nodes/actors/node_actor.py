@@ -16,7 +16,7 @@ from nodes.domain.catalog import Catalog
 from nodes.domain.commands import CreatePoint
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_session_id
-from nodes.domain.point import Point
+from nodes.domain.point import Holdings, Point
 from nodes.domain.refusals import UnknownPoint
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
@@ -118,9 +118,12 @@ class NodeActor:
             on_over=lambda *what: self.on_over(*what),  # noqa: PLW0108 - billing sets it later
             on_start_repeated=lambda point: self.on_start_repeated(point),  # noqa: PLW0108 - the gateway sets it later
         )
+        self._holdings: Holdings = {}
         for point_id, point in recovered.points.items():
             point.restored_ms = now_ms  # nobody could charge while the node was down
-            point.tariffs = self.tariffs
+            point.tariffs, point.holdings = self.tariffs, self._holdings
+            for held in point.reservations.values():
+                self._holdings.setdefault(held.driver_id, {})[held.id] = held
             self.actors[point_id] = PointActor(point, self._context)
 
     @property
@@ -238,7 +241,9 @@ class NodeActor:
         if actor is None and isinstance(request.action, CreatePoint):
             if len(self.actors) >= self.config.limits.points_max:
                 raise NodeBusy(f"this node owns {len(self.actors)} points, which is its limit")
-            point = Point(request.point_id, request.action.spec, self.epoch, tariffs=self.tariffs)
+            point = Point(
+                request.point_id, request.action.spec, self.epoch, tariffs=self.tariffs, holdings=self._holdings
+            )
             actor = PointActor(point, self._context)
             self.actors[request.point_id] = actor
         return actor

@@ -21,6 +21,7 @@ from nodes.domain.commands import (
     BeginTransaction,
     Command,
     CommitStop,
+    MoveReservation,
     PlugIn,
     ReportTransaction,
     StartReservation,
@@ -246,7 +247,7 @@ class PointActor:
 
     def _unchanged(self, command: Command) -> Subject | None:
         """Return what a command is about that changed nothing."""
-        if isinstance(command, CommitStop):
+        if isinstance(command, (CommitStop, MoveReservation)):
             return self.point.reservations[command.reservation_id]
         if isinstance(command, (BeginTransaction, ReportTransaction)):
             return transaction_of(self.point, command.station_id, command.transaction_id)

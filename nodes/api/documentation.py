@@ -60,6 +60,8 @@ WINDOW_PROBLEMS = (
     "window-too-short",
     "window-too-long",
     "window-beyond-horizon",
+    "too-many-reservations",
+    "too-much-reserved",
 )
 """Problems of every operation that reserves a given window."""
 _FORWARDED = (

@@ -96,6 +96,8 @@ def _body(operation: str, now_ms: int) -> dict[str, Any]:
         return {"point_id": _POINT, "trip_id": _TRIP, "stop": 0, **_DRIVER, **window}
     if operation == "putGridLimit":
         return {"limit_w": 20_000, "start": _iso(start_ms), "end": _iso(start_ms + 2 * _HOUR_MS)}
+    if operation == "moveReservation":
+        return {**_DRIVER, "end": _iso(start_ms - _DAY_MS + 3 * _HOUR_MS)}
     if operation == "stateNeeds":
         return {**_DRIVER, "departure": _iso(start_ms), "wanted_wh": 30_000}
     return BODIES[operation]

@@ -154,6 +154,21 @@ class Network:
         reply = await self._command("DELETE", f"/v1/reservations/{reservation_id}", None, key=key, query=query)
         return Reservation.read(reply.data)
 
+    async def move(
+        self,
+        reservation_id: str,
+        driver_id: str | None = None,
+        *,
+        start_ms: int | None = None,
+        end_ms: int | None = None,
+        key: str | None = None,
+    ) -> Reservation:
+        """Give a reservation a new start, a new end, or both. Raises ``Refused``, and then it is as it was."""
+        body = {"driver_id": driver_id, "start_ms": start_ms, "end_ms": end_ms}
+        return Reservation.read(
+            (await self._command("PATCH", f"/v1/reservations/{reservation_id}", body, key=key)).data
+        )
+
     async def start(
         self,
         reservation_id: str,

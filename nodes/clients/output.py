@@ -144,12 +144,12 @@ class Localizer:
         # Each problem type has at most one time, duration, window and list of nodes; its text uses their names below.
         body = error.body
         earliest = (body.get(name) for name in ("start_from_ms", "free_from_ms"))
-        latest = (body.get(name) for name in ("cancel_until_ms", "latest_start_ms"))
+        latest = (body.get(name) for name in ("cancel_until_ms", "move_until_ms", "latest_start_ms"))
         times = [next_minute_ms(ms) for ms in earliest if isinstance(ms, int)] + [
             ms for ms in latest if isinstance(ms, int)
         ]
         when = self.moment(times[0], now_ms) if times else "?"
-        durations = (body.get(name) for name in ("min_window_s", "max_window_s"))
+        durations = (body.get(name) for name in ("min_window_s", "max_window_s", "max_reserved_s"))
         span = next((self.duration(1000 * seconds) for seconds in durations if isinstance(seconds, int)), "?")
         match body.get("taken_start_ms"), body.get("taken_end_ms"):
             case int(start), int(end):
@@ -159,7 +159,7 @@ class Localizer:
         names = body.get("nodes")
         nodes = ", ".join(map(plain, names)) if isinstance(names, list) else "?"
         values = {"when": when, "span": span, "taken": taken, "nodes": nodes, "detail": f": {plain(error)}"}
-        text = self._pick((kind.en, kind.pt)).format(**values)
+        text = self._pick((kind.en, kind.pt)).format(**values, most=plain(body.get("max_reservations", "?")))
         no_show_ms = body.get("no_show_ms")
         unused = (
             self("unless_used", when=self.moment(next_minute_ms(no_show_ms), now_ms))
@@ -409,6 +409,8 @@ def point_sheet(point: "Point", localizer: Localizer, now_ms: int) -> Text:
             is_zero = seconds == 0 and find_text(f"zero.{term}") is not None
             length = localizer(f"zero.{term}") if is_zero else localizer.duration(1000 * seconds)
             sheet.append(f"\n{localizer(f'length.{term}')}: {length}")
+    if most := point.terms.get("max_reservations"):
+        sheet.append(f"\n{localizer('term.max_reservations')}: {most}")
     return sheet
 
 

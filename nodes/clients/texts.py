@@ -303,6 +303,8 @@ TEXTS: dict[str, tuple[str, str]] = {
     "length.min_window_s": ("shortest reservation", "reserva mínima"),
     "length.max_window_s": ("longest reservation", "reserva máxima"),
     "length.horizon_s": ("bookable in advance", "antecedência máxima"),
+    "length.max_reserved_s": ("reserved time per driver", "tempo reservado por motorista"),
+    "term.max_reservations": ("reservations per driver", "reservas por motorista"),
     "zero.cancel_until_s": ("none, until you plug in", "até conectar o carro"),
     "zero.early_start_s": ("no", "não"),
     "zero.no_show_s": ("none", "nenhuma"),
@@ -312,6 +314,7 @@ TEXTS: dict[str, tuple[str, str]] = {
     # results and errors
     "confirmed": ("reserved: {point}, {window}, {price}", "reservado: {point}, {window}, {price}"),
     "shortened": ("shorter than you asked for: reserved {until}", "menos tempo do que você pediu: reservado {until}"),
+    "moved": ("moved: {point}, {window}, {price}", "remarcada: {point}, {window}, {price}"),
     "cancelled": ("cancelled: {what}", "cancelada: {what}"),
     "charging_at": ("charging at {point}", "carregando em {point}"),
     "session_at": ("the charge at {point} is {session}", "a recarga em {point} é {session}"),
@@ -409,6 +412,18 @@ TEXTS: dict[str, tuple[str, str]] = {
     "bad.session_id": (
         "“{typed}” is not the id of a point, such as server1.centro-01, or of a charge, such as server1.centro-01.s2-18",
         "“{typed}” não é o código de um ponto, como server1.centro-01, nem de uma recarga, como server1.centro-01.s2-18",
+    ),
+    "bad.term_count": (
+        "'{typed}' is not a number: write max_reservations=3, or 0 for no limit",
+        "'{typed}' não é um número: escreva max_reservations=3, ou 0 para não limitar",
+    ),
+    "bad.move_id": (
+        "'{typed}' is not the id of a reservation or a charging session",
+        "'{typed}' não é o id de uma reserva nem de uma recarga",
+    ),
+    "bad.move_time": (
+        "give the new time: --from, and at most one of --for and --until",
+        "informe o novo horário: --from, e no máximo um entre --for e --until",
     ),
     "bad.cancel_id": (
         "“{typed}” is not the id of a reservation or trip",

@@ -8,6 +8,7 @@ from nodes.domain.events import (
     PointCreated,
     ReservationConfirmed,
     ReservationExtended,
+    ReservationMoved,
     ReservationPrepared,
     ReservationReleased,
     ReservationReserved,
@@ -62,8 +63,8 @@ def apply_event(point: Point, event: Event, at_ms: int, key: str | None = None) 
             return _recorded(point, event), _empty_reservation(point, event, key)
         case ReservationReleased():
             return (_released(point, event),)
-        case ReservationExtended():
-            return (_extended(point, event),)
+        case ReservationExtended() | ReservationMoved():
+            return (_with_window(point, event),)
         case ReservationPrepared():
             return (_prepared(point, event, key),)
         case ReservationConfirmed():
@@ -127,6 +128,7 @@ def _hold(
         time_zone=event.time_zone,
     )
     point.reservations[reservation.id] = reservation
+    point.holdings.setdefault(reservation.driver_id, {})[reservation.id] = reservation
     point.calendar.add(reservation.start_ms, reservation.end_ms, reservation.id)
     return reservation
 
@@ -149,10 +151,15 @@ def _released(point: Point, event: ReservationReleased) -> Reservation:
     return _end(point, event.reservation_id, event.status, event.released_ms, event.reason)
 
 
-def _extended(point: Point, event: ReservationExtended) -> Reservation:
+def _with_window(point: Point, event: ReservationExtended | ReservationMoved) -> Reservation:
     reservation = point.reservations[event.reservation_id]
     point.calendar.remove(reservation.start_ms)
-    reservation.end_ms, reservation.extended = event.end_ms, True
+    reservation.end_ms, reservation.extended = event.end_ms, isinstance(event, ReservationExtended)
+    if isinstance(event, ReservationMoved):
+        reservation.start_ms, reservation.open_ended = event.start_ms, False
+        reservation.price_per_kwh_minor, reservation.currency = event.price_per_kwh_minor, event.currency
+        reservation.tariff_id, reservation.time_zone = event.tariff_id, event.time_zone
+        reservation.departure_ms = event.departure_ms
     reservation.epoch, reservation.seq = point.epoch, point.seq
     point.calendar.add(reservation.start_ms, reservation.end_ms, reservation.id)
     return reservation
@@ -322,6 +329,9 @@ def _read(point: Point, session: Session, event: SessionMetered | SessionStopped
 
 def _end(point: Point, reservation_id: str, status: ReservationStatus, released_ms: int, reason: str) -> Reservation:
     reservation = point.reservations.pop(reservation_id)
+    of_driver = point.holdings.get(reservation.driver_id, {})
+    if of_driver.pop(reservation_id, None) is not None and not of_driver:
+        del point.holdings[reservation.driver_id]
     _decided(point, reservation)
     point.calendar.remove(reservation.start_ms)
     reservation.status, reservation.released_ms, reservation.reason = status, released_ms, reason

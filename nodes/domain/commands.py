@@ -87,6 +87,16 @@ class Cancel:
 
 
 @statically_frozen
+class MoveReservation:
+    """Give a reservation another window on its point. A time that is None stays as it is."""
+
+    reservation_id: str
+    start_ms: int | None = None
+    end_ms: int | None = None
+    driver_id: str | None = None
+
+
+@statically_frozen
 class PrepareStop:
     """Prepare ``[start_ms, end_ms)`` as a stop of a trip. The window stays reserved until the trip's decision is known."""
 
@@ -263,6 +273,7 @@ Command = (
     | Reserve
     | ReserveNow
     | Cancel
+    | MoveReservation
     | PrepareStop
     | CommitStop
     | AbortStop

@@ -8,6 +8,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from nodes.domain import charging_rules, reservation_rules, tariff_rules, transaction_rules, trip_stop_rules
+from nodes.domain._driver_limits import over_limit
+from nodes.domain._move_rules import move
 from nodes.domain._usage_rules import priced_session, with_usage
 from nodes.domain.commands import (
     AbortStop,
@@ -20,6 +22,7 @@ from nodes.domain.commands import (
     CreatePoint,
     DropSession,
     Meter,
+    MoveReservation,
     PlugIn,
     PrepareStop,
     ReportChargeState,
@@ -52,6 +55,8 @@ _OF_USAGE = frozenset(
     (Meter, Stop, Tick, ReportFault, BeginTransaction, ReportTransaction, ReportChargeState, DropSession)
 )
 """Commands that may change what a session costs."""
+_LIMITED = frozenset((Reserve, ReserveNow, MoveReservation, PrepareStop, PlugIn))
+"""Commands by which a driver gets time. A station's report is none: it charges already."""
 
 
 def decide(point: Point, command: Command, now_ms: int) -> Decision:
@@ -64,7 +69,12 @@ def decide(point: Point, command: Command, now_ms: int) -> Decision:
     if point.seq == 0 and not isinstance(command, CreatePoint):
         return UnknownPoint(point.id)
     decision = _by_rule(point, command, now_ms)
-    if type(command) not in _OF_USAGE or isinstance(decision, Refusal):
+    if isinstance(decision, Refusal):
+        return decision
+    terms = point.spec.terms
+    if (terms.max_reservations or terms.max_reserved_s) and type(command) in _LIMITED:
+        return over_limit(point, decision, now_ms) or decision
+    if type(command) not in _OF_USAGE:
         return decision
     session = priced_session(point, command)
     return decision if session is None else with_usage(point, session, command, decision, now_ms)
@@ -88,8 +98,8 @@ def _by_rule(point: Point, command: Command, now_ms: int) -> Decision:
             return charging_rules.stop(point, command, now_ms)
         case StateNeeds():
             return charging_rules.state_needs(point, command, now_ms)
-        case Cancel():
-            return reservation_rules.cancel(point, command, now_ms)
+        case Cancel() | MoveReservation():
+            return _of_reservation(point, command, now_ms)
         case BeginTransaction() | ReportTransaction() | DropSession():
             return transaction_rules.decide_transaction(point, command, now_ms)
         case ReportChargeState():
@@ -110,6 +120,12 @@ def point_time_ms(point: Point, clock_ms: int) -> int:
 
 def _one(outcome: Event | Refusal) -> Decision:
     return outcome if isinstance(outcome, Refusal) else [outcome]
+
+
+def _of_reservation(point: Point, command: Cancel | MoveReservation, now_ms: int) -> Decision:
+    if isinstance(command, Cancel):
+        return reservation_rules.cancel(point, command, now_ms)
+    return move(point, command, now_ms)
 
 
 def _of_point(

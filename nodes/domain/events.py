@@ -108,6 +108,23 @@ class ReservationExtended:
 
 
 @statically_frozen
+class ReservationMoved:
+    """The driver changed the window to ``[start_ms, end_ms)``. The other fields are the reservation's from now on."""
+
+    type: ClassVar[str] = "reservation.moved"
+    reservation_id: str
+    driver_id: str
+    status: ReservationStatus
+    start_ms: int
+    end_ms: int
+    price_per_kwh_minor: int
+    currency: str
+    tariff_id: str | None = None
+    time_zone: str | None = None
+    departure_ms: int | None = None
+
+
+@statically_frozen
 class SessionStarted:
     """A session started at ``start_ms``; the reservation's window starts no later than that."""
 
@@ -285,6 +302,7 @@ Event = (
     | ReservationConfirmed
     | ReservationReleased
     | ReservationExtended
+    | ReservationMoved
     | SessionStarted
     | SessionNeedsStated
     | SessionAttached

@@ -59,6 +59,8 @@ class Layout:
     """Whether the store keeps it."""
     is_nullable: bool = False
     """Whether its default, a structured value, is stored as null."""
+    is_sparse: bool = False
+    """Whether JSON leaves it out while it is 0, so that digests of older versions still match."""
     is_flat: bool = False
     """Whether the fields of its value, itself a record, are columns of their own."""
     after: str | None = None

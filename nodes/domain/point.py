@@ -32,6 +32,7 @@ from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 
 _DAY_S = 86_400
+_LIMIT = Layout(is_sparse=True, since=10)
 CANCEL_ANYWAY_MS = 300_000
 """For how long after it was made a reservation can be cancelled if its start is nearer than ``cancel_until_s``."""
 _SET_BY_NODE = ("tariff_id", "retired_ms", "company")
@@ -60,12 +61,17 @@ class Terms:
     """The longest window: a day, which clients of the legacy API expect."""
     horizon_s: Annotated[int, Value("seconds", maximum=366 * _DAY_S)] = 7_776_000
     """How far ahead a window may start; 90 days."""
+    max_reservations: Annotated[int, Value("reservations", maximum=10_000), _LIMIT] = 0
+    """How many reservations one driver may hold, at all points of the node together. 0: no limit."""
+    max_reserved_s: Annotated[int, Value("seconds", maximum=366 * _DAY_S), _LIMIT] = 0
+    """How much time from now on these may cover in all. 0: no limit."""
 
     def __post_init__(self) -> None:
         for name, (low, high) in TERMS_RANGES.items():
             value = getattr(self, name)
             if not isinstance(value, int) or isinstance(value, bool) or not low <= value <= high:
-                raise ValueError(f"{name}: expected a whole number of seconds from {low} to {high}, got {value!r}")
+                unit = " of seconds" if name.endswith("_s") else ""
+                raise ValueError(f"{name}: expected a whole number{unit} from {low} to {high}, got {value!r}")
         if self.min_window_s > self.max_window_s:
             raise ValueError(f"min_window_s: {self.min_window_s} is more than max_window_s {self.max_window_s}")
 
@@ -73,7 +79,9 @@ class Terms:
 TERMS_RANGES: dict[str, tuple[int, int]] = {
     term.name: (term.value.minimum, int(term.value.maximum)) for term in members(Terms)
 }
-"""Least and greatest value of each term, in seconds."""
+"""Least and greatest value of each term."""
+Holdings = dict[str, dict[str, Reservation]]
+"""The reservations in force at all points of a node, by driver and id."""
 
 
 class Connector(StrEnum):
@@ -208,6 +216,8 @@ class Point:
     """None: it has no charging station, or one that is ready for a car."""
     tariffs: Annotated[Catalog, IN_MEMORY] = field(default_factory=Catalog, compare=False, repr=False)
     """Those of its node."""
+    holdings: Annotated[Holdings, IN_MEMORY] = field(default_factory=dict, compare=False, repr=False)
+    """Shared by all points of its node."""
 
     @property
     def out_of_service(self) -> PointStatus | None:

@@ -3,7 +3,9 @@
 ================ =======================================================================================
 of a point       UnknownPoint, PointExists, PointInvalid, PointUnavailable, PointOccupied
 of a window      WindowInvalid, WindowInPast, WindowTooShort, WindowTooLong, WindowBeyondHorizon, WindowTaken
-of a reservation UnknownReservation, ReservationPending, ReservationOver, TooLateToCancel, TooEarlyToStart
+of a reservation UnknownReservation, ReservationPending, ReservationOver, TooLateToCancel, TooLateToMove,
+                 TooEarlyToStart
+of a driver      TooManyReservations, TooMuchReserved
 of a session     UnknownSession, SessionOver, MeterWentBack, EnergyImplausible, DepartureTooEarly
 ================ =======================================================================================
 
@@ -231,6 +233,41 @@ class TooLateToCancel(Refusal):
 
     def __str__(self) -> str:
         return f"this reservation could be cancelled until {_utc(self.cancel_until_ms)}"
+
+
+@statically_frozen
+class TooLateToMove(Refusal):
+    """The reservation can no longer give up time, or its start has passed."""
+
+    move_until_ms: int
+
+    def __str__(self) -> str:
+        return f"this reservation could be moved until {_utc(self.move_until_ms)}; it can still be extended"
+
+
+@statically_frozen
+class TooManyReservations(Refusal):
+    """The driver holds as many reservations at this node as the point's terms allow."""
+
+    reservations: int
+    max_reservations: int
+
+    def __str__(self) -> str:
+        held = f"a driver may hold {self.max_reservations} at this node, and this one holds {self.reservations}"
+        return f"too many reservations: {held}; cancel or move one"
+
+
+@statically_frozen
+class TooMuchReserved(Refusal):
+    """The driver would hold more time at this node than the point's terms allow."""
+
+    reserved_ms: int
+    """With the requested window."""
+    max_reserved_s: int
+
+    def __str__(self) -> str:
+        held = f"the driver would hold {self.reserved_ms / 1000:.15g} s at this node"
+        return f"{held}; the most allowed is {self.max_reserved_s} s: ask for less, or cancel a reservation"
 
 
 @statically_frozen

@@ -214,10 +214,11 @@ class Instructions:
             await self._ask(Request(point.id, DropSession(session.id)))
 
     async def _take_back_reservation(self, actor: StationActor, point: Point, told: _Told) -> None:
-        """Free a connector that is kept for a reservation which is cancelled, or before which another driver charges."""
+        """Free a connector that is kept for a reservation which is cancelled or moved, or before which another driver charges."""
         wanted = self._soon(point, told)
         kept, has_old_card, told.has_old_card = told.reservation, told.has_old_card, False
-        if kept is not None and (wanted is None or kept[0] != wanted.id or has_old_card):
+        to_keep = None if wanted is None else (wanted.id, number_for(wanted.id), point.no_show_ms(wanted))
+        if kept is not None and (kept != to_keep or has_old_card):
             told.reservation = None
             is_used = point.session is not None and point.session.reservation_id == kept[0]
             if not is_used and self._clock.now_ms() < kept[2]:  # a station forgets what is used or over by itself

@@ -3,7 +3,7 @@ trips, lists).
 """
 
 from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import field, fields
+from dataclasses import asdict, field, fields
 from enum import StrEnum
 from functools import cache
 from hashlib import sha256
@@ -365,6 +365,8 @@ class Request:
         return f"{type(self.action).__name__} {self.point_id} {orjson.dumps(asked).decode()}{witness}"
 
 
+_LIMITS = ("max_reservations", "max_reserved_s")
+"""Terms that older versions don't have."""
 _EXTENDED = (Cancel, CreatePoint, ChangePoint, PlugIn)
 """Commands that later versions have added fields to, other than a driver's needs."""
 
@@ -392,7 +394,8 @@ def _as_released(command: Cancel | CreatePoint | ChangePoint | PlugIn) -> object
     if isinstance(command, Cancel):
         return {"reservation_id": command.reservation_id, "driver_id": command.driver_id}
     if isinstance(command, CreatePoint):
-        return {"spec": without_later(command.spec)}
+        terms = {name: value for name, value in asdict(command.spec.terms).items() if value or name not in _LIMITS}
+        return {"spec": without_later(command.spec) | {"terms": terms}}
     return without_later(command)
 
 

@@ -7,6 +7,7 @@ drivers and operators read; without ``en`` the title is used. The clients fill i
 ``{when}``      the moment that the refusal names
 ``{span}``      the shortest or longest time for which the point can be reserved
 ``{taken}``     the window that is taken
+``{most}``      how many reservations a driver may hold
 ``{nodes}``     the nodes that the caller's token is for
 ``{detail}``    which fields are wrong, after a colon; nothing when not known
 ==============  ================================================================

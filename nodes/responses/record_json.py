@@ -38,18 +38,22 @@ def encode(subject: Subject, now_ms: int, point: Point | None = None) -> bytes:
 
 def record_json(record: Any) -> Json:
     """Return the public fields of a record as JSON data."""
-    names, of_records = _public_fields(record.__class__)
+    names, of_records, sparse = _public_fields(record.__class__)
     json = {name: getattr(record, name) for name in names}
     for name in of_records:
         json[name] = record_json(json[name])
+    for name in sparse:
+        if not json[name]:
+            del json[name]
     return json
 
 
 @cache
-def _public_fields(kind: type) -> tuple[list[str], list[str]]:
-    """Return their names, and the names of those that are records themselves."""
+def _public_fields(kind: type) -> tuple[list[str], list[str], list[str]]:
+    """Return their names, the names of those that are records themselves, and of those that may be left out."""
     public = [member for member in members(kind) if member.layout.is_public]
-    return [member.name for member in public], [member.name for member in public if is_dataclass(member.type)]
+    records = [member.name for member in public if is_dataclass(member.type)]
+    return [member.name for member in public], records, [member.name for member in public if member.layout.is_sparse]
 
 
 spec_json: Callable[[PointSpec], Json] = record_json

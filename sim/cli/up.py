@@ -57,9 +57,10 @@ def _city(nodes: int, points_per_node: int) -> "City":
     from sim.engine.randomness import Randomness
     from sim.fleet.city import build_city
     from sim.fleet.places import place_points
-    from sim.scenario.schema import Network
+    from sim.scenario.schema import Network, TermsModel
 
-    city = build_city(Network(nodes=nodes, points_per_node=points_per_node), 1.0, Randomness(1))
+    terms = TermsModel.model_validate({"max_reservations": 5, "max_reserved_s": 86_400})
+    city = build_city(Network(nodes=nodes, points_per_node=points_per_node, terms=terms), 1.0, Randomness(1))
     place_points(city)
     add_tariffs(city)
     return city

@@ -314,6 +314,8 @@ _DETAILS: dict[type[Refusal], str] = {
     refusals.WindowTaken: "Posto já está ocupado",
     refusals.PointUnavailable: "Posto está em manutenção",
     refusals.UnknownPoint: "Posto não encontrado",
+    refusals.TooManyReservations: "Cliente atingiu o limite de reservas",
+    refusals.TooMuchReserved: "Cliente atingiu o limite de tempo reservado",
 }
 
 

@@ -1,4 +1,4 @@
-"""``/v1/reservations``: reserve, read, cancel, start a session."""
+"""``/v1/reservations``: reserve, read, move, cancel, start a session."""
 
 from typing import Annotated
 
@@ -7,14 +7,15 @@ from fastapi import Request as HttpRequest
 
 from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, problems, query_docs, success
 from nodes.api.middleware.caller import coordinator_of, driver_of, driver_who
-from nodes.api.request_handler import RequestHandler
+from nodes.api.request_handler import RequestHandler, respond
 from nodes.api.routes.driver_bookings import RequestedPage, list_bookings, page_of_driver_or_point
 from nodes.api.schemas.fields import ReservationPath, WhoseQuery
-from nodes.api.schemas.requests import ReservationBody, StartBody
+from nodes.api.schemas.requests import MoveBody, ReservationBody, StartBody
 from nodes.api.schemas.responses import ReservationAnswer, ReservationPage, SessionAnswer
 from nodes.domain.commands import Cancel, StartReservation
-from nodes.domain.ids import RESERVATION_ID_PATTERN, point_of
+from nodes.domain.ids import RESERVATION_ID_PATTERN, owner_of, point_of
 from nodes.requests.request import BookingKind, ReadReservation
+from nodes.responses.problems import METHOD_NOT_ALLOWED, problem
 
 
 def reservations_router(handler: RequestHandler) -> APIRouter:
@@ -74,6 +75,35 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         """Also after it has ended. Drivers can only get their own; others are not found."""
         query = ReadReservation(reservation_id, driver_of(http, driver_id))
         return await handler.ask(http, "getReservation", point_of(reservation_id), query)
+
+    @router.patch(
+        "/{id}",
+        operation_id="moveReservation",
+        summary="Move or extend a reservation",
+        openapi_extra=command_docs(),
+        responses=success(ReservationAnswer, 200, "It has that window, now or since an earlier request")
+        | problems(
+            "unknown-point",
+            "unknown-reservation",
+            "reservation-pending",
+            "reservation-over",
+            "too-late-to-move",
+            "point-unavailable",
+            *(each for each in WINDOW_PROBLEMS if each != "too-many-reservations"),
+            "method-not-allowed",
+            command=True,
+        ),
+    )
+    async def move_reservation(reservation_id: ReservationPath, body: MoveBody, http: HttpRequest) -> Response:
+        """In one step: after a refusal the reservation is as it was. Time can be given up until `cancel_until_ms`, and added
+        until the reservation is over. A new start gets the present tariff. While the car charges, only the end can change.
+        """
+        point_id, action = point_of(reservation_id), body.action(reservation_id, driver_of(http, body.driver_id))
+        response = await handler.ask(http, "moveReservation", point_id, action)
+        if response.status_code != METHOD_NOT_ALLOWED.status:
+            return response
+        detail = f"{owner_of(point_id)} runs a version that can't move reservations; cancel it and reserve again"
+        return respond(problem(METHOD_NOT_ALLOWED, detail))
 
     @router.delete(
         "/{id}",

@@ -25,7 +25,7 @@ from nodes.api.schemas.fields import (
     request_field,
     to_ms,
 )
-from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveNow
+from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveNow
 from nodes.domain.fields import MAX_NAME_CHARS, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.point import _SET_BY_NODE, Connector, Location, PointSpec, Terms
@@ -202,6 +202,31 @@ class ReservationBody(_WithNeeds):
         if self.duration_s is not None:
             return ReserveNow(driver_id, self.duration_s, *self.needs())
         return Reserve(driver_id, _ms(self.start_ms, self.start), _ms(self.end_ms, self.end), *self.needs())
+
+
+class MoveBody(Body):
+    """A new start (`start_ms` or `start`), a new end (`end_ms` or `end`), or both. What is missing stays as it is."""
+
+    driver_id: DriverId | None = Field(default=None, description="if given, only this driver's reservation is moved")
+    start_ms: Millis | None = None
+    start: DateTime | None = None
+    end_ms: Millis | None = None
+    end: DateTime | None = None
+
+    @model_validator(mode="after")
+    def _has_a_time(self) -> "MoveBody":
+        starts = (self.start_ms is not None) + (self.start is not None)
+        ends = (self.end_ms is not None) + (self.end is not None)
+        if max(starts, ends) != 1:
+            raise ValueError("expected start_ms or start, end_ms or end, or one of each")
+        return self
+
+    def action(self, reservation_id: str, driver_id: str | None) -> MoveReservation:
+        """Return the command."""
+        start_ms = self.start_ms if self.start is None else to_ms(self.start)
+        return MoveReservation(
+            reservation_id, start_ms, self.end_ms if self.end is None else to_ms(self.end), driver_id
+        )
 
 
 class StartBody(_WithNeeds):

@@ -22,6 +22,7 @@ from nodes.clients.commands.command import (
     print_error,
 )
 from nodes.clients.commands.driver import (
+    _move,
     _needs,
     cancel,
     events,
@@ -79,6 +80,7 @@ for _function in (
     points,
     calendar,
     reserve,
+    _move,
     cancel,
     reservations,
     start,

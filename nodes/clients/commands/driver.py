@@ -89,13 +89,45 @@ async def reserve(
     await _print_reserved(context, reservation, requested_ms)
 
 
-async def _print_reserved(context: CommandContext, reservation: "Reservation", requested_ms: int) -> None:
+async def _move(
+    context: CommandContext,
+    what: Annotated[
+        str, typer.Argument(metavar="RESERVATION|SESSION", help="Id of a reservation or a running session.")
+    ],
+    start: Annotated[
+        str | None, typer.Option("--from", metavar="TIME", help="New start. Alone, it keeps the length.")
+    ] = None,
+    duration: Annotated[str | None, typer.Option("--for", metavar="DURATION", help="New length.")] = None,
+    end: Annotated[str | None, typer.Option("--until", metavar="TIME", help="New end, instead of --for.")] = None,
+    key: KeyOption = None,
+) -> None:
+    """Move or extend a reservation in one step. A new start gets the present price.
+
+    If the new time is refused, the old one stays and the exit code is 4.
+    """
+    if not (is_reservation_id(what) or is_session_id(what)):
+        raise BadInput("bad.move_id", typed=what[:60])
+    if (start, duration, end) == (None, None, None) or None not in (duration, end):
+        raise BadInput("bad.move_time")
+    network = context.network
+    held = await network.reservation((await network.session(what)).reservation_id if is_session_id(what) else what)
+    start_ms = None if start is None else parse_time_ms(start, context.now_ms)
+    from_ms = held.start_ms if start_ms is None else start_ms
+    length_ms = held.end_ms - held.start_ms if duration is None else parse_duration_ms(duration)
+    end_ms = from_ms + length_ms if end is None else parse_time_ms(end, max(from_ms, context.now_ms))
+    moved = await network.move(held.id, context.settings.driver, start_ms=start_ms, end_ms=end_ms, key=key)
+    await _print_reserved(context, moved, 0, "moved")
+
+
+async def _print_reserved(
+    context: CommandContext, reservation: "Reservation", requested_ms: int, done: str = "confirmed"
+) -> None:
     localizer = context.localizer
     zone_name = (await time_zones_of(context, [reservation.point_id])).get(reservation.point_id)
     window = localizer.window(reservation.start_ms, reservation.end_ms, context.now_ms, zone_name)
     await context.learn_tariff(reservation)
     price = price_of(reservation, localizer)
-    text = localizer("confirmed", point=plain(reservation.point_id), window=window, price=price)
+    text = localizer(done, point=plain(reservation.point_id), window=window, price=price)
     context.print_object(reservation, f"{text}\n{plain(reservation.id)}")
     if other := localizer.other_time(reservation.start_ms):
         context.warn(other)

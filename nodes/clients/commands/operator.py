@@ -30,7 +30,7 @@ TermsOption = Annotated[
     typer.Option(
         "--term",
         metavar="NAME=DURATION",
-        help=f"A term, such as no_show=10m; may be repeated. Names: {', '.join(_TERMS)}.",
+        help=f"A term, such as no_show=10m or max_reservations=3; may be repeated. Names: {', '.join(_TERMS)}.",
     ),
 ]
 
@@ -163,5 +163,8 @@ def _parse_terms(terms: list[str] | None) -> dict[str, int]:
         name, _, text = term.partition("=")
         if name.strip() not in _TERMS:
             raise BadInput("bad.term", typed=term[:60], known=", ".join(_TERMS))
-        parsed[_TERMS[name.strip()]] = parse_duration_s(text)
+        api_name = _TERMS[name.strip()]
+        if not api_name.endswith("_s") and not re.fullmatch(r"[0-9]{1,9}", text.strip()):
+            raise BadInput("bad.term_count", typed=term[:60])
+        parsed[api_name] = parse_duration_s(text) if api_name.endswith("_s") else int(text)
     return parsed

@@ -17,6 +17,7 @@ from nodes.config import Limits
 from nodes.domain.events import (
     ReservationConfirmed,
     ReservationExtended,
+    ReservationMoved,
     ReservationPrepared,
     ReservationReleased,
     ReservationReserved,
@@ -65,6 +66,8 @@ class PendingPointChanges:
                 self._reservation(event.reservation_id, event.status, seq, released_ms=event.released_ms)
             case ReservationExtended():
                 self._reservation(event.reservation_id, ReservationStatus.ACTIVE, seq, end_ms=event.end_ms)
+            case ReservationMoved():
+                self._reservation(event.reservation_id, event.status, seq, start_ms=event.start_ms, end_ms=event.end_ms)
             case SessionStarted():
                 self._reservation(event.reservation_id, ReservationStatus.ACTIVE, seq)
                 self._session(event.session_id, SessionStatus.ACTIVE, seq, 0)

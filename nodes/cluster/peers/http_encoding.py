@@ -15,6 +15,7 @@ from nodes.domain.commands import (
     CommitStop,
     CreatePoint,
     Meter,
+    MoveReservation,
     PlugIn,
     PrepareStop,
     ReportFault,
@@ -183,8 +184,8 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
         case ReserveNow():
             wish = {"driver_id": action.driver_id, "duration_s": action.duration_s, **needs_json(action)}
             return "POST", "/v1/reservations", {"point_id": request.point_id, **wish}
-        case Cancel():
-            return "DELETE", f"/v1/reservations/{action.reservation_id}{_whose(action.driver_id)}", None
+        case Cancel() | MoveReservation() | StartReservation():
+            return _of_reservation(action)
         case PrepareStop():
             body = {name: getattr(action, name) for name in ("trip_id", "stop", "driver_id", "start_ms", "end_ms")}
             return "POST", "/v1/stops", {"point_id": request.point_id, **body, "points": list(action.points)}
@@ -193,9 +194,6 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
         case AbortStop():
             body = {"trip_id": action.trip_id, "stop": action.stop, "is_replaced": action.is_replaced}
             return "POST", "/v1/stops/abort", {"point_id": request.point_id, **body}
-        case StartReservation():
-            body = {"driver_id": action.driver_id, "max_energy_wh": action.max_energy_wh}
-            return "POST", f"/v1/reservations/{action.reservation_id}/start", body | needs_json(action)
         case PlugIn():
             body = {name: getattr(action, name) for name in ("driver_id", "end_ms", "duration_s", "max_energy_wh")}
             return "POST", f"/v1/points/{request.point_id}/start", body | needs_json(action)
@@ -211,6 +209,18 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
             return "POST", f"/v1/sessions/{action.session_id}/{'stop' if isinstance(action, Stop) else 'meter'}", body
         case _:
             raise AssertionError(f"{type(action).__name__} is never sent to another node")
+
+
+def _of_reservation(action: Cancel | MoveReservation | StartReservation) -> tuple[str, str, dict[str, Any] | None]:
+    path = f"/v1/reservations/{action.reservation_id}"
+    match action:
+        case Cancel():
+            return "DELETE", path + _whose(action.driver_id), None
+        case MoveReservation():
+            return "PATCH", path, {"driver_id": action.driver_id, "start_ms": action.start_ms, "end_ms": action.end_ms}
+        case StartReservation():
+            body = {"driver_id": action.driver_id, "max_energy_wh": action.max_energy_wh}
+            return "POST", f"{path}/start", body | needs_json(action)
 
 
 def _whose(driver_id: str | None) -> str:

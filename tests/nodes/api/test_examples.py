@@ -9,7 +9,7 @@ IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s
 """Ids that nodes give, as they are in the examples."""
 ORDER = """
 createPoint criarPonto listPoints getPoint changePoint getCalendar listarPontos reservar
-reserve getReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
+reserve getReservation moveReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
 getReadings getSignedValues listBills getBill correctBill
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
 listNodes ping removeNode getAttested getJournal getSnapshot

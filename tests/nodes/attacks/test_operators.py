@@ -34,6 +34,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "listReservations": ("GET", "/v1/reservations?driver_id=ana&node=server2", None),
     "getReservation": ("GET", f"/v1/reservations/{RESERVATION}", None),
     "cancelReservation": ("DELETE", f"/v1/reservations/{RESERVATION}", None),
+    "moveReservation": ("PATCH", f"/v1/reservations/{RESERVATION}", {"end_ms": 4_000_000_000_000}),
     "startReservation": ("POST", f"/v1/reservations/{RESERVATION}/start", None),
     "plugIn": ("POST", "/v1/points/server2.a/start", ANA),
     "listSessions": ("GET", "/v1/sessions?point_id=server2.a", None),

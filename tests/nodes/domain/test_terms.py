@@ -31,7 +31,8 @@ def test_both_ends_of_every_range_are_allowed_and_nothing_beyond(name: str) -> N
             others["min_window_s"] = low
         assert getattr(Terms(**{**others, name: value}), name) == value
     for value in (low - 1, high + 1):
-        with pytest.raises(ValueError, match=f"^{name}: expected a whole number of seconds from {low} to {high}, got"):
+        number = "a whole number" if name == "max_reservations" else "a whole number of seconds"
+        with pytest.raises(ValueError, match=f"^{name}: expected {number} from {low} to {high}, got"):
             Terms(**{**others, name: value})
 
 

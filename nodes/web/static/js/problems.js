@@ -15,10 +15,11 @@ import { zoneOf } from "./zones.js";
 export function explain(error, zone) {
   if (!(error instanceof Problem)) return t("problem.unreachable");
   const { body, kind } = error;
-  const at = body.start_from_ms ?? body.cancel_until_ms ?? body.latest_start_ms ?? body.free_from_ms ?? null;
+  const at = body.start_from_ms ?? body.cancel_until_ms ?? body.move_until_ms ?? body.latest_start_ms ?? body.free_from_ms ?? null;
   const values = {
     when: at === null ? "?" : moment(at, now(), zone),
-    span: duration(1000 * (body.min_window_s ?? body.max_window_s ?? 0)),
+    span: duration(1000 * (body.min_window_s ?? body.max_window_s ?? body.max_reserved_s ?? 0)),
+    most: body.max_reservations,
     taken: "taken_start_ms" in body ? span(body.taken_start_ms, body.taken_end_ms, now(), zone) : "?",
     nodes: Array.isArray(body.nodes) ? body.nodes.join(", ") : "?",
     detail: Array.isArray(body.errors) ? `: ${body.errors.map(({ field }) => field).join(", ")}` : "",
