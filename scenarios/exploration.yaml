@@ -4,7 +4,7 @@
 # Each seed draws its own faults, network, disks, clocks and limits (sim/faults/swarm.py says which, and how strong).
 name: exploration
 description: >-
-  Few points, many drivers, short windows, and everything that drivers do: they cancel, don't come, come late, stay too
+  Few points, many drivers, short windows, and everything that drivers do: they move, cancel, don't come, come late, stay too
   long, come without a reservation, and want the same charger. Small, so that a seed takes seconds, and contended all the
   time.
 seed: 1
@@ -43,6 +43,7 @@ fleet:
       walk_up_share: 0.1
       no_show_share: 0.15
       cancel_share: 0.15
+      move_share: 0.3
       lateness_s: {triangular: [-240, 0, 240]}
       overstay_share: 0.25
     - name: believer

@@ -78,5 +78,6 @@ fleet:
       lateness_s: {triangular: [-200, 0, 280]}
       no_show_share: 0.3
       cancel_share: 0.2
+      move_share: 0.5
       overstay_share: 0.3
     - {name: employee, share: 1, group: staff, walk_up_share: 1, stay_s: {uniform: [300, 900]}}

@@ -19,7 +19,9 @@ network:
     - {share: 2, max_power_w: 22000, connector: IEC_62196_T2, price_per_kwh_minor: 139}
     # At 250 per kWh every fourth bill ends in exactly half a cent, which shows rounding errors.
     - {share: 1, max_power_w: 120000, connector: IEC_62196_T2_COMBO, price_per_kwh_minor: 250}
-  terms: {no_show_s: 180, early_start_s: 180, late_stop_s: 120, cancel_until_s: 0, min_window_s: 60, max_window_s: 3600}
+  terms:
+    {no_show_s: 180, early_start_s: 180, late_stop_s: 120, cancel_until_s: 0, min_window_s: 60, max_window_s: 3600,
+    max_reservations: 3, max_reserved_s: 900}
   # A small area, so that a search finds most points.
   area: {radius_m: 2000}
 fleet:
@@ -85,5 +87,6 @@ fleet:
       think_s: {exponential: 10}
       no_show_share: 0.15
       cancel_share: 0.15
+      move_share: 0.5
       overstay_share: 0.2
 client: {timeout_ms: 3000, retries_max: 4}

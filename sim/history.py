@@ -10,7 +10,7 @@ never invokes again; the vehicle continues under a new process number.
 ``process``         number of the logical process; below 0: the laboratory's own; ``"run"`` for records of the run
                     itself, ``"nemesis"`` for faults
 ``type``            ``invoke``, ``ok``, ``fail``, ``info``
-``f``               ``reserve cancel start meter stop trip cancel_trip operate read``; of the run ``begin heal
+``f``               ``reserve cancel start meter stop trip cancel_trip operate read move``; of the run ``begin heal
                     gauges copy fate members agreement calm workers resources end``; of faults their kind
 ``value``           parameters of the request, or content of the response
 ``error``           problem type (``window-taken``), ``timeout`` or ``disconnected``
@@ -42,7 +42,7 @@ from sim.errors import LaboratoryError
 
 Json = dict[str, Any]
 
-FUNCTIONS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read")
+FUNCTIONS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move")
 """The ``f`` of requests."""
 
 

@@ -12,6 +12,7 @@ from sim.audit._usage import Stage, stages_of
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.p11_energy import sessions_by_transaction
+from sim.audit.point_prices import new_starts
 from sim.audit.rows import ReservationRow, SessionRow
 from sim.audit.stations import Transaction
 from sim.audit.verdicts import Findings
@@ -89,6 +90,7 @@ class _Node:
         for held in self._database.reservations.values():
             if held.tariff_id is not None and not self._audit_input.sessions_of.get(held.id):
                 self._check_unused(held, by_booking.pop(held.id, []))
+        self._check_moves()
         for name, bills in by_booking.items():
             self._report(bills[0], iter([("bill-unexplained", f"is for {name}, which costs nothing or doesn't exist")]))
         if log is not None:
@@ -195,6 +197,20 @@ class _Node:
             self._check_count(held, bills, int(is_priced and self._due(held, usage, _UNCORRECTED).incl_minor > 0))
         for bill in bills:
             self._report(bill, _differences(bill, self._due(held, usage, _corrections(bill))))
+
+    def _check_moves(self) -> None:
+        """A start that has passed moves only if a cancellation at that time would have been free."""
+        for log in self._audit_input.logs.values() if self._books.tariffs else ():
+            for event, before in new_starts(log.events) if self._database.owns(log.point_id) else ():
+                held, from_ms = self._database.reservations.get(event.data["reservation_id"]), before.data["start_ms"]
+                if held is None or event.at_ms <= from_ms or before.data.get("tariff_id") is None:
+                    continue
+                self._findings.checked += 1
+                held = held._replace(tariff_id=before.data["tariff_id"], time_zone=before.data.get("time_zone"))
+                usage = Usage(from_ms, event.at_ms, reserved=(from_ms, event.at_ms, False), has_session=False)
+                if owed := self._due(held, usage, _UNCORRECTED).incl_minor:
+                    message = f"{held.id} was moved after its start, when it had cost {owed} minor units already"
+                    self._findings.violated("fee-dodged", log.point_id, message, events=[before, event])
 
     def _check_count(
         self, row: SessionRow | ReservationRow, bills: list[BillRow], due: int, *, is_optional: bool = False

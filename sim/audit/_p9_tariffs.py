@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from sim.audit._bill_rows import Books, Json, parsed
 from sim.audit.audit_input import AuditInput
 from sim.audit.point_model import PointLog
-from sim.audit.point_prices import began_ms_of
+from sim.audit.point_prices import began_ms_of, new_starts
 from sim.audit.rows import Event
 from sim.audit.verdicts import Findings
 
@@ -30,11 +30,12 @@ def _wrong_bookings(books: Books, log: PointLog, findings: Findings) -> Iterator
     descriptions: list[Event] = []
     booked: dict[str, tuple[Event, Json, int]] = {}
     """By reservation: its event, the point's settings that count for it, and their time."""
+    anew = {event.ver for event, _ in new_starts(log.events)}
     for event, following in zip(log.events, [*log.events[1:], None], strict=True):
         data = event.data
         if "spec" in data:
             descriptions.append(event)
-        elif event.type in _BOOKED and descriptions:
+        elif (event.type in _BOOKED or event.ver in anew) and descriptions:
             findings.checked += 1
             began_ms = began_ms_of(event, following)
             past = (each for each in reversed(descriptions) if began_ms is not None and each.at_ms <= began_ms)

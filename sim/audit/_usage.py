@@ -125,9 +125,12 @@ def stages_of(log: PointLog, session_id: str) -> Iterator[Stage]:
         state.apply(event)
         data = event.data
         if event.type == "session.started":
-            for made in log.about.get(data["reservation_id"], ())[:1]:
+            about = log.about.get(data["reservation_id"], [])
+            moves = [each for each in about if each.type == "reservation.moved" and each.seq < event.seq]
+            for made in about[:1]:
                 if made.data.get("created_ms", data["start_ms"]) < data["start_ms"]:
-                    reserved_ms = min(max(made.data["start_ms"], made.data["created_ms"]), data["start_ms"])
+                    from_ms = [made, *moves][-1].data["start_ms"]
+                    reserved_ms = min(max(from_ms, made.data["created_ms"]), data["start_ms"])
         elif event.type == "session.state":
             states = [*states, (data["at_ms"], data["state"])]
         if new := data.get("curve"):

@@ -11,6 +11,7 @@ import orjson
 
 from sim.audit._bill_rows import BillRow, Books, DueRow, GroupRow, TariffRow
 from sim.audit.rows import (
+    DRIVER_LIMITS,
     SCHEMA_VERSIONS,
     AnswerRow,
     Event,
@@ -62,6 +63,7 @@ MEMBERS: dict[str, dict[str, tuple[type, ...]]] = {
     "trip.cancel_ended": {"outcomes": (list,)},
     "reservation.released": {"reservation_id": _TEXT, "status": _TEXT, "released_ms": _WHOLE, "reason": _TEXT},
     "reservation.extended": {"reservation_id": _TEXT, "end_ms": _WHOLE},
+    "reservation.moved": {"reservation_id": _TEXT, "driver_id": _TEXT, "start_ms": _WHOLE, "end_ms": _WHOLE, **_PRICE},
     "session.started": {
         "session_id": _TEXT,
         "reservation_id": _TEXT,
@@ -143,7 +145,7 @@ _LOCATION: dict[str, tuple[type, ...]] = {
 }
 _TERMS: dict[str, tuple[type, ...]] = dict.fromkeys(
     ("no_show_s", "late_stop_s", "early_start_s", "cancel_until_s", "min_window_s", "max_window_s", "horizon_s"), _WHOLE
-)
+) | dict.fromkeys(DRIVER_LIMITS, _WHOLE)
 
 
 def read_event(path: Path, row: JournalRow) -> Event:
@@ -161,7 +163,7 @@ def read_event(path: Path, row: JournalRow) -> Event:
         _expect(f"{where}: spec", data["spec"], _SPEC)
         _expect(f"{where}: spec", PointRow._field_defaults | data["spec"], _LATER)
         _expect(f"{where}: spec.location", data["spec"]["location"], _LOCATION)
-        _expect(f"{where}: spec.terms", data["spec"]["terms"], _TERMS)
+        _expect(f"{where}: spec.terms", dict.fromkeys(DRIVER_LIMITS, 0) | data["spec"]["terms"], _TERMS)
     return Event(row.ver, row.node, row.epoch, row.point_id, row.point_seq, row.type, row.at_ms, data)
 
 

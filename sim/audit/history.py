@@ -13,6 +13,7 @@ from sim.history import FUNCTIONS, HistoryError, Json, read_history
 
 TOLD: dict[str, dict[str, type]] = {
     "reserve": {"id": str, "driver_id": str, "start_ms": int, "end_ms": int, "price_per_kwh_minor": int},
+    "move": {"id": str, "start_ms": int, "end_ms": int, "price_per_kwh_minor": int},
     "cancel": {"id": str, "status": str},
     "start": {"id": str, "reservation_id": str, "started_ms": int},
     "meter": {"id": str, "energy_wh": int},
@@ -82,6 +83,7 @@ class Operation:
 
 _ASKED: dict[str, tuple[tuple[str, ...], ...]] = {
     "reserve": (("driver_id", "start_ms", "end_ms"), ("driver_id", "duration_s")),
+    "move": (("id", "end_ms"),),
     "cancel": (("id",),),
     "start": (("reservation_id",), ("driver_id",)),
     "meter": (("id", "energy_wh"),),

@@ -19,7 +19,7 @@ from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil, span
 from sim.audit.windows import Windows
 
-_GRANTS = frozenset({"reservation.reserved", "session.started", "reservation.extended"})
+_GRANTS = frozenset({"reservation.reserved", "session.started", "reservation.extended", "reservation.moved"})
 """Operations that can break the promise. Without any, the verdict is ``NO DATA``."""
 
 RowT = TypeVar("RowT", ReservationRow, SessionRow)
@@ -161,7 +161,7 @@ def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
 
 
 def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
-    """Return the line of the first request to cancel the reservation, or to start (and later end) a session.
+    """Return the line of the first request to cancel or move the reservation, or to start (and later end) a session.
 
     At charging stations drivers do that without a request.
     """
@@ -171,6 +171,7 @@ def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
     assert operation.point is not None
     callers = audit_input.callers
     requests = [*callers.about("cancel", name), *callers.starts_of(name, operation.point, driver_id)]
+    requests += callers.about("move", name)
     return min((request.first_index for request in requests if request.may_have_acted), default=inf)
 
 

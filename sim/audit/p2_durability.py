@@ -57,8 +57,21 @@ class _Kept:
                 "reservation-lost", operation, f"reservation {told['id']} was acknowledged, but is not in the database"
             )
             return
-        self._compare("reservation-differs", operation, row, "point_id", "driver_id", "price_per_kwh_minor")
-        self._event(operation, "reservation.reserved", told["id"], start_ms=told["start_ms"], end_ms=told["end_ms"])
+        window = {"start_ms": told["start_ms"], "end_ms": told["end_ms"]}
+        if any(event.type == "reservation.moved" for event in self._about[row.id]):  # the row has a later price
+            self._compare("reservation-differs", operation, row, "point_id", "driver_id")
+            window["price_per_kwh_minor"] = told["price_per_kwh_minor"]
+        else:
+            self._compare("reservation-differs", operation, row, "point_id", "driver_id", "price_per_kwh_minor")
+        self._event(operation, "reservation.reserved", told["id"], **window)
+
+    def moved(self, operation: Operation) -> None:
+        """Check that an event gave the reservation that end. It may have had it before the request."""
+        name, end_ms = operation.told["id"], operation.told["end_ms"]
+        if all(event.data.get("end_ms") != end_ms for event in self._about[name]):
+            self._lost(
+                "move-lost", operation, f"the journal has no event that gave {name} the acknowledged end {end_ms}"
+            )
 
     def canceled(self, operation: Operation) -> None:
         """Check that row and event show the cancellation."""
@@ -153,6 +166,7 @@ class _Kept:
 
 _CHECKS: dict[str, Callable[[_Kept, Operation], None]] = {
     "reserve": _Kept.reserved,
+    "move": _Kept.moved,
     "cancel": _Kept.canceled,
     "start": _Kept.started,
     "meter": _Kept.metered,

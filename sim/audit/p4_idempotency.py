@@ -6,6 +6,7 @@ from typing import Any
 
 import orjson
 
+from sim.audit._moves import check_moves
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.history import Operation
@@ -208,6 +209,7 @@ def check_idempotency(audit_input: AuditInput, findings: Findings) -> None:
     check_kept_answers(audit_input, made, findings)
     check_reused_keys(audit_input, findings)
     check_trip_keys(audit_input, findings)
+    check_moves(audit_input, findings)
 
 
 def _made_under_keys(audit_input: AuditInput) -> dict[str, list[ReservationRow]]:

@@ -1,7 +1,7 @@
 """P5, second method: searches for an order of reserve and cancel requests that explains their responses, without witnesses.
 
 Windows that don't overlap, not even through others, are independent, so a point's requests fall into small groups that are
-searched separately (``sim.audit.p5_search``). Other changes of windows (sessions, no-shows, clients outside the run) aren't
+searched separately (``sim.audit.p5_search``). Other changes of windows (sessions, moves, no-shows, clients outside the run) aren't
 modelled: a group is searched up to the first of them.
 """
 
@@ -85,7 +85,7 @@ def overlap_groups(audit_input: AuditInput) -> Iterator[Group]:
 
 def _groups(audit_input: AuditInput, events: _CausedEvents, requests: list[Request]) -> Iterator[Group]:
     extents = [extent for request in requests if (extent := _asked(request)) is not None]
-    extents += [_Extent(row.start_ms, row.end_ms, None, row) for row in events.log.final.reservations.values()]
+    extents += [_held(row, events.of_reservation[row.id]) for row in events.log.final.reservations.values()]
     extents.sort(key=lambda extent: extent.start_ms)
     cancels: dict[str, list[Request]] = defaultdict(list)
     for request in requests:
@@ -101,6 +101,14 @@ def _groups(audit_input: AuditInput, events: _CausedEvents, requests: list[Reque
         until_ms = max(until_ms, extent.end_ms)
     if together:
         yield _group(audit_input, events, together, cancels)
+
+
+def _held(row: ReservationRow, events: list[Event]) -> _Extent:
+    """Return the extent of all windows that a reservation has had."""
+    if all(event.type != "reservation.moved" for event in events):
+        return _Extent(row.start_ms, row.end_ms, None, row)
+    start_ms = min(event.data.get("start_ms", row.start_ms) for event in events)
+    return _Extent(start_ms, max(event.data.get("end_ms", row.end_ms) for event in events), None, row)
 
 
 def _asked(request: Request) -> _Extent | None:

@@ -68,6 +68,16 @@ def _too_late_to_cancel(state: PointState, operation: Operation, decided: Span) 
     return f"{held.id} could be cancelled until {civil(until_ms)}, and the decision was made at {civil(decided[1])} at the latest"
 
 
+def _too_late_to_move(state: PointState, operation: Operation, decided: Span) -> str | None:
+    held = state.reservations.get(operation.subject or "")
+    if held is None or held.status != "RESERVED":
+        return None
+    until_ms = min(state.cancel_until_ms(held), held.start_ms) if held.tariff_id else state.cancel_until_ms(held)
+    if decided[1] >= until_ms:
+        return None
+    return f"{held.id} could be moved until {civil(until_ms)}, and the decision was made at {civil(decided[1])} at the latest"
+
+
 def _too_early_to_start(state: PointState, operation: Operation, decided: Span) -> str | None:
     held = state.reservations.get(operation.subject or "")
     if held is None or decided[0] < (from_ms := state.start_from_ms(held)):
@@ -79,6 +89,7 @@ _REFUSALS: dict[str, Callable[[PointState, Operation, Span], str | None]] = {
     "window-in-past": _window_in_past,
     "window-beyond-horizon": _window_beyond_horizon,
     "too-late-to-cancel": _too_late_to_cancel,
+    "too-late-to-move": _too_late_to_move,
     "too-early-to-start": _too_early_to_start,
 }
 TIMED = frozenset(_REFUSALS)
@@ -137,7 +148,9 @@ def objection_to_grant(state: PointState, operation: Operation) -> Objection:
     if state.out_of_service:
         return "the point was out of service"
     told = operation.told
-    if operation.f == "reserve":
+    if operation.f == "move" and told["end_ms"] != operation.asked["end_ms"]:
+        return f"the request was for the end {civil(operation.asked['end_ms'])}"
+    if operation.f in ("reserve", "move"):
         taken = state.in_force.overlapping(told["start_ms"], told["end_ms"], but=told["id"])
         if taken:
             return f"{taken[0].reservation_id} had reserved {span(taken[0].start_ms, taken[0].end_ms)}"
@@ -163,9 +176,12 @@ def _possible_statuses(state: PointState) -> list[str]:
 
 def _window_taken(state: PointState, operation: Operation) -> Objection:
     start_ms, end_ms = operation.asked.get("start_ms"), operation.asked.get("end_ms")
-    if operation.f != "reserve" or not isinstance(start_ms, int) or not isinstance(end_ms, int):
+    own = state.reservations.get(operation.subject or "") if operation.f == "move" else None
+    if own is not None and start_ms is None:
+        start_ms = own.start_ms
+    if operation.f not in ("reserve", "move") or not isinstance(start_ms, int) or not isinstance(end_ms, int):
         return None if len(state.in_force) else "no window was reserved"
-    if state.in_force.overlapping(start_ms, end_ms):
+    if state.in_force.overlapping(start_ms, end_ms, but=None if own is None else own.id):
         return None
     held = ", ".join(f"{window.reservation_id} {span(*window[:2])}" for window in islice(state.in_force, _SHOWN))
     return f"no reserved window overlapped {span(start_ms, end_ms)}; the first ones were {held or 'none'}"
@@ -201,7 +217,7 @@ def _reservation_over(state: PointState, operation: Operation) -> Objection:
     held = state.reservations.get(operation.subject or "")
     if held is None:
         return f"{operation.subject} did not exist"
-    allowing = BLOCKING if operation.f == "start" else BLOCKING - {"ACTIVE"}
+    allowing = BLOCKING if operation.f in ("start", "move") else BLOCKING - {"ACTIVE"}
     return f"{held.id} was {held.status}" if held.status in allowing else None
 
 
@@ -241,6 +257,12 @@ def _window_too_long(state: PointState, operation: Operation) -> Objection:
     return f"the window was {length_ms} ms long, and the longest is {state.max_window_ms} ms"
 
 
+def _driver_limit(state: PointState, operation: Operation) -> Objection:
+    """A point's version doesn't tell what the driver held at other points."""
+    limit = state.max_reservations if operation.error == "too-many-reservations" else state.max_reserved_ms
+    return None if limit else "the point's terms had no such limit"
+
+
 def _length_ms(operation: Operation) -> int | None:
     """Return the length of the requested window; None if the request had none."""
     start_ms, end_ms = operation.asked.get("start_ms"), operation.asked.get("end_ms")
@@ -278,6 +300,8 @@ _REFUSAL_CHECKS: dict[str, Callable[[PointState, Operation], Objection]] = {
     "window-taken": _window_taken,
     "window-too-short": _window_too_short,
     "window-too-long": _window_too_long,
+    "too-many-reservations": _driver_limit,
+    "too-much-reserved": _driver_limit,
     "point-unavailable": _point_unavailable,
     "point-occupied": _point_occupied,
     "unknown-reservation": _unknown_reservation,
@@ -293,6 +317,7 @@ EXPLAINED = frozenset(_REFUSAL_CHECKS)
 
 EVENT_OF = {
     "reserve": "reservation.reserved",
+    "move": "reservation.moved",
     "cancel": "reservation.released",
     "start": "session.started",
     "meter": "session.metered",
@@ -304,6 +329,7 @@ SETTLED = "session.settled"
 """The type of the event that a reading, alone or with a stop, has after the session's end."""
 _SAME: dict[str, tuple[str, tuple[str, ...]]] = {
     "reserve": ("reservation_id", ("driver_id", "start_ms", "end_ms", "price_per_kwh_minor")),
+    "move": ("reservation_id", ("start_ms", "end_ms", "price_per_kwh_minor")),
     "cancel": ("reservation_id", ("status",)),
     "start": ("session_id", ("reservation_id",)),
     "meter": ("session_id", ("energy_wh",)),
@@ -354,6 +380,11 @@ def objection_to_repeat(
 def _not_done(state: PointState, operation: Operation) -> str | None:
     """Return how the state lacks what was acknowledged."""
     told = operation.told
+    if operation.f == "move":
+        held = state.reservations.get(told["id"])
+        window = None if held is None else (held.start_ms, held.end_ms)
+        is_done = window == (told["start_ms"], told["end_ms"]) and told["end_ms"] == operation.asked["end_ms"]
+        return None if is_done else f"{told['id']} {'did not exist' if window is None else f'had {span(*window)}'}"
     if operation.f == "cancel":
         held = state.reservations.get(told["id"])
         if held is None or held.status != told["status"]:

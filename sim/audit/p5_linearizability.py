@@ -177,7 +177,7 @@ def _violated(findings: Findings, operation: Operation, message: str, effect: Ev
     findings.violated("trespass-allowed", operation.point, message, operations=[operation], events=events)
 
 
-_GRANTS = ("reserve", "start")
+_GRANTS = ("reserve", "move", "start")
 """Operations that need a free point."""
 
 

@@ -6,6 +6,7 @@ A node may be down when something is due; it must be done soon after the last fa
 from collections import defaultdict
 from collections.abc import Iterator
 
+from sim.audit._moves import check_driver_limits
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.history import Operation
@@ -46,7 +47,8 @@ def _check_grants(audit_input: AuditInput, log: PointLog, findings: Findings) ->
 
 def _check_terms(audit_input: AuditInput, log: PointLog, findings: Findings, *, is_bent: bool) -> None:
     """Check that reservations were extended, cancelled and released by the terms, and for the right reason."""
-    findings.checked += sum(event.type in {"reservation.released", "reservation.extended"} for event in log.events)
+    changes = {"reservation.released", "reservation.extended", "reservation.moved"}
+    findings.checked += sum(event.type in changes for event in log.events)
     for anomaly in log.anomalies:
         # With a wrong clock, a restart may seem to be later than a reservation that was made after it.
         if anomaly.kind in AGAINST_TERMS and not (is_bent and anomaly.kind == "no-show-excused"):
@@ -142,6 +144,7 @@ def check_leaks(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P8."""
     check_no_shows(audit_input, findings)
     check_progress(audit_input, findings)
+    check_driver_limits(audit_input, findings)
     metadata = audit_input.history.metadata
     healed_ms = None if metadata.heal_ns is None else metadata.civil_ms(metadata.heal_ns)
     ended_ms = metadata.civil_ms(metadata.end_ns)

@@ -49,6 +49,8 @@ AGAINST_TERMS = {
     "no-show-blamed": "a no-show, although the point was out of service",
     "no-show-excused": "cancelled as unusable, although the point was in service",
     "window-stretched": "extended by more than the terms allow",
+    "moved-late": "moved or shortened when it could no longer be cancelled",
+    "moved-too-far": "moved to a window that the terms don't allow",
     "charge-cut-short": "a charge without an end was stopped, although it could have gone on",
 }
 """Ends and extensions of reservations that contradict the terms. Not checked for reservations of older nodes, which had other
@@ -85,6 +87,11 @@ class PointState:
     max_window_ms: int = 0
     horizon_ms: int = 0
     """How far ahead a window may start."""
+    max_reservations: int = 0
+    max_reserved_ms: int = 0
+    """What one driver may hold at the node; 0: no limit."""
+    outlasted_restart: set[str] = field(default_factory=set)
+    """Reservations that were moved after a restart, so that their epoch no longer shows it."""
 
     @property
     def out_of_service(self) -> bool:
@@ -133,6 +140,8 @@ class PointState:
         self._cancel_until_ms = int(terms["cancel_until_s"]) * 1000
         self.min_window_ms, self.max_window_ms = int(terms["min_window_s"]) * 1000, int(terms["max_window_s"]) * 1000
         self.horizon_ms = int(terms["horizon_s"]) * 1000
+        self.max_reservations = int(terms.get("max_reservations", 0))
+        self.max_reserved_ms = int(terms.get("max_reserved_s", 0)) * 1000
 
     def overdue(self, now_ms: int) -> ReservationRow | None:
         """Return a reservation in force that should have been released as a no-show. One in use may come before it."""
@@ -260,7 +269,8 @@ def _wrong_release(state: PointState, event: Event, held: ReservationRow) -> str
             return "no-show-blamed" if was_out else None
         case "point-unavailable":
             # A restart of the node counts as well. Without one, the reservation was made in the same epoch.
-            return "no-show-excused" if not was_out and held.epoch == event.epoch else None
+            was_restarted = held.epoch != event.epoch or held.id in state.outlasted_restart
+            return None if was_out or was_restarted else "no-show-excused"
     return None
 
 
@@ -285,6 +295,46 @@ def _extended(state: PointState, event: Event) -> list[Anomaly]:
     state.reservations[name] = held._replace(end_ms=end_ms, extended=True, epoch=event.epoch, seq=event.seq)
     state.in_force.put(held.start_ms, end_ms, name)
     return found
+
+
+def _moved(state: PointState, event: Event) -> list[Anomaly]:
+    data = event.data
+    name, held = data["reservation_id"], state.reservations.get(data["reservation_id"])
+    if held is None:
+        return _anomaly(event, "unknown", f"{name} is moved, but was never reserved", name)
+    moved = held._replace(
+        **{each: data.get(each) for each in _MOVED},
+        extended=False,
+        open_ended=held.open_ended and False,
+        epoch=event.epoch,
+        seq=event.seq,
+    )
+    keeps_start = moved.start_ms == held.start_ms
+    found = _overdue(state, event) + _clashes(state, event, moved.start_ms, moved.end_ms, name)
+    if held.status != "RESERVED" and not (held.status == "ACTIVE" and keeps_start):
+        found += _anomaly(event, "over", f"{name} is moved while {held.status}", name)
+    if not keeps_start:
+        found += _in_the_past(state, event, moved)
+    elif price_of(moved) != price_of(held):
+        found += _anomaly(event, "price", f"{name} gets another price, although its start stays", name)
+    found += _against_terms(event, held, _wrong_move(state, event, held, moved))
+    if keeps_start and held.epoch != event.epoch:
+        state.outlasted_restart.add(name)
+    state.reservations[name] = moved
+    state.in_force.put(moved.start_ms, moved.end_ms, name)
+    return found
+
+
+_MOVED = ("start_ms", "end_ms", "price_per_kwh_minor", "currency", "tariff_id", "time_zone")
+
+
+def _wrong_move(state: PointState, event: Event, held: ReservationRow, moved: ReservationRow) -> str | None:
+    """Return what is wrong with a move, as in ``AGAINST_TERMS``."""
+    gives_up_time = moved.start_ms > held.start_ms or moved.end_ms < held.end_ms
+    if held.status == "RESERVED" and gives_up_time and event.at_ms > state.cancel_until_ms(held):
+        return "moved-late"
+    is_too_long = moved.end_ms - moved.start_ms > max(state.max_window_ms, held.end_ms - held.start_ms)
+    return "moved-too-far" if is_too_long or moved.start_ms > event.at_ms + state.horizon_ms else None
 
 
 def _started(state: PointState, event: Event) -> list[Anomaly]:
@@ -475,6 +525,7 @@ _APPLY: dict[str, Callable[[PointState, Event], list[Anomaly]]] = {
     "reservation.confirmed": _confirmed,
     "reservation.released": _released,
     "reservation.extended": _extended,
+    "reservation.moved": _moved,
     "session.started": _started,
     "session.attached": _attached,
     "session.recorded": _recorded,

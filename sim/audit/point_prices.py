@@ -18,14 +18,15 @@ def price_of(row: ReservationRow | SessionRow) -> tuple[str | int, str]:
 def wrong_prices(events: Sequence[Event]) -> Iterator[tuple[Event, str, tuple[str, ...]]]:
     """Yield the events of a point with a price that isn't the point's, a text, and the reservations concerned.
 
-    A reservation has the price of the time when it was made. A charge that a station reports later has that of its beginning,
+    A reservation has the price of the time when it was made, or got a new start. A charge that a station reports later has that of its beginning,
     and so has the reservation that was made with it. Bookings with a tariff are left to ``_p9_tariffs``.
     """
     prices: list[tuple[int, Price]] = []
+    anew = {event.ver for event, _ in new_starts(events)}
     for number, event in enumerate(events):
         if event.type in ("point.created", "point.changed"):
             prices.append((event.at_ms, _price_in(event.data["spec"])))
-        elif prices and (event.type in _RESERVED or event.type == "session.recorded"):
+        elif prices and (event.type in _RESERVED or event.type == "session.recorded" or event.ver in anew):
             began_ms = began_ms_of(event, events[number + 1] if number + 1 < len(events) else None)
             due, found = _price_at(prices, began_ms), _price_in(event.data)
             if found != due and event.data.get("tariff_id") is None:
@@ -33,10 +34,23 @@ def wrong_prices(events: Sequence[Event]) -> Iterator[tuple[Event, str, tuple[st
                 yield event, f"{name} costs {_text(found)}, but the point's price is {_text(due)}", (name,)
 
 
+def new_starts(events: Sequence[Event]) -> Iterator[tuple[Event, Event]]:
+    """Yield the moves that gave a reservation another start, each with the event that had set the old one."""
+    last: dict[str, Event] = {}
+    for event in events:
+        if event.type in _RESERVED or event.type in ("reservation.moved", "session.started"):
+            before, last[event.data["reservation_id"]] = last.get(event.data["reservation_id"]), event
+            is_waiting = before is not None and before.type != "session.started"
+            if event.type == "reservation.moved" and not is_waiting:
+                del last[event.data["reservation_id"]]  # its session runs
+            elif event.type == "reservation.moved" and before and before.data["start_ms"] != event.data["start_ms"]:
+                yield event, before
+
+
 def began_ms_of(event: Event, following: Event | None) -> int | None:
     """Return when the charge began with which a reservation was made, if a station reported it."""
     began_ms = event.data.get("began_ms")
-    if following is not None and following.type == "session.started":
+    if following is not None and following.type == "session.started" and event.type != "reservation.moved":
         is_its = (following.data["reservation_id"], following.at_ms) == (event.data["reservation_id"], event.at_ms)
         began_ms = following.data.get("began_ms") if is_its else None
     return began_ms if isinstance(began_ms, int) else None

@@ -242,8 +242,14 @@ def point_row(event: Event) -> PointRow:
     )
 
 
+DRIVER_LIMITS = ("max_reservations", "max_reserved_s")
+"""The terms that limit what one driver holds."""
+
+
 def canonical_terms(terms: object) -> str:
-    """Return terms as JSON text with sorted members."""
+    """Return terms as JSON text with sorted members, without limits that are off: older versions have none."""
+    if isinstance(terms, dict):
+        terms = {name: value for name, value in terms.items() if value != 0 or name not in DRIVER_LIMITS}
     return orjson.dumps(terms, option=orjson.OPT_SORT_KEYS).decode()
 
 

@@ -101,7 +101,7 @@ class Driver:
             self._was_answered = outcome.kind == "ok" or not outcome.may_be_retried
             if outcome.kind == "ok" or outcome.is_under_way:
                 return outcome
-            if outcome.error in TERMS_BY_ERROR:
+            if outcome.error in TERMS_BY_ERROR and f != "move":
                 self.barred_by = outcome.error
             if f == "reserve" and outcome.kind == "fail" and outcome.witness is not None:
                 self._observed = {request.point_id: (outcome.witness[0], outcome.witness[1], client.civil_ms())}

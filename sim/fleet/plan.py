@@ -86,6 +86,8 @@ class Plan:
     """How long after an idle fee has begun the driver unplugs; below 0: before."""
     tells_idle: bool = True
     """Whether the node learns that the vehicle is full. False for a recorded session of which that isn't known."""
+    moves: bool = False
+    """Whether the driver moves or extends the reservation."""
 
     def end_of_stay_s(self, start_s: float) -> float:
         """Return when a stay ends that starts then."""
@@ -176,6 +178,8 @@ def draw_visit(
     )
     if kind.accepted_price_per_kwh is not None:
         plan = replaced(plan, accepted_price=kind.accepted_price_per_kwh.draw(randomness.stream("price", stream)))
+    if _is_drawn(kind.move_share, randomness, "move", stream):
+        plan = replaced(plan, moves=True)
     if _is_drawn(kind.avoids_idle_fee_share, randomness, "idle_fee", stream):
         plan = replaced(plan, idle_fee_delay_s=kind.idle_fee_delay_s.draw(randomness.stream("idle_delay", stream)))
     if site is not None and plan.walks_up and plan.overstay_s:  # without a reservation there is no window to overstay

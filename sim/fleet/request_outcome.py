@@ -67,6 +67,7 @@ def read_answer(answer: Answer) -> RequestOutcome:
 
 _RECORDED_MEMBERS: dict[str, tuple[str, ...]] = {
     "reserve": ("id", "status", "driver_id", "start_ms", "end_ms", "price_per_kwh_minor"),
+    "move": ("id", "status", "start_ms", "end_ms", "price_per_kwh_minor"),
     "cancel": ("id", "status", "released_ms"),
     "start": ("id", "reservation_id", "started_ms", "status"),
     "meter": ("id", "energy_wh", "status"),

@@ -8,6 +8,7 @@ from simpy.events import Event
 
 from nodes.domain.commands import Cancel, Reserve
 from nodes.requests.request import Request
+from sim.fleet._mover import Mover
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.client import FleetClient
 from sim.fleet.driver import Driver
@@ -24,7 +25,7 @@ class Vehicle:
     """One vehicle's behaviour, as a SimPy process: ``environment.process(vehicle.run())``.
 
     1. Search for a free point and reserve it, at another point or later if it is refused.
-    2. Cancel, not show up, or drive there and plug in.
+    2. Perhaps move the reservation. Cancel, not show up, or drive there and plug in.
     3. Charge, unplug, and record the outcome.
 
     Drivers on a trip (``Journey``) or without a reservation (``WalkIn``) replace steps 1 and 2.
@@ -37,6 +38,7 @@ class Vehicle:
         self._client = client
         self._driver = self._DRIVER(plan, client)
         self._stay = self._STAY(self._driver)
+        self._mover = Mover(self._driver) if plan.moves else None
         if plan.accepted_price < inf:
             self._driver.judge_price = self._stay.is_affordable
 
@@ -59,6 +61,10 @@ class Vehicle:
         if reservation is None:
             driver.give_up(self._wanted_wh)
             return
+        if self._mover is not None:
+            booked_ms = reservation["start_ms"]
+            reservation = yield from self._mover.move(reservation)
+            wished_s += (reservation["start_ms"] - booked_ms) / _MS  # the driver's choice is no wait
         if plan.cancels:
             yield from self._cancel(reservation)
             return
@@ -140,8 +146,10 @@ class Vehicle:
         plan, driver = self._plan, self._driver
         started = yield from self._stay.arrive(reservation, wished_s + plan.patience_s + plan.stay_s)
         if started.kind == "ok":
-            waited_s = driver.now_s - wished_s
-            yield from self._charge(started.body, reservation["end_ms"] / _MS, waited_s)
+            waited_s, end_ms = driver.now_s - wished_s, reservation["end_ms"]
+            if self._mover is not None:
+                end_ms = yield from self._mover.extend(started.body, end_ms)
+            yield from self._charge(started.body, end_ms / _MS, waited_s)
         elif started is CLOSING:
             driver.end("left", error=started.error, wanted_wh=self._wanted_wh)
         else:

@@ -24,6 +24,8 @@ _RULES = frozenset(
         "max_window_s",
         "min_window_s",
         "horizon_s",
+        "max_reservations",
+        "max_reserved_s",
         "no_show_s",
         "lateness_s",
         "drain_s",

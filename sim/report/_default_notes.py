@@ -21,6 +21,8 @@ _TERMS = {
     "max_window_s": "wanted to stay longer than the points' terms allow",
     "min_window_s": "wanted to stay shorter than the points' terms allow",
     "horizon_s": "wanted to reserve further ahead than the points' terms allow",
+    "max_reservations": "wanted more reservations at one node than the points' terms allow",
+    "max_reserved_s": "wanted more time at one node than the points' terms allow",
     "no_show_s": "came so late that the reservation had been released",
     "late_stop_s": "overstayed until the point ended the session",
 }
@@ -72,7 +74,7 @@ def _about_terms(scenario: Scenario, totals: Counter[str], few: float) -> Iterat
         if not totals[name]:
             continue
         key, given_s = f"network.terms.{name}", getattr(network.terms, name)
-        limit = f"{key}, which is {duration(given_s)}" if given_s is not None else key
+        limit = key if given_s is None else f"{key}, which is {duration(given_s) if name.endswith('_s') else given_s}"
         if network.points_files:
             limit = f"terms.{name} in the points file, or for generated points {limit}"
         elif given_s is None and name == "max_window_s":

@@ -17,6 +17,8 @@ TERMS_BY_ERROR = {
     "window-too-long": "max_window_s",
     "window-too-short": "min_window_s",
     "window-beyond-horizon": "horizon_s",
+    "too-many-reservations": "max_reservations",
+    "too-much-reserved": "max_reserved_s",
 }
 """Refusals that a free point would give, too, and the term behind each."""
 _DAY_S = 86_400

@@ -8,7 +8,7 @@
     nodes: [north, south]
     points_per_node: 8
     kinds: [{share: 2, max_power_w: 50000, connector: IEC_62196_T2_COMBO, price_per_kwh_minor: 219, mtbf_h: 700}]
-    terms: {cancel_until_s: 3600, no_show_s: 600, horizon_s: 604800}
+    terms: {cancel_until_s: 3600, no_show_s: 600, horizon_s: 604800, max_reservations: 3, max_reserved_s: 28800}
     area: {lat: 38.7369, lon: -9.1427, radius_m: 3000}
     strategy: row_lock
     points_files: {north: north.yaml}
@@ -119,7 +119,7 @@
     points_files: {north: north.yaml}
   fleet:
     classes:
-      - {name: customer, elsewhere_share: 0.3, wanted_wh: 20000}
+      - {name: customer, elsewhere_share: 0.3, move_share: 0.1, wanted_wh: 20000}
       - {name: van, connectors: [CCS2, Type 2], ready_by: 06:00}
       - {name: taxi, wanted_soc: 0.8}
 - network: {sites: [{name: Garage, chargers: {count: 20, ocpp: 2.0.1}}], kinds: [{ocpp: 2.0.1}]}

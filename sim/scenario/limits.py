@@ -27,7 +27,7 @@ from sim.scenario._economics import OF_ECONOMICS, PAYBACK
 from sim.scenario._site_limits import OF_GROUPS, OF_POWER
 from sim.scenario.quantities import ScenarioModel, Seconds
 
-KINDS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read")
+KINDS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move")
 """Kinds of request: the names in histories."""
 OUTCOMES = ("accepted", "refused", "unavailable", "unknown")
 

@@ -83,6 +83,9 @@ class VehicleClass(ScenarioModel):
     """Share of drivers who reserve and don't come."""
     cancel_share: Share = 0.05
     """Share of reservations that are cancelled before they start."""
+    move_share: Share = 0.0
+    """Share of drivers who move or extend their reservation before they arrive, by up to its length. Half of them also
+    extend their charge. Not of those on a trip."""
     lateness_s: Distribution = Distribution(triangular=(-300, 0, 600))
     """Arrival relative to the reserved start; below 0: early."""
     overstay_share: Share = 0.1

@@ -116,6 +116,10 @@ class QuickClient(ModelClient):
             terms = state.spec.terms
             if not (terms.early_start_s and terms.no_show_s and terms.late_stop_s):
                 raise NotQuick  # without these tolerances a millisecond decides
+            if terms.max_reservations or terms.max_reserved_s:
+                raise NotQuick
+        if any(kind.move_share for kind in self.scenario.fleet.classes):
+            raise NotQuick
         for site, ids in self._car_parks():
             points = [self._by_id[each] for each in ids]
             if len({self._offer(point.state) for point in points}) == 1:

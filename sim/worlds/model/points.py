@@ -9,11 +9,11 @@ import orjson
 from nodes.actors.answers import subject_id
 from nodes.domain.apply import Subject, apply
 from nodes.domain.bill import Bill
-from nodes.domain.commands import Cancel, ChangePoint, ClearFault, Command, ReportFault, Stop, Tick
+from nodes.domain.commands import Cancel, ChangePoint, ClearFault, Command, MoveReservation, ReportFault, Stop, Tick
 from nodes.domain.decide import decide
 from nodes.domain.events import Event, PointCreated, ReservationReleased, SessionStopped
 from nodes.domain.ids import point_id
-from nodes.domain.point import Point
+from nodes.domain.point import Holdings, Point
 from nodes.domain.refusals import Refusal, ReservationOver, SessionOver
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
@@ -60,7 +60,9 @@ class ModelPoint:
             return decision
         subject, due_ms = self._apply(decision, now_ms), self.due_ms
         self._set_due()
-        if self.due_ms < due_ms:  # the cache knows the later time
+        if (
+            self.due_ms < due_ms or type(command) is MoveReservation
+        ):  # the cache knows the later time, or the old window
             self._taken.forget(self.state.id)
         return subject
 
@@ -108,9 +110,10 @@ class ModelPoints:
         self._taken = TakenPoints()
         for node_id, file in files.items():
             catalog = catalog_of(node_id, file, now_ms)
+            holdings: Holdings = {}
             for entry in file["points"]:
                 model = EntryModel.model_validate_json(orjson.dumps(entry))
-                state = Point(id=point_id(node_id, model.id), spec=model.spec(), epoch=1, tariffs=catalog)
+                state = Point(point_id(node_id, model.id), model.spec(), epoch=1, tariffs=catalog, holdings=holdings)
                 state.spec = with_tariff_in_force(state, state.spec, now_ms)
                 apply(state, PointCreated(state.spec), now_ms)
                 self._by_id[state.id] = ModelPoint(state, self._end, self._taken)
@@ -133,6 +136,8 @@ class ModelPoints:
             return self._refused(command, found)
         if isinstance(command, (ChangePoint, ReportFault, ClearFault)):
             return _accepted_change(point.state, now_ms)
+        if isinstance(command, MoveReservation):  # to the window that it has
+            return _accepted(point.state.reservations[command.reservation_id])
         assert point.state.session is not None  # nothing changed: a repeated start, or the same reading again
         return _accepted(point.state.session)
 

@@ -1,0 +1,96 @@
+"""Checks of moved reservations (P4) and of what one driver holds (P8) that need more than the model of one point."""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator
+
+from sim.audit.audit_input import AuditInput
+from sim.audit.databases import Database
+from sim.audit.point_model import PointState
+from sim.audit.rows import BLOCKING, DRIVER_LIMITS, Event, ReservationRow
+from sim.audit.verdicts import Findings
+
+MOVED = "reservation.moved"
+_BOOKED = ("reservation.reserved", "reservation.prepared", MOVED)
+
+
+def check_moves(audit_input: AuditInput, findings: Findings) -> None:
+    """Check that each move has a request of its own that wasn't refused, and that a refused one released nothing."""
+    for log in audit_input.logs.values():
+        made: Counter[tuple[str, int]] = Counter()
+        for event in log.events:
+            is_cancel = event.type == "reservation.released" and event.data["reason"] == "driver"
+            if not is_cancel and event.type != MOVED:
+                continue
+            name = event.data["reservation_id"]
+            asked = [request.attempts[-1] for request in audit_input.callers.about("move", name)]
+            if not asked and (is_cancel or audit_input.has_other_clients):
+                continue
+            findings.checked += 1
+            callers = audit_input.callers_of(event)
+            if is_cancel:
+                if not callers and not audit_input.has_other_clients:
+                    message = f"{name} was released, although its driver only asked to move it"
+                    findings.violated("move-gave-up", log.point_id, message, operations=asked, events=[event])
+                continue
+            made[name, event.data["end_ms"]] += 1
+            if made[name, event.data["end_ms"]] > len(callers):
+                message = f"{name} was moved, but each request for that window was refused or had taken effect before"
+                findings.violated("move-unasked", log.point_id, message, operations=asked, events=[event])
+
+
+def check_driver_limits(audit_input: AuditInput, findings: Findings) -> None:
+    """Check, in the order of each node's journal, that no driver got more than the terms of the point allowed."""
+    for database in audit_input.databases.values():
+        terms = (event.data["spec"]["terms"] for event in database.journal if "spec" in event.data)
+        if any(each.get(name) for each in terms for name in DRIVER_LIMITS):
+            for event, message in _over_limits(database, findings):
+                asked = audit_input.askers(event.data["reservation_id"])
+                findings.violated("over-driver-limit", event.point_id, message, operations=asked, events=[event])
+
+
+def _over_limits(database: Database, findings: Findings) -> Iterator[tuple[Event, str]]:
+    states: dict[str, PointState] = {}
+    held: dict[str, dict[str, ReservationRow]] = defaultdict(dict)
+    events = list(database.own_events())
+    for event, following in zip(events, [*events[1:], None], strict=True):
+        state = states.get(event.point_id) or states.setdefault(event.point_id, PointState(event.point_id))
+        state.apply(event)
+        row = state.reservations.get(event.data.get("reservation_id", ""))
+        if row is None:
+            continue
+        others = held[row.driver_id]
+        before = others.pop(row.id, None)
+        if event.type in _BOOKED:
+            findings.checked += 1
+            counted = _counted(event, following, list(others.values()))
+            if counted is not None and (text := _excess(state, event, before, row, counted)):
+                yield event, f"with {row.id}, {row.driver_id} holds {text}"
+        if row.status in BLOCKING:
+            others[row.id] = row
+
+
+def _counted(event: Event, following: Event | None, others: list[ReservationRow]) -> list[ReservationRow] | None:
+    """Return which of the driver's other reservations count; None: no limit applies.
+
+    Against a charge without a reservation only running ones count, and one that a station reports is never refused.
+    """
+    if event.type != "reservation.reserved" or following is None or following.type != "session.started":
+        return others
+    if (following.data["reservation_id"], following.at_ms) != (event.data["reservation_id"], event.at_ms):
+        return others
+    running = [each for each in others if each.status == "ACTIVE"]
+    return running if running and following.data.get("station_id") is None else None
+
+
+def _excess(
+    state: PointState, event: Event, before: ReservationRow | None, row: ReservationRow, others: list[ReservationRow]
+) -> str | None:
+    def left_ms(each: ReservationRow) -> int:
+        return max(0, each.end_ms - max(each.start_ms, event.at_ms))
+
+    if before is None and 0 < state.max_reservations <= len(others):
+        return f"{len(others) + 1} reservations at {event.node}; the terms allow {state.max_reservations}"
+    total_ms = sum(map(left_ms, (row, *others)))
+    if 0 < state.max_reserved_ms < total_ms and (before is None or left_ms(row) > left_ms(before)):
+        return f"{total_ms} ms at {event.node}; the terms allow {state.max_reserved_ms}"
+    return None
