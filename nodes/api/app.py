@@ -19,6 +19,7 @@ from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._bills import bills_router
+from nodes.api.routes._charges import charges_router
 from nodes.api.routes._groups import groups_router
 from nodes.api.routes._quotes import quotes_router
 from nodes.api.routes._readings import readings_router
@@ -58,6 +59,7 @@ _ROUTERS = (
     stations_router,
     sites_router,
     bills_router,
+    charges_router,
     quotes_router,
     tariffs_router,
     groups_router,

@@ -74,6 +74,7 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "putCard":           (        _O,                        ),
     "deleteCard":        (        _O,                        ),
     "listBills":         (_D,     _O,                        ),
+    "listCharges":       (_D,     _O,                        ),
     "getBill":           (_D,     _O,                        ),
     "correctBill":       (        _O,                        ),
     "assignUnassigned":  (        _O,                        ),

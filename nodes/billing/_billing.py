@@ -7,6 +7,7 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.billing._cdr import CdrFormat
+from nodes.billing._charges import ChargeLists
 from nodes.billing._csv import CsvFormat
 from nodes.billing._issuer import BillIssuer, FindTariff
 from nodes.billing._lists import BillLists, NodeMissing, bill_json
@@ -27,7 +28,7 @@ from nodes.responses.record_json import Json
 
 
 class Billing:
-    """``issuer`` issues bills, ``operator`` corrects them, ``lists`` reads them."""
+    """``issuer`` issues bills, ``operator`` corrects them, ``lists`` and ``charges`` read them."""
 
     def __init__(
         self,
@@ -43,6 +44,7 @@ class Billing:
         self.issuer = BillIssuer(node_actor, store, clock, sites, find_tariff)
         self.operator = BillOperator(self.issuer, node_actor, store, stations, find_tariff)
         self.lists = BillLists(node_actor, store, view, ask)
+        self.charges = ChargeLists(node_actor, store, sites, self.lists, ask)
         self._node_id = node_actor.config.node_id
         self._store = store
         self._stations = stations

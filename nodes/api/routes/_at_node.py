@@ -10,7 +10,7 @@ from fastapi import Request as HttpRequest
 
 from nodes.api.middleware.caller import caller_of, check_token_for
 from nodes.api.request_handler import RequestHandler, read_headers
-from nodes.api.schemas.fields import NodeId
+from nodes.api.schemas.fields import NodeId, invalid
 from nodes.ocpp.gateway import CALL_TIMEOUT_S
 from nodes.requests.request import CallApi, Request
 from nodes.responses.answer import Answer
@@ -18,8 +18,21 @@ from nodes.responses.answer import Answer
 AskedNode = Annotated[
     NodeId | None, Query(alias="node", description="the node to ask; default: the one that receives the request")
 ]
+OnlyThisNode = Annotated[
+    NodeId | None, Query(alias="node", description="must be the node that receives the request, which isn't forwarded")
+]
 _FORWARDED_MS = int(2_000 * CALL_TIMEOUT_S)
 """How long another node may take: it may wait for its station's response to an earlier call, and then to this one."""
+
+
+def check_is_this_node(handler: RequestHandler, asked: str | None) -> None:
+    """Raise a validation error if a request that is never forwarded names another node."""
+    node = handler.node
+    if asked is not None and asked != node.id:
+        message = (
+            f"this is {node.id}, which doesn't forward this request; send it to the address of {asked} (/v1/nodes)"
+        )
+        raise invalid("query", "node", message, asked)
 
 
 async def run_at(

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import AsyncIterator
+from dataclasses import replace
 from datetime import UTC
 from typing import Annotated
 from zoneinfo import ZoneInfo
@@ -24,6 +25,7 @@ from nodes.api.schemas._bills import (
     CdrAnswer,
     CdrParameters,
     CorrectionBody,
+    Filters,
     IssuedAnswer,
     ReceiptAnswer,
 )
@@ -52,7 +54,7 @@ def bills_router(handler: RequestHandler) -> APIRouter:
     @router.get("/bills", operation_id="listBills", summary="List or export bills", responses=page | problems())
     async def list_bills(http: HttpRequest, asked: Annotated[BillsParameters, Query()]) -> Response:
         """Without `node`, the bills of a driver or card come from all nodes; those of a point, site or session from its
-        owner; others from the node that is asked. Drivers get only their own.
+        owner; others from the node that is asked, unless `all_nodes`. Drivers get only their own.
 
         `format=csv` and `format=ocpi` (an array of CDRs) return all bills that fit, node by node, oldest first. They fail if
         one of the nodes does.
@@ -119,7 +121,9 @@ def bills_router(handler: RequestHandler) -> APIRouter:
 
 async def _list(handler: RequestHandler, http: HttpRequest, asked: BillsParameters) -> Response:
     node, caller, query = handler.node, caller_of(http), _query(handler, http, asked)
-    node_ids = node.billing.lists.nodes_of(query, caller) if asked.node is None else [asked.node]
+    node_ids = (
+        node.billing.lists.nodes_of(query, caller, of_all=asked.all_nodes) if asked.node is None else [asked.node]
+    )
     parts = node.billing.export(query, node_ids, caller, _form(http, asked))
     first: list[bytes] = []
 
@@ -150,24 +154,29 @@ async def _list(handler: RequestHandler, http: HttpRequest, asked: BillsParamete
 
 
 def _query(handler: RequestHandler, http: HttpRequest, asked: BillsParameters) -> BillQuery:
+    query = filtered(handler, http, asked, is_by_end=asked.time == "ended")
+    if asked.format != "json" and (asked.limit or asked.cursor):
+        raise invalid("query", "format", "an export has all bills that fit; leave out limit and cursor", asked.format)
+    return replace(query, is_current=asked.current, is_oldest_first=asked.order == "oldest")
+
+
+def filtered(handler: RequestHandler, http: HttpRequest, asked: Filters, *, is_by_end: bool) -> BillQuery:
+    """Return the query of these filters; a driver's is limited to their own."""
     limits = handler.node.config.limits
     if asked.limit is not None and asked.limit > limits.page_size_max:
         raise invalid("query", "limit", f"expected at most {limits.page_size_max}", asked.limit)
-    if asked.format != "json" and (asked.limit or asked.cursor):
-        raise invalid("query", "format", "an export has all bills that fit; leave out limit and cursor", asked.format)
     if asked.from_ms is not None and asked.until_ms is not None and asked.until_ms < asked.from_ms:
         raise invalid("query", "until_ms", "expected a time after from_ms", asked.until_ms)
     return BillQuery(
         from_ms=asked.from_ms,
         until_ms=asked.until_ms,
-        is_by_end=asked.time == "ended",
+        is_by_end=is_by_end,
         driver_id=driver_of(http, asked.driver_id),
+        driver_contains=asked.driver_contains,
         id_tag=None if asked.id_tag is None else canonical_tag(asked.id_tag),
         point_id=asked.point_id,
         site_id=asked.site_id,
         session_id=asked.session_id,
-        is_current=asked.current,
-        is_oldest_first=asked.order == "oldest",
         limit=asked.limit or limits.page_size,
     )
 

@@ -11,6 +11,7 @@ from fastapi.responses import StreamingResponse
 from nodes.api.documentation import Responses, problems
 from nodes.api.middleware.caller import check_token_for
 from nodes.api.request_handler import RequestHandler
+from nodes.api.routes._at_node import OnlyThisNode, check_is_this_node
 from nodes.errors import StoreFailed
 from nodes.store.export import ExportedTable
 from nodes.store.sql_store import SqlStore
@@ -40,6 +41,7 @@ def export_router(handler: RequestHandler) -> APIRouter:
     async def export_table(
         http: HttpRequest,
         table: Annotated[ExportedTable, Path(description="one table, or `all` of them at the same moment")],
+        asked: OnlyThisNode = None,
     ) -> Response:
         """JSON lines: the moment of the snapshot (`ver`: the last event in it; `at_ms`: the time by this node's clock), then
         one line per row, and at the end the number of rows. Without that last line, the export is incomplete.
@@ -47,6 +49,7 @@ def export_router(handler: RequestHandler) -> APIRouter:
         Only one export runs at a time. It contains drivers' ids and stored responses.
         """
         check_token_for(http, node.id)
+        check_is_this_node(handler, asked)
         if not isinstance(node.store, SqlStore):
             raise StoreFailed("store", "a node without a database has nothing to export")
         lines = node.store.export(table, node.clock.now_ms(), node.config.limits.export_s)

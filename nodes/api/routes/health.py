@@ -4,9 +4,10 @@ import orjson
 from fastapi import APIRouter, Response
 from fastapi import Request as HttpRequest
 
-from nodes.api.documentation import success
+from nodes.api.documentation import problems, success
 from nodes.api.middleware.caller import check_token_for
 from nodes.api.request_handler import RequestHandler
+from nodes.api.routes._at_node import OnlyThisNode, check_is_this_node
 from nodes.api.schemas.responses import HealthAnswer
 
 _METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8"
@@ -60,11 +61,13 @@ def health_router(handler: RequestHandler) -> APIRouter:
         operation_id="getMetrics",
         summary="Metrics for Prometheus",
         response_class=Response,
-        responses={200: {"content": {"text/plain": {"schema": {"type": "string"}}}, "description": "Metrics"}},
+        responses={200: {"content": {"text/plain": {"schema": {"type": "string"}}}, "description": "Metrics"}}
+        | problems(forwarded=False),
     )
-    async def get_metrics(http: HttpRequest) -> Response:
+    async def get_metrics(http: HttpRequest, asked: OnlyThisNode = None) -> Response:
         """All metrics of the node in Prometheus' text format."""
         check_token_for(http, node.id)
+        check_is_this_node(handler, asked)
         return Response(node.metrics.text(), media_type=_METRICS_TYPE)
 
     return router

@@ -81,23 +81,34 @@ class BillParameters(CdrParameters):
     format: Literal["json", "ocpi"] = "json"
 
 
-class BillsParameters(CdrParameters):
-    """Filters and form of a list."""
+class Filters(BaseModel):
+    """What lists of bills and of charges share. An unknown parameter is an error."""
+
+    model_config = ConfigDict(extra="forbid")
 
     from_ms: Moment | None = None
     until_ms: Moment | None = Field(default=None, description="excluded")
-    time: Literal["issued", "ended"] = Field(default="issued", description="which time filters and orders")
     driver_id: DriverId | None = None
+    driver_contains: Annotated[Text, Field(max_length=100, pattern=r"\S")] | None = Field(
+        default=None, description="a part of the driver's name, whatever its case and accents"
+    )
     id_tag: str | None = Field(default=None, pattern=ID_TAG_PATTERN, description="a card")
     point_id: PointId | None = None
     site_id: PointId | None = None
     session_id: SessionId | None = None
-    current: bool = Field(default=False, description="neither credits nor the bills that they cancel")
     node: NodeId | None = Field(default=None, description="only this node's")
-    order: Literal["newest", "oldest"] = "newest"
-    cursor: str | None = Field(default=None, pattern=r"^[0-9]{1,15}_" + BILL_ID_PATTERN[1:])
     limit: int | None = Field(default=None, ge=1, description="of a page; default: 100")
     totals: bool = True
+
+
+class BillsParameters(CdrParameters, Filters):
+    """Filters and form of a list of bills."""
+
+    time: Literal["issued", "ended"] = Field(default="issued", description="which time filters and orders")
+    current: bool = Field(default=False, description="neither credits nor the bills that they cancel")
+    all_nodes: bool = Field(default=False, description="from all nodes that the token is for, unless `node` names one")
+    order: Literal["newest", "oldest"] = "newest"
+    cursor: str | None = Field(default=None, pattern=r"^[0-9]{1,15}_" + BILL_ID_PATTERN[1:])
     format: Literal["json", "ocpi", "csv"] = "json"
     language: str | None = Field(
         default=None,

@@ -36,6 +36,11 @@ _Card = Annotated[str | None, typer.Option(metavar="TAG", help="Only of this car
 _Point = Annotated[str | None, typer.Option(metavar="ID", help="Only of this point.")]
 _Site = Annotated[str | None, typer.Option(metavar="ID", help="Only of this site.")]
 _Server = Annotated[str | None, typer.Option(metavar="ID", help="Only of this node. Default: the one that answers.")]
+_All = Annotated[bool, typer.Option("--all-servers", help="Of all nodes of the network.")]
+_Name = Annotated[
+    str | None, typer.Option(metavar="TEXT", help="Only of drivers with this in their name, at all nodes.")
+]
+_Current = Annotated[bool, typer.Option("--current", help="One bill per charge: no credits, nor what they cancel.")]
 _Zone = Annotated[str | None, typer.Option(metavar="ZONE", help="Of days and times. Default: this machine's.")]
 _BILL_ID = re.compile(r"[a-z0-9-]+\.b[1-9][0-9]*")
 _DAY = re.compile(r"(\d{4})-(\d\d)(?:-(\d\d))?", re.ASCII)
@@ -60,11 +65,15 @@ async def _list(
     site: _Site = None,
     server: _Server = None,
     limit: Annotated[int, typer.Option(min=1, max=1_000, help="How many to show; the totals count all.")] = 20,
+    all_servers: _All = False,
+    name: _Name = None,
+    current: _Current = False,
 ) -> None:
     """List bills, newest first, with totals. Those of a driver (--driver, or the token's) come from all nodes."""
     from nodes.clients._bill_api import date_text
 
     query = _span(context, start, until, by_end, None) | _filters(context, card, point, site, server)
+    query |= _scope(all_servers, name, current)
     page, localizer = await _bills(context).page(query | {"limit": limit}), context.localizer
     for each in page.missing:
         context.warn(localizer("away_list", url=plain(each.get("node"))))
@@ -98,7 +107,7 @@ def _totals(context: CommandContext, page: "BillPage") -> Iterator[str]:
 
 async def _name_other_nodes(context: CommandContext, query: dict[str, Any], page: "BillPage") -> None:
     """Warn if the bills are those of one node only because that one has answered."""
-    if not any(query[name] for name in ("driver_id", "id_tag", "point_id", "site_id", "node")):
+    if not any(query[name] for name in ("driver_id", "driver_contains", "id_tag", "point_id", "site_id", "node")):
         asked = {*page.nodes, *(each.get("node") for each in page.missing)}
         if others := [plain(each.id) for each in await context.network.nodes() if each.id not in asked]:
             context.warn(context.localizer("bills_elsewhere", nodes=", ".join(others)))
@@ -137,11 +146,15 @@ async def _export(
     ocpi: Annotated[Literal["2.2.1", "2.3.0"] | None, typer.Option(help="Write CDRs of this version.")] = None,
     party: Annotated[str | None, typer.Option(metavar="ID", help="Your OCPI party in CDRs, such as BR-ABC.")] = None,
     country: Annotated[str | None, typer.Option(metavar="CODE", help="The points' country in CDRs: BRA.")] = None,
+    all_servers: _All = False,
+    name: _Name = None,
+    current: _Current = False,
 ) -> None:
     """Write all bills that fit the filters as CSV for a spreadsheet, or as OCPI CDRs."""
     if file.suffix.lower() in (".xlsx", ".xls", ".ods", ".pdf"):
         raise BadInput("bad.bills_suffix", file=file, csv=file.with_suffix(".csv"))
     filters = _span(context, start, until, by_end, time_zone) | _filters(context, card, point, site, server)
+    filters |= _scope(all_servers, name, current)
     if ocpi is not None or file.suffix.lower() == ".json":
         form = {"format": "ocpi", "version": ocpi, "party": party, "country": country}
     else:
@@ -229,6 +242,10 @@ def _filters(
     if context.settings.driver is not None:  # it may come from the environment
         context.warn(context.localizer("bills_of", driver=plain(context.settings.driver)))
     return {"driver_id": context.settings.driver, "id_tag": card, "point_id": point, "site_id": site, "node": server}
+
+
+def _scope(all_servers: bool, name: str | None, current: bool) -> dict[str, Any]:
+    return {"all_nodes": all_servers or None, "driver_contains": name, "current": current or None}
 
 
 def _span(
