@@ -4,13 +4,14 @@ import { get, query } from "./api.js";
 import { bookings, onBookings, storeBooking } from "./bookings.js";
 import { dayCalendar, windowText } from "./calendar.js";
 import { onConnection } from "./connection.js";
-import { h, setChildren, setProp, setText } from "./dom.js";
+import { h, keyed, setChildren, setProp, setText } from "./dom.js";
 import { estimate, estimateText, showWhenKnown } from "./estimate.js";
 import { capital, moment, zoneName } from "./format.js";
 import { t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { driver, identity, onIdentity, setDriver } from "./identity.js";
 import { allowedLength, lengthSelect } from "./length_select.js";
+import { moveButton } from "./move_button.js";
 import { needsFields } from "./needs_fields.js";
 import { markReported, submit, unreported } from "./outbox.js";
 import { onPoints, points } from "./point_store.js";
@@ -35,6 +36,7 @@ export function bookingForm(point, { onTrip }) {
   const zone = zoneOf(point);
   const calendar = dayCalendar({ onPick: pick, onDay: () => { showZone(); readCalendar(); }, zone });
   const zoneNote = h("p", { class: "small" });
+  const mine = h("div", { class: "stack", hidden: true });
   const asOf = h("p", { class: "soft small", role: "status" });
   const start = timeInput({ type: "time", id: "start", day: () => localText(calendar.dayMs(), zone).slice(0, 10), onPick: typed });
   const length = lengthSelect({ id: "length", onchange: () => draft.startMs !== null && pick(draft.startMs, draft.startMs + length.ms()) });
@@ -56,7 +58,7 @@ export function bookingForm(point, { onTrip }) {
     needs.element, outcome, reserve,
     toTrip,
   );
-  const form = h("form", { class: "stack", onsubmit: (event) => { event.preventDefault(); send(); } }, zoneNote, calendar.element, asOf, summary, choice);
+  const form = h("form", { class: "stack", onsubmit: (event) => { event.preventDefault(); send(); } }, zoneNote, calendar.element, mine, asOf, summary, choice);
 
   function pick(startMs, endMs) {
     Object.assign(draft, { startMs, endMs });
@@ -119,7 +121,16 @@ export function bookingForm(point, { onTrip }) {
 
   function drawCalendar() {
     if (isOver || calendarData === null) return;
-    const own = bookings("reservations").filter((item) => item.point_id === point.id && ["RESERVED", "ACTIVE", "PENDING"].includes(item.status)).map((item) => [item.start_ms, item.end_ms]);
+    const held = bookings("reservations").filter((item) => item.point_id === point.id && ["RESERVED", "ACTIVE", "PENDING"].includes(item.status));
+    const own = held.map((item) => [item.start_ms, item.end_ms]);
+    keyed(mine, held.filter(({ status }) => status !== "PENDING").reverse(), ({ id }) => id, () => {
+      const row = h("p", { class: "own-window" }, h("span", {}), moveButton("mine.move", () => row.item));
+      return row;
+    }, (row, item) => {
+      row.item = item;
+      setText(row.firstChild, `${capital(t("calendar.own"))}: ${windowText(item.start_ms, item.end_ms, zone)}`);
+    });
+    mine.hidden = mine.firstChild === null;
     calendar.show({ busy: calendarData.busy, own, terms: point.terms, knownUntilMs: calendarData.known_until_ms >= untilMs ? null : calendarData.known_until_ms });
   }
 

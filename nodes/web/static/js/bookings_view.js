@@ -11,6 +11,7 @@ import { capital, day, energy, moment, money } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { icon } from "./icons.js";
 import { driver, identity, onIdentity, promptForName } from "./identity.js";
+import { moveButton } from "./move_button.js";
 import { needsText } from "./needs_fields.js";
 import { whyOut } from "./out_of_service.js";
 import { onPoints, points } from "./point_store.js";
@@ -96,20 +97,22 @@ function newSessionCard(item) {
 
 function isAhead(trip, reservations) {
   if (trip.status === "PENDING") return true;
-  return trip.status === "CONFIRMED" && trip.stops.some((stop) => !isOver(reservations.find(({ id }) => id === stop.id) ?? stop) && stop.end_ms > now() - 86_400_000);
+  return trip.status === "CONFIRMED" && trip.stops.map((stop) => reservations.find(({ id }) => id === stop.id) ?? stop).some((stop) => !isOver(stop) && stop.end_ms > now() - 86_400_000);
 }
 
 function newReservation(item) {
-  const { warning, start, cancel, show } = controls(item);
-  const element = h("li", { class: "card booking" }, h("div", { class: "body" }, h("h3", {}, h("a", {})), h("p", { class: "soft small" }), h("p", { class: "window-text" }), h("p", { class: "soft small" }), warning, h("div", { class: "buttons" }, start.button, cancel.button), start.outcome, cancel.outcome));
+  const { warning, start, move, cancel, show } = controls(item);
+  const element = h("li", { class: "card booking" }, h("div", { class: "body" }, h("h3", {}, h("a", {})), h("p", { class: "soft small" }), h("p", { class: "window-text" }), h("p", { class: "soft small" }), warning, h("div", { class: "buttons" }, start.button, move, cancel.button), start.outcome, cancel.outcome));
   return Object.assign(element, { show });
 }
 
 /**
- * Return the buttons that start and cancel a reservation, and the warning that its point is out of service. `show(item)`
+ * Return the buttons that start, move and cancel a reservation, and the warning that its point is out of service. `show(item)`
  * shows those that apply now.
  */
-function controls({ id, point_id: pointId, start_ms: startMs, end_ms: endMs }) {
+function controls(held) {
+  const { id, point_id: pointId } = held;
+  const move = moveButton("mine.move", () => held);
   const nameOf = () => points.get(pointId)?.name ?? pointId;
   const start = requestButton(t("mine.start"), () => ({ kind: "start", method: "POST", path: `/v1/reservations/${id}/start`, body: { driver_id: driver() } }), (answer) => {
     storeBooking("sessions", answer);
@@ -119,14 +122,17 @@ function controls({ id, point_id: pointId, start_ms: startMs, end_ms: endMs }) {
   const cancel = requestButton(t("mine.cancel"), () => ({ kind: "cancel", method: "DELETE", path: `/v1/reservations/${id}` }), (answer) => {
     storeBooking("reservations", answer);
     toast(t("mine.canceled", { name: nameOf() }));
-  }, { question: () => [t("mine.cancel_ask", { name: nameOf(), when: windowText(startMs, endMs, zoneAt(pointId)) }), t("mine.cancel_yes"), t("mine.cancel_no")] });
+  }, { question: () => [t("mine.cancel_ask", { name: nameOf(), when: windowText(held.start_ms, held.end_ms, zoneAt(pointId)) }), t("mine.cancel_yes"), t("mine.cancel_no")] });
   const why = h("strong", {});
   const warning = h("div", { class: "note bad", role: "status", hidden: true }, icon("warn"), h("div", {}, h("p", {}, why, " ", t("mine.out_of_service")), h("a", { class: "button", href: `#/point/${pointId}` }, t("mine.others"))));
   return {
     warning,
     start,
+    move,
     cancel,
     show(item) {
+      held = item;
+      move.hidden = item.status !== "RESERVED" || isAffected(item);
       warning.hidden = !isAffected(item);
       if (!warning.hidden) setText(why, whyOut(points.get(pointId) ?? { status: item.point_status }));
       start.button.hidden = !isOpen(item);
@@ -174,16 +180,16 @@ function newTrip(trip) {
 
 function fillTrip(element, trip, reservations) {
   const [title, list] = element.firstChild.children;
-  const first = trip.stops[0];
+  const first = reservations.find(({ id }) => id === trip.stops[0]?.id) ?? trip.stops[0];
   setText(title, trip.status === "PENDING" ? t("trip.pending") : t("trip.of", { n: trip.stops.length, day: day(first.start_ms, now(), zoneAt(first.point_id)) }));
   keyed(list, trip.stops, ({ id }) => id, (stop) => {
-    const { warning, start, cancel, show } = controls(stop);
-    const line = h("li", { class: "stop-line" }, h("span", { class: "what" }, h("a", { href: `#/point/${stop.point_id}` }), h("small", { class: "soft" })), h("p", { class: "soft small" }), warning, h("span", { class: "buttons" }, start.button, cancel.button), start.outcome, cancel.outcome);
+    const { warning, start, move, cancel, show } = controls(stop);
+    const line = h("li", { class: "stop-line" }, h("span", { class: "what" }, h("a", { href: `#/point/${stop.point_id}` }), h("small", { class: "soft" })), h("p", { class: "soft small" }), warning, h("span", { class: "buttons" }, start.button, move, cancel.button), start.outcome, cancel.outcome);
     return Object.assign(line, { show });
   }, (line, stop) => {
     const current = reservations.find(({ id }) => id === stop.id) ?? stop;
     setText(line.firstChild.firstChild, points.get(stop.point_id)?.name ?? stop.point_id);
-    showWhenKnown(line.firstChild.lastChild, stop.id, "", bookedLine(current).then((price) => [capital(windowText(stop.start_ms, stop.end_ms, zoneAt(stop.point_id))), points.get(stop.point_id)?.location.address, price, current.status !== "RESERVED" && t(`reservation.${current.status}`)].filter(Boolean).join(" · ")));
+    showWhenKnown(line.firstChild.lastChild, stop.id, "", bookedLine(current).then((price) => [capital(windowText(current.start_ms, current.end_ms, zoneAt(stop.point_id))), points.get(stop.point_id)?.location.address, price, current.status !== "RESERVED" && t(`reservation.${current.status}`)].filter(Boolean).join(" · ")));
     line.tick = () => {
       line.children[1].hidden = current.status !== "RESERVED";
       setText(line.children[1], hint(current));

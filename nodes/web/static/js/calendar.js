@@ -9,6 +9,7 @@ import { midnight } from "./zones.js";
 const SLOT_MS = 30 * 60_000;
 const MINUTE_MS = 60_000;
 const DAYS = 14;
+let calendars = 0; // a dialog may show a second one
 
 /**
  * Return `{element, show, pick, dayMs, freeFrom}`. `onPick(startMs, endMs)` is called for a chosen window,
@@ -17,9 +18,10 @@ const DAYS = 14;
  */
 export function dayCalendar({ onPick, onDay, zone }) {
   const state = { dayMs: midnight(now(), 0, zone), busy: [], own: [], terms: null, knownUntilMs: null, isOut: false, picked: null, anchor: null };
+  const keysId = `calendar-keys-${++calendars}`;
   const days = h("div", { class: "days", role: "group", "aria-label": t("calendar.days") });
-  const grid = h("div", { class: "slots", role: "group", "aria-label": t("calendar.slots"), "aria-describedby": "calendar-keys" });
-  const keys = h("p", { id: "calendar-keys", class: "soft small" }, t("calendar.how"), " ", h("span", { class: "for-keys" }, t("calendar.keys")));
+  const grid = h("div", { class: "slots", role: "group", "aria-label": t("calendar.slots"), "aria-describedby": keysId });
+  const keys = h("p", { id: keysId, class: "soft small" }, t("calendar.how"), " ", h("span", { class: "for-keys" }, t("calendar.keys")));
   const element = h("div", { class: "calendar" }, days, grid, legend(), keys);
 
   setChildren(days, Array.from({ length: DAYS }, (_, at) => midnight(now(), at, zone)).map((ms) =>

@@ -209,6 +209,8 @@ export const en = {
   "mine.trips": "Trips",
   "mine.history": "History",
   "mine.start": "Start charging",
+  "mine.move": "Change time",
+  "mine.extend": "Extend",
   "mine.cancel": "Cancel",
   "mine.cancel_ask": "Cancel this reservation? {name}, {when}",
   "mine.cancel_yes": "Cancel reservation",

@@ -209,6 +209,8 @@ export const pt = {
   "mine.trips": "Viagens",
   "mine.history": "Histórico",
   "mine.start": "Iniciar recarga",
+  "mine.move": "Alterar horário",
+  "mine.extend": "Estender",
   "mine.cancel": "Cancelar",
   "mine.cancel_ask": "Cancelar esta reserva? {name}, {when}",
   "mine.cancel_yes": "Cancelar reserva",

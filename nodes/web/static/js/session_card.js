@@ -8,6 +8,7 @@ import { bookedLine, showWhenKnown } from "./estimate.js";
 import { ago, clock, countdown, energy, money, power, rate } from "./format.js";
 import { t } from "./i18n.js";
 import { driver, identity } from "./identity.js";
+import { moveButton } from "./move_button.js";
 import { points } from "./point_store.js";
 import { requestButton } from "./request_button.js";
 import { now } from "./server_time.js";
@@ -37,11 +38,12 @@ export function sessionCard(first) {
     reading.value = "";
     storeBooking("sessions", answer);
   });
+  const extend = moveButton("mine.extend", () => ({ ...reservation, status: "ACTIVE" }));
   const element = h(
     "article",
     { class: "card charge" },
     h("div", { class: "dial" }, s("svg", { viewBox: "-60 -60 120 120", "aria-hidden": "true" }, s("circle", { r: 52, class: "ring-track" }), ring), h("div", {}, big, h("small", {}, "kWh"))),
-    h("div", { class: "body" }, title, figures, tariff, metered, share.element, identity.reportsEnergy && !reportsItself && h("details", {}, h("summary", {}, t("charge.no_meter")), h("form", { class: "reading", onsubmit: (event) => { event.preventDefault(); meter.button.click(); } }, h("label", {}, h("span", {}, t("charge.reading")), reading), meter.button), meter.outcome), h("div", { class: "buttons" }, stop.button), stop.outcome),
+    h("div", { class: "body" }, title, figures, tariff, metered, share.element, identity.reportsEnergy && !reportsItself && h("details", {}, h("summary", {}, t("charge.no_meter")), h("form", { class: "reading", onsubmit: (event) => { event.preventDefault(); meter.button.click(); } }, h("label", {}, h("span", {}, t("charge.reading")), reading), meter.button), meter.outcome), h("div", { class: "buttons" }, extend, stop.button), stop.outcome),
   );
 
   const request = (act, more) => ({ kind: act, method: "POST", path: `/v1/sessions/${session.id}/${act}`, body: { driver_id: driver(), ...more } });
@@ -77,6 +79,7 @@ export function sessionCard(first) {
     setText(mean, session.metered_ms === null || hours <= 0 ? `≤ ${power(session.max_power_w)}` : power(Math.round(session.energy_wh / hours / 100) * 100));
     share.draw(session, zoneOf(point));
     const endMs = reservation?.end_ms ?? null;
+    extend.hidden = endMs === null;
     setText(left, endMs === null ? "–" : countdown(endMs - now()));
     const part = endMs === null ? 0 : Math.min(1, Math.max(0.01, (now() - session.started_ms) / Math.max(1, endMs - session.started_ms)));
     setProp(ring, "stroke-dasharray", `${part * RING} ${RING}`);
