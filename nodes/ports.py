@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Protocol, runtime_checkable
 
+from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
 from nodes.domain._company import Company
 from nodes.domain._figures import Figures
@@ -25,7 +26,7 @@ from nodes.domain.point import Point, PointSpec
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.site import Site
-from nodes.domain.station import Card, Station
+from nodes.domain.station import Card, Station, _Withdrawal
 from nodes.domain.trip import Trip, TripEvent
 from nodes.requests.request import ReadBookings, Request
 from nodes.responses.answer import Answer, CachedResponse
@@ -96,6 +97,9 @@ Registered = (
     StationEvent
     | OnlineSpan
     | NodeRun
+    | _Withdrawal
+    | Alert
+    | WebhookMessage
     | Station
     | Card
     | Site
@@ -174,6 +178,10 @@ class Recovered:
     """The last version of each tariff, and the versions that the points, their bookings and these name."""
     groups: list[GroupVersion] = field(default_factory=list)
     """The last version of each."""
+    withdrawals: list[_Withdrawal] = field(default_factory=list)
+    alerts: list[Alert] = field(default_factory=list)
+    messages: list[WebhookMessage] = field(default_factory=list)
+    """Oldest first."""
     company: Company | None = None
 
 

@@ -78,6 +78,8 @@ class NodeActor:
         self.recovered_trips = recovered.trips
         """Trips that the previous process left without a decision, or whose decision not every owner has acknowledged."""
         self.recovered_stations, self.recovered_cards = recovered.stations, recovered.cards
+        self.recovered_withdrawals = recovered.withdrawals
+        self.recovered_alerts, self.recovered_messages = recovered.alerts, recovered.messages
         self.recovered_sites, self.recovered_allotments = recovered.sites, recovered.allotments
         self.tariffs = Catalog(recovered.tariffs, recovered.groups)
         self.recovered_company = recovered.company

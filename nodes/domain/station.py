@@ -156,6 +156,8 @@ class Station:
     """Those of each point oldest first."""
     meter_keys: Annotated[tuple[str, ...], Layout(is_public=False, is_nullable=True, since=9)] = ()
     """Public keys of its meters, as the operator has set them: DER in hexadecimal."""
+    withdrawal: Annotated[int, Layout(is_public=False, since=10)] = 0
+    """The number of the last withdrawal of a card that it has carried out."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 
@@ -199,6 +201,17 @@ class Card:
         """Return the card as it is at that time: it may have expired."""
         is_over = self.expires_ms is not None and self.expires_ms <= now_ms and self.status is CardStatus.ACCEPTED
         return replace(self, status=CardStatus.EXPIRED) if is_over else self
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Withdrawal:
+    """A card that may no longer charge, and that stations must not keep."""
+
+    id: IdTag
+    number: int
+    """Counts the node's withdrawals. 0: no station has to be told."""
+    is_deleted: Annotated[bool, IN_MEMORY] = False
+    """Makes the store delete the row."""
 
 
 def canonical_tag(id_tag: str) -> str:

@@ -13,6 +13,7 @@ from typing import Any, Protocol
 from sqlalchemy import BigInteger, Table
 from sqlalchemy.types import TypeEngine
 
+from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain._readings import Reading
 from nodes.domain._station_events import EVENTS_KEPT, SPANS_KEPT, EventKind, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
@@ -20,13 +21,14 @@ from nodes.domain.bill import Bill, DueBill
 from nodes.domain.events import SessionMetered
 from nodes.domain.session import Session
 from nodes.domain.site import Site
-from nodes.domain.station import Station
+from nodes.domain.station import Station, _Withdrawal
 from nodes.domain.trip import TRIP_EVENTS
 from nodes.ports import Batch, JournalEvent, Snapshot
 from nodes.responses.answer import CachedResponse
 from nodes.store._rows import row_format, snapshot
 from nodes.store.codec import encode_event
 from nodes.store.models import (
+    AlertRow,
     AllotmentRow,
     AnswerRow,
     BillRow,
@@ -44,6 +46,8 @@ from nodes.store.models import (
     SiteRow,
     StationEventRow,
     StationRow,
+    WebhookMessageRow,
+    WithdrawalRow,
 )
 from nodes.util._names import folded
 
@@ -147,7 +151,10 @@ _METER_SESSION = _update(SessionRow.__table__, *_METERED)
 """Writes a session that was only read: that changes no indexed column, and SQLite rewrites the index of each that is assigned."""
 _metered_values = itemgetter(*_METERED.values(), 0)
 _SET_NODE_VERSION = _update(NodeRow.__table__, "ver")
-_DELETE = {model.record: _delete(model.__table__) for model in (StationRow, SiteRow, AllotmentRow, DueBillRow)}
+_DELETE = {
+    model.record: _delete(model.__table__)
+    for model in (StationRow, SiteRow, AllotmentRow, DueBillRow, WithdrawalRow, AlertRow, WebhookMessageRow)
+}
 _DELETE_OLD_CHARGE = _delete(OldChargeRow.__table__)
 _SAVE_ANSWER = _upsert(
     AnswerRow.__table__, ("key", "fingerprint", "status", "body", "location", "epoch", "seq", "created_ms")
@@ -187,7 +194,10 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     rows: Rows = defaultdict(list)
     states = _last_states(batch.events)
     for record in batch.registered.values():
-        if isinstance(record, (Station, Site, Allotment, DueBill)) and record.is_deleted:  # a card keeps its row
+        if (
+            isinstance(record, (Station, Site, Allotment, DueBill, _Withdrawal, Alert, WebhookMessage))
+            and record.is_deleted
+        ):  # a card keeps its row
             rows[_DELETE[type(record)]].append((record.id,))
         elif isinstance(record, Bill):
             rows[_SAVE[Bill]].append((*row_format(Bill).row(snapshot(record)[1]), folded(record.driver_id)))

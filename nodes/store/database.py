@@ -246,6 +246,8 @@ class Database:
             recovered.due_bills = _bills.load_due_bills(connection)
             recovered.tariffs = _tariff_queries.load_tariffs(connection, points.values())
             recovered.groups = _tariff_queries.load_groups(connection)
+            recovered.withdrawals = queries.load_withdrawals(connection)
+            recovered.alerts, recovered.messages = queries.load_alerts(connection)
             recovered.company = _tariff_queries.load_company(connection)
         return recovered
 

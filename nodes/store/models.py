@@ -12,6 +12,7 @@ from typing import Any, ClassVar
 from sqlalchemy import BigInteger, Index, Integer, MetaData, String, Table, Text, column, text
 from sqlmodel import Field, SQLModel
 
+from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain._company import Company
 from nodes.domain._station_events import NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
@@ -21,7 +22,7 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.site import Site
-from nodes.domain.station import Card, Station
+from nodes.domain.station import Card, Station, _Withdrawal
 from nodes.domain.trip import Trip
 from nodes.store.postgres.text import PlainText
 
@@ -370,6 +371,7 @@ class StationRow(Row, table=True):
     unassigned: str | None = Field(default=None, sa_type=_JSON)
     app_tags: str | None = Field(default=None, sa_type=_JSON)
     meter_keys: str | None = Field(default=None, sa_type=_JSON)
+    withdrawal: int | None = Field(default=None, sa_type=BigInteger)
 
 
 class StationEventRow(Row, table=True):
@@ -438,6 +440,44 @@ class CardRow(Row, table=True):
     is_deleted: bool | None = None
     deletions: str | None = Field(default=None, sa_type=_JSON)
     concurrent: bool | None = None
+
+
+class WithdrawalRow(Row, table=True):
+    """A card that stations must not keep in their caches and local lists."""
+
+    record = _Withdrawal
+    __tablename__ = "card_withdrawal"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    number: int = Field(sa_type=BigInteger)
+
+
+class AlertRow(Row, table=True):
+    """An alert that is open, or has just closed."""
+
+    record = Alert
+    __tablename__ = "alert"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    kind: str = Field(sa_type=_STRING)
+    subject: str = Field(sa_type=_STRING)
+    since_ms: int = Field(sa_type=BigInteger)
+    details: str = Field(sa_type=_JSON)
+    told: str = Field(sa_type=_JSON)
+    closed_ms: int | None = Field(default=None, sa_type=BigInteger)
+
+
+class WebhookMessageRow(Row, table=True):
+    """A message that its receiver hasn't confirmed."""
+
+    record = WebhookMessage
+    __tablename__ = "webhook_message"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    number: int = Field(sa_type=BigInteger)
+    receiver: str = Field(sa_type=_STRING)
+    created_ms: int = Field(sa_type=BigInteger)
+    body: str = Field(sa_type=_JSON)
 
 
 class SiteRow(Row, table=True):

@@ -11,6 +11,7 @@ from typing import Any
 from sqlalchemy import Connection, Row
 from sqlmodel import col, func, or_, select, tuple_
 
+from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain.allotment import Allotment
 from nodes.domain.calendar import Calendar, Entry
 from nodes.domain.charging_rules import CLOSING_READING_MS
@@ -19,7 +20,7 @@ from nodes.domain.point import Point, PointSpec
 from nodes.domain.reservation import IN_FORCE, Reservation, ReservationStatus
 from nodes.domain.session import Session, SessionStatus
 from nodes.domain.site import Site
-from nodes.domain.station import Card, Station
+from nodes.domain.station import Card, Station, _Withdrawal
 from nodes.domain.trip import Trip
 from nodes.ports import DriverBooking, JournalEvent
 from nodes.requests.request import BookingKind, ReadBookings
@@ -28,6 +29,7 @@ from nodes.store._rows import row_reader
 from nodes.store.codec import decode_event
 from nodes.store.models import (
     OF_SETTINGS,
+    AlertRow,
     AllotmentRow,
     AnswerRow,
     CardRow,
@@ -38,6 +40,8 @@ from nodes.store.models import (
     SiteRow,
     StationRow,
     TripRow,
+    WebhookMessageRow,
+    WithdrawalRow,
 )
 
 reservation_from = row_reader(Reservation)
@@ -105,6 +109,18 @@ def load_stations(connection: Connection) -> list[Station]:
 def load_cards(connection: Connection) -> list[Card]:
     """Return all cards, sorted by identifier."""
     return [_card_from(row) for row in connection.execute(select(CardRow).order_by(CardRow.id))]
+
+
+def load_withdrawals(connection: Connection) -> list[_Withdrawal]:
+    """Return all withdrawals of cards, sorted by card."""
+    return list(map(row_reader(_Withdrawal), connection.execute(select(WithdrawalRow).order_by(WithdrawalRow.id))))
+
+
+def load_alerts(connection: Connection) -> tuple[list[Alert], list[WebhookMessage]]:
+    """Return the alerts, and the webhook messages that wait, oldest first."""
+    alerts = connection.execute(select(AlertRow).order_by(AlertRow.id)).all()
+    messages = connection.execute(select(WebhookMessageRow).order_by(col(WebhookMessageRow.number)))
+    return list(map(row_reader(Alert), alerts)), list(map(row_reader(WebhookMessage), messages))
 
 
 def load_sites(connection: Connection) -> list[Site]:

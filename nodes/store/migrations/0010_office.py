@@ -5,12 +5,13 @@ import unicodedata
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Column, Integer, text
 
-from nodes.store.migrations._types import STRING
+from nodes.store.migrations._types import JSON_TEXT, STRING
 
 
 def upgrade(op: Operations) -> None:
     """Upgrade schema 9 to 10."""
     _add_points(op)
+    _add_alerts(op)
     _add_station_history(op)
     _add_charges(op)
 
@@ -91,3 +92,29 @@ def _folded(name: str) -> str:
     marks = dict.fromkeys(range(0x300, 0x370)) | str.maketrans("øłđħ\N{LATIN SMALL LETTER DOTLESS I}", "oldhi")
     bare = unicodedata.normalize("NFKD", name).casefold().translate(marks)
     return " ".join(unicodedata.normalize("NFC", bare).lower().split())
+
+
+def _add_alerts(op: Operations) -> None:
+    """The node's start withdraws the cards that are blocked or deleted already."""
+    op.add_column("station", Column("withdrawal", BigInteger))
+    op.create_table(
+        "card_withdrawal", Column("id", STRING, primary_key=True), Column("number", BigInteger, nullable=False)
+    )
+    op.create_table(
+        "alert",
+        Column("id", STRING, primary_key=True),
+        Column("kind", STRING, nullable=False),
+        Column("subject", STRING, nullable=False),
+        Column("since_ms", BigInteger, nullable=False),
+        Column("details", JSON_TEXT, nullable=False),
+        Column("told", JSON_TEXT, nullable=False),
+        Column("closed_ms", BigInteger),
+    )
+    op.create_table(
+        "webhook_message",
+        Column("id", STRING, primary_key=True),
+        Column("number", BigInteger, nullable=False),
+        Column("receiver", STRING, nullable=False),
+        Column("created_ms", BigInteger, nullable=False),
+        Column("body", JSON_TEXT, nullable=False),
+    )

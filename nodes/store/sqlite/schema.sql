@@ -1,3 +1,14 @@
+CREATE TABLE alert (
+  id VARCHAR NOT NULL,
+  kind VARCHAR NOT NULL,
+  subject VARCHAR NOT NULL,
+  since_ms BIGINT NOT NULL,
+  details TEXT NOT NULL,
+  told TEXT NOT NULL,
+  closed_ms BIGINT,
+  PRIMARY KEY (id)
+);
+
 CREATE TABLE allotment (
   id VARCHAR NOT NULL,
   station_id VARCHAR,
@@ -82,6 +93,12 @@ CREATE TABLE card (
   concurrent BOOLEAN,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
+
+CREATE TABLE card_withdrawal (
+  id VARCHAR NOT NULL,
+  number BIGINT NOT NULL,
+  PRIMARY KEY (id)
+);
 
 CREATE TABLE charging_point (
   id VARCHAR NOT NULL,
@@ -336,6 +353,7 @@ CREATE TABLE station (
   unassigned TEXT,
   app_tags TEXT,
   meter_keys TEXT,
+  withdrawal BIGINT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 
@@ -408,3 +426,12 @@ CREATE TABLE trip (
 CREATE INDEX trip_driver ON trip (driver_id, created_ms, id);
 
 CREATE INDEX trip_under_way ON trip (id) WHERE settled IS 0 OR cancel_asked IS 1;
+
+CREATE TABLE webhook_message (
+  id VARCHAR NOT NULL,
+  number BIGINT NOT NULL,
+  receiver VARCHAR NOT NULL,
+  created_ms BIGINT NOT NULL,
+  body TEXT NOT NULL,
+  PRIMARY KEY (id)
+);

@@ -224,6 +224,8 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 
 
 AS_SCHEMA_9 = """
+    drop table alert, webhook_message, card_withdrawal;
+    alter table station drop withdrawal;
     drop table old_charge;
     drop index session_not_completed;
     alter table bill drop folded_driver;
