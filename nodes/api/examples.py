@@ -40,6 +40,7 @@ BODIES: dict[str, dict[str, Any]] = {
     },
     "signIn": {},
     "putStation": {"registration": "ACCEPTED", "connectors": {"1": _POINT}},
+    "changeConfiguration": {"key": "HeartbeatInterval", "value": "300"},
     "commandStation": {"action": "Reset", "payload": {"type": "Soft"}},
     "putCard": _DRIVER,
     "correctBill": {"reason": "The meter was replaced", "energy_wh": 7_200},

@@ -12,6 +12,7 @@ from starlette.convertors import PathConvertor, register_url_convertor
 from nodes.api.documentation import problems, success
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._at_node import AskedNode, run_at
+from nodes.api.routes._station_history import station_history_router
 from nodes.api.schemas.stations import (
     CardAnswer,
     CardBody,
@@ -70,11 +71,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
     )
     async def get_station(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
         """Its connectors have the state that it reported last."""
-
-        async def answer() -> Answer:
-            return operator.station(station_id)
-
-        return await run(http, "getStation", asked, answer)
+        return await run(http, "getStation", asked, lambda: operator.with_refused_cards(station_id))
 
     @router.put(
         "/stations/{id}",
@@ -154,6 +151,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
         return await run(http, "commandStation", asked, lambda: operator.command(station_id, body.action, body.payload))
 
     _add_card_routes(router, node, operator, run)
+    router.routes.extend(station_history_router(handler).routes)
     return router
 
 

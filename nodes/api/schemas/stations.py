@@ -8,6 +8,7 @@ from pydantic import AfterValidator, BeforeValidator, Field, StrictBool, field_v
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, response_field
 from nodes.api.schemas.responses import AnswerModel
 from nodes.domain._ocmf import key_in_hex
+from nodes.domain._station_events import StationEvent
 from nodes.domain.station import ID_TAG_PATTERN, Card, CardStatus, Registration, UnassignedReport
 from nodes.ocpp.passwords import PASSWORD_CHARS
 from nodes.responses.record_models import ModelOf
@@ -87,6 +88,12 @@ class UnassignedAnswer(ModelOf[AnswerModel, UnassignedReport, response_field]):
     energy_wh: int | None = Field(description="`last_wh` minus `first_wh`; null: the register shows no rise")
 
 
+class StationEventAnswer(ModelOf[AnswerModel, StationEvent, response_field]):
+    """An entry of a station's history."""
+
+    text: str = Field(description="in English", examples=["Card 04A1B2C3 was refused: it is not registered"])
+
+
 class StationAnswer(AnswerModel):
     """A charging station."""
 
@@ -117,6 +124,9 @@ class StationAnswer(AnswerModel):
     )
     unassigned: list[UnassignedAnswer] = Field(default=[], description="oldest first")
     connectors: dict[str, ConnectorAnswer]
+    refused_cards: list[StationEventAnswer] = Field(
+        default=[], description="the last 10, newest first; only when one station is read"
+    )
 
 
 class StationList(AnswerModel):

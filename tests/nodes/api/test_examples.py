@@ -13,14 +13,22 @@ reserve getReservation moveReservation startReservation getSession stateNeeds fo
 getReadings getSignedValues listBills listCharges getBill correctBill
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
 listNodes ping removeNode getAttested getJournal getSnapshot
-putStation getStation listStations commandStation assignUnassigned dismissUnassigned putCard listCards deleteCard deleteStation
+putStation listAllStationEvents listStationEvents listStationMessages getStationUptime getConfiguration changeConfiguration
+getStation listStations commandStation assignUnassigned dismissUnassigned putCard listCards deleteCard deleteStation
 putSite getSite getSitePower listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""
-REFUSED = {"abortStop": 404, "removeNode": 409, "commandStation": 409, "assignUnassigned": 409}
+REFUSED = {
+    "getConfiguration": 409,
+    "changeConfiguration": 409,
+    "abortStop": 404,
+    "removeNode": 409,
+    "commandStation": 409,
+    "assignUnassigned": 409,
+}
 """The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""
 
 
