@@ -28,6 +28,8 @@ services:
       RECARGA_METERING: ${RECARGA_METERING:-chargers} # drivers: they may report energy, too, and so set their bills
       RECARGA_LOG_LEVEL: ${RECARGA_LOG_LEVEL:-info}
       RECARGA_LOG_FORMAT: json
+      RECARGA_WEBHOOKS: ${RECARGA_WEBHOOKS:-} # addresses that get alerts, separated by spaces
+      RECARGA_WEBHOOK_SECRET: ${RECARGA_WEBHOOK_SECRET:-}
       RECARGA_TRACES: ${RECARGA_TRACES:-} # 1 turns traces on; the next line is the collector's URL
       OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
 

@@ -197,6 +197,30 @@ def node(
             help="How long a bill waits for a station to report the end of a charge (docs/bills.md).",
         ),
     ] = Limits().bill_wait_s,
+    webhook: Annotated[
+        list[str] | None,
+        typer.Option(
+            envvar="RECARGA_WEBHOOKS",
+            metavar="URL",
+            help="Address that gets this node's alerts as signed webhooks (docs/alerts.md). May be repeated.",
+        ),
+    ] = None,
+    webhook_secret_file: Annotated[
+        Path | None,
+        typer.Option(
+            envvar="RECARGA_WEBHOOK_SECRET_FILE",
+            help="File with the secret that signs them, unless RECARGA_WEBHOOK_SECRET has it.",
+        ),
+    ] = None,
+    offline_alert: Annotated[
+        int,
+        typer.Option(
+            envvar="RECARGA_OFFLINE_ALERT",
+            metavar="SECONDS",
+            min=1,
+            help="How long a station is disconnected before an alert opens.",
+        ),
+    ] = Limits().alert_offline_s,
     web_tiles: _WebTiles = None,
     web_tiles_credit: _WebTilesCredit = None,
 ) -> None:
@@ -222,7 +246,7 @@ def node(
                 cluster=checked_node_id(cluster, "--cluster"),
                 strategy=strategy,
                 metering=metering,
-                limits=Limits(bill_wait_s=bill_wait),
+                limits=Limits(bill_wait_s=bill_wait, alert_offline_s=offline_alert),
                 schedulers=_schedulers(scheduler or []),
             ),
             host=host,
@@ -246,6 +270,9 @@ def node(
             traces=traces,
             station_ca=station_ca,
             station_port=station_port,
+            webhooks=tuple(webhook or ()),
+            webhook_secret_file=webhook_secret_file,
+            webhook_secret=os.environ.get("RECARGA_WEBHOOK_SECRET") or None,
         )
         code = _run(serve(settings, ready), stop_with_parent=stop_with_parent)
         say(json, f"{node_id} has stopped", event="stopped", node=node_id, code=code)

@@ -269,6 +269,30 @@ class Limits:
     """How long after its last report a session is billed whose station doesn't report the end. Most outages are over by then,
     and a later report costs a credit."""
 
+    # Alerts and webhooks
+
+    alert_offline_s: int = 300
+    """How long a station is disconnected before its alert opens. Restarts and lost mobile connections take less."""
+    alert_disk_bytes: int = 5 * 10**9
+    """A disk is filling if less is free than this, and than ``alert_disk_share``: weeks of a busy node."""
+    alert_disk_share: float = 0.1
+    """For small disks, which never have that many bytes."""
+    alert_check_s: float = 5.0
+    """Interval between two checks, each of which looks at all stations and points."""
+    alert_pause_s: float = 30.0
+    """Shortest interval between two rounds of webhooks, and how long an alert stays closed before that is sent. So what fails
+    together shares messages, and what flaps is one alert."""
+    webhook_alerts_max: int = 100
+    """Alerts in one message: about 40 kB. Many receivers take 100 kB at most."""
+    webhook_messages_max: int = 1_000
+    """Messages that wait for one receiver; then the oldest is given up."""
+    webhook_timeout_s: float = 15.0
+    """Time for a receiver's response. Standard Webhooks recommends 15 to 30 s."""
+    webhook_retry_s: tuple[float, float] = (5.0, 600.0)
+    """First and longest pause before a message is repeated; doubled each time. A new message ends the pause."""
+    webhook_keep_s: int = 259_200
+    """How long a message is repeated: three days, to outlast a weekend."""
+
     def wait_ms(self, timeout_ms: int | None) -> int:
         """Return how long to wait for a request with that timeout; None: the default."""
         return min(self.request_timeout_ms if timeout_ms is None else timeout_ms, self.request_timeout_ms_max)

@@ -11,6 +11,7 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Histo
 from prometheus_client.registry import Collector
 
 from nodes.actors.node_actor import NodeActor
+from nodes.alerts._monitor import AlertMonitor
 from nodes.billing._billing import Billing
 from nodes.cluster.event_stream import EventStream
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
@@ -18,6 +19,7 @@ from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.rollback_detection import RollbackDetector
 from nodes.cluster.gossip.view import View
 from nodes.cluster.peers.circuit_breaker import BreakerState, CircuitBreakerPeers
+from nodes.domain._alerts import AlertKind
 from nodes.domain.bill import BillCause
 from nodes.domain.point import PointStatus
 from nodes.ocpp.gateway import StationGateway
@@ -41,6 +43,7 @@ class _Components(Protocol):
     """The components of a node that are read at each scrape."""
 
     actor: NodeActor
+    alerts: AlertMonitor
     anti_entropy: AntiEntropy
     billing: Billing
     clock: Clock
@@ -178,6 +181,7 @@ class _State(Collector):
             "recarga_bills_due", "Sessions that are over and wait for their bill", len(node.billing.issuer.due)
         )
         yield from self._sites()
+        yield from self._alerts()
         gossip = CounterMetricFamily("recarga_gossip_heard", "Gossip messages received", labels=["outcome"])
         for outcome, count in sorted(node.view.counts.items()):
             gossip.add_metric([outcome], count)
@@ -204,6 +208,16 @@ class _State(Collector):
                 "recarga_gossip_published", "Gossip messages acknowledged by the broker", node.publisher.published
             )
             yield _counter("recarga_gossip_failed", "Failed attempts to publish gossip", node.publisher.failed)
+
+    def _alerts(self) -> Iterable[Metric]:
+        alerts = GaugeMetricFamily("recarga_alerts", "Open alerts", labels=["kind"])
+        counts, webhooks = Counter(each.kind for each in self._node.alerts.open_alerts()), self._node.alerts.webhooks
+        for kind in AlertKind:
+            alerts.add_metric([kind], counts[kind])
+        yield alerts
+        waiting = sum(len(outbox.messages) for outbox in webhooks.receivers.values())
+        yield _gauge("recarga_webhooks_waiting", "Webhook messages that their receivers have not confirmed", waiting)
+        yield _counter("recarga_webhooks_dropped", "Webhook messages that were given up", webhooks.dropped)
 
     def _sites(self) -> Iterable[Metric]:
         power = GaugeMetricFamily(

@@ -11,6 +11,8 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.actors.strategies import MakeTransactions
+from nodes.alerts._conditions import Conditions
+from nodes.alerts._monitor import AlertMonitor
 from nodes.billing._billing import Billing
 from nodes.cluster.event_stream import EventStream
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
@@ -192,6 +194,9 @@ class Node:
         )
 
         # Observation
+        self.alerts = AlertMonitor(
+            self.actor, Conditions(self.actor, self.stations, self.power, self.started_ms), clock
+        )
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
         self.bus_listener = NodeBusListener(
             self.actor, self.view, self.membership, self.publisher, self.point_index, self.event_stream, clock
@@ -260,6 +265,7 @@ class Node:
 
     async def stop(self) -> None:
         """Stop in order: stations, requests, the journal, event streams, probes, the broker, connections, the store."""
+        self.alerts.stop()
         self.power.stop()
         self.stations.history.save()
         self.stations.close()
@@ -353,6 +359,7 @@ class Node:
 
     def _stop_changes(self) -> None:
         """Let neither timers, trips, sites nor bills change anything from now on."""
+        self.alerts.stop()
         self.power.stop()
         self.billing.issuer.halt()
         self.actor.timers.stop()

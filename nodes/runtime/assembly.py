@@ -67,6 +67,11 @@ class Settings:
     """The authorities of charging stations' client certificates (PEM)."""
     station_port: int | None = None
     """A second port, which demands such a certificate."""
+    webhooks: tuple[str, ...] = field(default=(), repr=False)
+    """The addresses that get alerts."""
+    webhook_secret_file: Path | None = None
+    webhook_secret: str | None = field(default=None, repr=False)
+    """Instead of that file."""
     web_tiles: Tiles | None = OPENSTREETMAP
     """The server of the map's streets; None: no streets."""
 

@@ -4,12 +4,16 @@ import asyncio
 import contextlib
 import gc
 import logging
+import shutil
 import socket
 import ssl
-from collections.abc import AsyncGenerator, Callable, Generator
+from collections.abc import AsyncGenerator, Callable, Generator, Sequence
+from functools import partial
+from pathlib import Path
 
 from starlette.types import ASGIApp
 
+from nodes.alerts._webhooks import Receiver
 from nodes.api.app import create_app
 from nodes.api.middleware.request_log import RequestLog
 from nodes.cluster.peers.http_peers import without_login
@@ -78,6 +82,7 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
     advice = "make keys ('recarga keys new FILE') and name them (--auth-keys FILE)"
     check_exposure(settings.host, advice, is_guarded=settings.has_keys)
     address = broker_address(settings)
+    receivers = _webhook_receivers(settings)
     file = PointsFile([], "") if settings.points is None else read_points_file(settings.points)
     for warning in file.warnings:
         _log.warning("%s: %s", settings.points, warning)
@@ -111,14 +116,12 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
         for peer_id, url in settings.peers.items():
             node.view.configure(peer_id, without_login(url))
         await node.rollback_detector.check()
-        former = {entry.slug: entry.former for entry in file.entries if entry.former is not None}
-        await node.import_tariffs(file.catalog)
-        await node.import_points(((entry.slug, entry.spec) for entry in file.entries), former)
-        await node.import_sites(file.sites)
+        await _import(node, file)
         await node.start()
         serving = asyncio.create_task(server.serve(sockets=sockets))
         await server.listening.wait()
         node.start_probing()
+        node.alerts.start(receivers, partial(_disk_space, settings.data) if settings.database is None else None)
         if address is not None and address.password is not None:
             republishing = asyncio.create_task(republish_new_points(node))
         yield node
@@ -130,6 +133,27 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
             each.close()
         if traces is not None:
             await asyncio.to_thread(traces.close)
+
+
+async def _import(node: Node, file: PointsFile) -> None:
+    former = {entry.slug: entry.former for entry in file.entries if entry.former is not None}
+    await node.import_tariffs(file.catalog)
+    await node.import_points(((entry.slug, entry.spec) for entry in file.entries), former)
+    await node.import_sites(file.sites)
+
+
+def _webhook_receivers(settings: Settings) -> Sequence[Receiver]:
+    if not settings.webhooks:
+        return ()
+    from nodes.runtime._webhook_receivers import read_receivers
+
+    timeout_s = settings.config.limits.webhook_timeout_s
+    return read_receivers(settings.webhooks, settings.webhook_secret_file, settings.webhook_secret, timeout_s)
+
+
+def _disk_space(folder: Path) -> tuple[int, int]:
+    usage = shutil.disk_usage(folder)
+    return usage.free, usage.total
 
 
 def _listen_for_stations(settings: Settings) -> dict[socket.socket, ssl.SSLContext]:
