@@ -235,7 +235,7 @@ class BillRow(Row, table=True):
     __tablename__ = "bill"
     __table_args__ = (
         Index("bill_issued", "issued_ms", "number", *_SUMMED),
-        Index("bill_ended", "ended_ms", "number", *_SUMMED, "site_id", "folded_driver"),
+        Index("bill_ended", "ended_ms", "number", *_SUMMED, "site_id", "folded_driver", "started_ms"),
         Index(
             "bill_site",
             "site_id",

@@ -82,7 +82,7 @@ def _add_charges(op: Operations) -> None:
     op.drop_table("folded_name")
     op.create_index("old_charge_id", "old_charge", ["id"], unique=True)
     summed = ["currency", "kind", "energy_wh", "excl_minor", "incl_minor"]
-    op.create_index("bill_ended", "bill", ["ended_ms", "number", *summed, "site_id", "folded_driver"])
+    op.create_index("bill_ended", "bill", ["ended_ms", "number", *summed, "site_id", "folded_driver", "started_ms"])
     where = text("status <> 'COMPLETED'")
     op.create_index("session_not_completed", "session", ["id"], sqlite_where=where, postgresql_where=where)
 

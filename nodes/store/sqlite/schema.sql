@@ -61,7 +61,7 @@ CREATE INDEX bill_card ON bill (id_tag, issued_ms) WHERE id_tag IS NOT NULL;
 
 CREATE INDEX bill_driver ON bill (driver_id, issued_ms);
 
-CREATE INDEX bill_ended ON bill (ended_ms, number, currency, kind, energy_wh, excl_minor, incl_minor, site_id, folded_driver);
+CREATE INDEX bill_ended ON bill (ended_ms, number, currency, kind, energy_wh, excl_minor, incl_minor, site_id, folded_driver, started_ms);
 
 CREATE INDEX bill_issued ON bill (issued_ms, number, currency, kind, energy_wh, excl_minor, incl_minor);
 
