@@ -20,6 +20,7 @@ from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._bills import bills_router
 from nodes.api.routes._charges import charges_router
+from nodes.api.routes._figures import figures_router
 from nodes.api.routes._groups import groups_router
 from nodes.api.routes._quotes import quotes_router
 from nodes.api.routes._readings import readings_router
@@ -60,6 +61,7 @@ _ROUTERS = (
     sites_router,
     bills_router,
     charges_router,
+    figures_router,
     quotes_router,
     tariffs_router,
     groups_router,

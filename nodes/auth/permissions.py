@@ -84,6 +84,7 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "getBill":           (_D,     _O,                        ),
     "correctBill":       (        _O,                        ),
     "assignUnassigned":  (        _O,                        ),
+    "getFigures":        (        _O,                        ),
     "listSites":         (        _O,                        ),
     "getSite":           (        _O,                        ),
     "getSitePower":      (        _O,                        ),

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from nodes.clients.commands._figures import figures
 from nodes.clients.commands._readings import readings
 from nodes.clients.commands.command import (
     DeadlineOption,
@@ -92,6 +93,7 @@ for _function in (
     watch,
     trip,
     trips,
+    figures,
     nodes,
     events,
 ):
