@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 import orjson
 import typer
 
-from nodes.clients.commands import client
+from nodes.clients.commands import _station_history, client
 from nodes.clients.commands.command import (
     CommandContext,
     add_command,
@@ -291,6 +291,13 @@ add_command(station, list_stations, "list")
 for _function in (show, accept, reject, delete, restart, unlock, start, command):
     add_command(station, _function)
 add_command(station, _dismiss, "dismiss")
+for _function in (
+    _station_history.history,
+    _station_history.messages,
+    _station_history.uptime,
+    _station_history.config,
+):
+    add_command(station, _function)
 
 card = _group("Drivers' cards for charging stations. For operators.")
 add_command(card, list_cards, "list")

@@ -55,6 +55,17 @@ def wait_until(condition: Callable[[], Any]) -> Any:
     return found
 
 
+def test_history_messages_uptime_and_configuration(station: CommandRunner) -> None:
+    """Of a station at another node."""
+    wait_until(lambda: "Booted" in station.run("history", "NEW", "--kind", "boot").stdout)
+    assert '< [2,"' in station.run("messages", "NEW").stdout
+    assert "100.0 %" in station.run("uptime", "NEW").stdout
+    assert station.one("config", "OLD", "MeterValueSampleInterval", "45")["needs_restart"] is False
+    assert station.run("config", "OLD", "metervaluesampleinterval").stdout == "MeterValueSampleInterval = 45\n"
+    assert "read-only" in station.run("config", "OLD", "NumberOfConnectors", "9", code=4).stderr
+    assert "has no key" in station.run("config", "OLD", "NoSuchKey", code=2).stderr
+
+
 @pytest.mark.parametrize(("station_id", "node"), [("OLD", 1), ("NEW", 2)])
 def test_a_waiting_station_is_accepted_and_commanded(
     station: CommandRunner, card: CommandRunner, station_id: str, node: int
