@@ -338,11 +338,14 @@ def web(
     json: Json = False,
     stop_with_parent: Orphan = False,
     root_path: RootPath = "",
+    web_tiles: _WebTiles = None,
+    web_tiles_credit: _WebTilesCredit = None,
 ) -> None:
     """Serve the web client, and forward its requests to the first node that responds. (Every node also serves it at
     /ui.)
     """
     from nodes.http_server.root_path import parse_root_path
+    from nodes.web._tiles import parse_tiles
     from nodes.web.files import parse_web_broker
     from nodes.web.server import serve_web
 
@@ -352,7 +355,8 @@ def web(
     _set_up_logging(log_level)
     with errors(json):
         broker_url = None if web_broker is None else parse_web_broker(web_broker)
-        serving = serve_web(node, host, port, ready, broker_url, _tls(tls_cert, tls_key), parse_root_path(root_path))
+        tls, tiles = _tls(tls_cert, tls_key), parse_tiles(web_tiles, web_tiles_credit)
+        serving = serve_web(node, host, port, ready, broker_url, tls, parse_root_path(root_path), tiles)
         raise typer.Exit(_run(serving, stop_with_parent=stop_with_parent))
 
 

@@ -23,6 +23,7 @@ from nodes.cluster.peers.http_encoding import BEHALF_HEADER, EPOCH_HEADER, FORWA
 from nodes.cluster.peers.http_peers import open_session
 from nodes.responses.problem_types import PROBLEM_TYPES, ProblemType
 from nodes.responses.problems import BAD_REQUEST, BODY_TOO_LARGE, NOT_FOUND, problem
+from nodes.web._tiles import OPENSTREETMAP, Tiles
 from nodes.web.files import web_routes
 
 REQUESTS_MAX = 1_024
@@ -47,11 +48,11 @@ _log = logging.getLogger(__name__)
 Headers = list[tuple[str, str]]
 
 
-def create_proxy(proxy: "Proxy", broker: str | None = None) -> Starlette:
-    """Return the application. ``broker``: WebSocket URL of the broker for browsers (``nodes.web.files``)."""
+def create_proxy(proxy: "Proxy", broker: str | None = None, tiles: Tiles | None = OPENSTREETMAP) -> Starlette:
+    """Return the application. ``broker``, ``tiles``: as in ``nodes.web.files.web_routes``."""
     api = [Route(path, proxy.answer, methods=_METHODS) for path in _PROXIED_PATHS]
     return Starlette(
-        routes=[*api, Route("/ocpp", proxy.nodes_for_stations), *web_routes("", broker)],
+        routes=[*api, Route("/ocpp", proxy.nodes_for_stations), *web_routes("", broker, tiles)],
         exception_handlers={HTTPException: _on_http_error, ClientDisconnect: _on_disconnect},
     )
 

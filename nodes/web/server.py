@@ -15,6 +15,7 @@ from nodes.http_server.root_path import RootPath
 from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
 from nodes.util.process import is_loopback, stop_signals
 from nodes.web._station_tunnel import StationTunnel
+from nodes.web._tiles import OPENSTREETMAP, Tiles
 from nodes.web.proxy import Proxy, Upstream, create_proxy
 
 _SHUTDOWN_S = 5
@@ -29,18 +30,19 @@ async def serve_web(
     broker: str | None = None,
     tls: tuple[Path, Path] | None = None,
     root_path: str = "",
+    tiles: Tiles | None = OPENSTREETMAP,
 ) -> int:
     """Serve the web client and proxy the API until SIGTERM or SIGINT. Return the exit code. Raises ``ConfigError``.
 
     ``port`` 0: any free one; ``ready`` is called with the URL. ``broker``: WebSocket URL of the broker for browsers.
-    ``tls``: files with the certificate chain and the key (PEM). ``root_path``: see ``Settings``.
+    ``tls``: files with the certificate chain and the key (PEM). ``root_path``, ``tiles``: see ``Settings``.
     """
     for url in nodes:
         _check_url(url)
     listener = listen(host, port)
     upstream = Upstream(nodes, only_guarded=not is_loopback(host))
     proxy = Proxy(upstream)
-    app: ASGIApp = create_proxy(proxy, broker)
+    app: ASGIApp = create_proxy(proxy, broker, tiles)
     if root_path:
         app = RootPath(app, root_path)
     config = uvicorn_config(app, host, port, Limits(), tls)
