@@ -28,6 +28,7 @@ from nodes.ocpp._instructions import PLUG_IN_S, RESERVE_AHEAD_MS, Instructions
 from nodes.ocpp._profiles import Profiles
 from nodes.ocpp._running_costs import RunningCosts
 from nodes.ocpp._station_states import StationStates
+from nodes.ocpp._withdrawals import CardWithdrawals
 from nodes.ocpp.connection import Connection, Link, TryLater
 from nodes.ocpp.messages import Dialect, Phase, TransactionReport
 from nodes.ocpp.meter_values import flow_of
@@ -85,6 +86,8 @@ class StationGateway(StationCalls):
         self.profiles = Profiles(self.registry, self.actors, clock)
         self._power: PowerControl | None = None
         self.registry.on_point = self._on_wired
+        self.withdrawals = CardWithdrawals(self, self.registry, node_actor, clock)
+        self.registry.on_card = self.withdrawals.on_card
         self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
         """Stations that have reported the states of their connectors to an earlier process of this node."""
         node_actor.why_not_ready = self._why_not_ready
@@ -138,6 +141,7 @@ class StationGateway(StationCalls):
     def start(self) -> None:
         """Give stations the time to connect, and drivers who had started by app the time to plug in."""
         self._states.start()
+        self.withdrawals.start()
         self.history.start()
         self._app_tags.replace_app_cards(self._clock.now_ms() + RESERVE_AHEAD_MS)
         for point_id in self.registry.connectors:
@@ -292,6 +296,7 @@ class StationGateway(StationCalls):
         """A station has connected and been accepted, or its operator has changed it: tell it what it has to know."""
         for each in station.connectors:
             self.instructions.on_ready(each.point_id, may_be_inoperative=each.connector in station.inoperative)
+        self.withdrawals.on_ready(station.id)
         self._on_link(station)
 
     def on_boot(self, station: Station) -> None:

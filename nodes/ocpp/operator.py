@@ -8,7 +8,7 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain._station_events import EventKind
-from nodes.domain.station import Card, CardStatus, ConnectorPoint, Registration, Station
+from nodes.domain.station import Card, CardStatus, ConnectorPoint, Registration, Station, canonical_tag
 from nodes.ocpp._profiles import PROFILE_ACTIONS
 from nodes.ocpp._recorder import event_json
 from nodes.ocpp.connection import Disconnected
@@ -19,6 +19,7 @@ from nodes.ocpp.station import PENDING_S, StationActor
 from nodes.ocpp.station_warnings import MAKE_LENIENT, NEEDS_RESTART
 from nodes.ports import Clock
 from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import (
     CARD_IN_USE,
     INVALID_REQUEST,
@@ -31,6 +32,7 @@ from nodes.responses.problems import (
     problem,
 )
 from nodes.responses.record_json import record_json
+from nodes.util._names import folded
 
 BOOT_AGAIN_S = 3.0 * PENDING_S
 """Stations ask again by themselves after ``PENDING_S``; some don't, and are triggered."""
@@ -189,17 +191,40 @@ class StationOperator:
             await self._allow_password(station_id, await self._registry.hash_of(new_password), status_in(response))
         return Answer(200, orjson.dumps({"id": command_id, "status": status, "response": response}))
 
-    def cards(self, after: str, limit: int) -> Json:
-        """Return a page of cards, except those that the node has made for apps."""
-        now_ms = self._clock.now_ms()
-        ids = sorted(id_tag for id_tag, card in self._registry.cards.items() if id_tag > after and not card.is_app)
-        items = [record_json(self._registry.cards[id_tag].at(now_ms)) for id_tag in ids[:limit]]
+    def cards(
+        self, after: str, limit: int, search: str = "", driver_id: str | None = None, id_tags: Sequence[str] = ()
+    ) -> Json:
+        """Return a page of cards, except those that the node has made for apps. ``search``: part of the identifier or of the
+        driver's name.
+        """
+        cards, part_of_tag, part_of_name = self._registry.cards, canonical_tag(search), folded(search)
+        named = (cards[each] for each in dict.fromkeys(map(canonical_tag, id_tags)) if each in cards)
+        ids = sorted(
+            card.id_tag
+            for card in (named if id_tags else cards.values())
+            if card.id_tag > after and not card.is_app and driver_id in (None, card.driver_id)
+            if part_of_tag in card.id_tag or part_of_name in folded(card.driver_id)
+        )
+        items = [self._listed_card(cards[id_tag]) for id_tag in ids[:limit]]
         return {"items": items, "next_cursor": ids[limit - 1] if len(ids) > limit else None}
 
-    async def put_card(self, card: Card) -> Answer:
-        """Add or change a card."""
+    def _listed_card(self, card: Card) -> Json:
+        json, withdrawals = record_json(card.at(self._clock.now_ms())), self._gateway.withdrawals
+        if behind := withdrawals.stations_behind(card.id_tag):
+            json["stations_behind"] = behind
+        if withdrawals.is_driver_blocked(card.driver_id):
+            json["driver_blocked"] = True
+        return json
+
+    async def put_card(self, card: Card, *, if_new: bool = False) -> Answer:
+        """Add or change a card. ``if_new``: change none; the same card again is a repeated request."""
         if card.status is CardStatus.CONCURRENT_TX:
             return _invalid("status", "expected ACCEPTED, BLOCKED, EXPIRED or INVALID")
+        known = self._registry.cards.get(card.id_tag)
+        if if_new and known is not None and record_json(known) != record_json(card):
+            await self._node_actor.flushed()
+            detail = f"{card.id_tag} is registered for {known.driver_id}, and {known.at(self._clock.now_ms()).status}"
+            return problem(PROBLEM_TYPES["card-exists"], f"{detail}; nothing was changed")
         await self._registry.save_card(card)
         return Answer(200, orjson.dumps(record_json(card.at(self._clock.now_ms()))))
 

@@ -47,6 +47,8 @@ class StationRegistry:
         """Points whose station may not charge."""
         self.on_point: Callable[[str], None] = lambda _point_id: None
         """Called with the id of a point whose station was changed or deleted by its operator."""
+        self.on_card: Callable[[Card, bool], None] = lambda _card, _was_known: None
+        """Called with a card that is saved or deleted, before that is written."""
         self._journal = journal
         self._clock = clock
         self._random_bytes = random_bytes
@@ -131,6 +133,7 @@ class StationRegistry:
                 self._by_driver[card.driver_id] = other.id_tag
         deletions = (*card.deletions, CardDeletion(self._clock.now_ms(), card.driver_id))
         self._deletions[card.id_tag] = deletions
+        self.on_card(replace(card, is_deleted=True), True)
         await self._journal.flushed(self._journal.register(replace(card, is_deleted=True, deletions=deletions)))
 
     def delete_app_cards(self) -> None:
@@ -153,6 +156,7 @@ class StationRegistry:
             del self._by_driver[former.driver_id]
         card = self.cards[card.id_tag] = replace(card, deletions=self._deletions.get(card.id_tag, ()))
         self._by_driver.setdefault(card.driver_id, card.id_tag)
+        self.on_card(card, former is not None)
         await self._journal.flushed(self._journal.register(card))
         return card
 

@@ -9,8 +9,9 @@ from nodes.ports import Clock
 CONNECTION_REFUSED = "a connection was refused"
 MAKE_LENIENT = "Make the station lenient to accept it"
 NEEDS_RESTART = "it uses its new password only after a restart. Restart it when nobody charges"
+_CARD_REMAINS = "a blocked or deleted card may still charge here offline"
 """Parts of warnings that are withdrawn when their cause is gone."""
-_WITHDRAWN = (CONNECTION_REFUSED, MAKE_LENIENT, NEEDS_RESTART)
+_WITHDRAWN = (CONNECTION_REFUSED, MAKE_LENIENT, NEEDS_RESTART, _CARD_REMAINS)
 _LOG_EVERY_MS = 60_000
 """A station that deviates from the standard does so in every message."""
 _LOG_HARMLESS_EVERY_MS = 86_400_000

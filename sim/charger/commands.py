@@ -172,7 +172,8 @@ class Commands:
             memory.local_list.clear()
         for card, authorization in entries.items():
             if authorization is None:
-                memory.local_list.pop(card, None)
+                for known in [each for each in memory.local_list if each.upper() == card.upper()]:
+                    del memory.local_list[known]
             else:
                 memory.local_list[card] = authorization
         memory.list_version = version

@@ -7,12 +7,14 @@ from typing import Annotated
 import orjson
 from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
+from pydantic import Field
 from starlette.convertors import PathConvertor, register_url_convertor
 
 from nodes.api.documentation import problems, success
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._at_node import AskedNode, run_at
 from nodes.api.routes._station_history import station_history_router
+from nodes.api.schemas.fields import DriverId
 from nodes.api.schemas.stations import (
     CardAnswer,
     CardBody,
@@ -168,12 +170,19 @@ def _add_card_routes(router: APIRouter, node: Node, operator: StationOperator, r
             str | None, Query(pattern=ID_TAG_PATTERN, description="`next_cursor` of the page before")
         ] = None,
         limit: Annotated[int, Query(ge=1, le=node.config.limits.page_size_max)] = node.config.limits.page_size_max,
+        q: Annotated[
+            str, Query(max_length=100, description="part of the identifier or driver; case and accents don't matter")
+        ] = "",
+        driver_id: Annotated[DriverId | None, Query()] = None,
+        id_tag: Annotated[
+            tuple[Annotated[str, Field(pattern=ID_TAG_PATTERN)], ...], Query(max_length=100, description="only these")
+        ] = (),
         asked: AskedNode = None,
     ) -> Response:
         """Sorted by identifier."""
 
         async def answer() -> Answer:
-            return Answer(200, orjson.dumps(operator.cards(cursor or "", limit)))
+            return Answer(200, orjson.dumps(operator.cards(cursor or "", limit, q, driver_id, id_tag)))
 
         return await run(http, "listCards", asked, answer)
 
@@ -181,9 +190,15 @@ def _add_card_routes(router: APIRouter, node: Node, operator: StationOperator, r
         "/cards/{id:card}",
         operation_id="putCard",
         summary="Add or change a card",
-        responses=success(CardAnswer, point=False) | problems(),
+        responses=success(CardAnswer, point=False) | problems("card-exists"),
     )
-    async def put_card(http: HttpRequest, id_tag: _CardPath, body: CardBody, asked: AskedNode = None) -> Response:
+    async def put_card(
+        http: HttpRequest,
+        id_tag: _CardPath,
+        body: CardBody,
+        asked: AskedNode = None,
+        if_new: Annotated[bool, Query(description="refuse if that would change a registered card")] = False,
+    ) -> Response:
         """Upper and lower case are the same. Takes effect at once, also for stations that ask."""
         card = Card(
             id_tag=canonical_tag(id_tag),
@@ -194,7 +209,7 @@ def _add_card_routes(router: APIRouter, node: Node, operator: StationOperator, r
             concurrent=body.concurrent,
             created_ms=node.clock.now_ms(),
         )
-        return await run(http, "putCard", asked, lambda: operator.put_card(card))
+        return await run(http, "putCard", asked, lambda: operator.put_card(card, if_new=if_new))
 
     @router.delete(
         "/cards/{id:card}",

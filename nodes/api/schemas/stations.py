@@ -183,8 +183,15 @@ class CardAnswer(ModelOf[AnswerModel, Card, response_field]):
     """A card."""
 
 
+class _ListedCard(CardAnswer):
+    """A card in a list."""
+
+    stations_behind: int = Field(default=0, description="stations that have yet to drop it from cache and local list")
+    driver_blocked: bool = Field(default=False, description="whether it is refused because its driver is blocked")
+
+
 class CardPage(AnswerModel):
     """Cards, sorted by identifier."""
 
-    items: list[CardAnswer]
+    items: list[_ListedCard]
     next_cursor: str | None
