@@ -1,4 +1,5 @@
-// Dialogs in which an operator corrects or refunds a bill, or bills energy that fitted no charge. Each ends at the new receipt.
+// Dialogs in which an operator corrects or refunds a bill, or bills energy that fitted no charge. Each ends at the new receipt,
+// unless it is given `onIssued`.
 
 import { readEnergy, readPrice, writeEnergy, writePrice } from "./amounts.js";
 import { call, get, query } from "./api.js";
@@ -19,7 +20,7 @@ const field = (name, props) => formField({ id: `bill-${name}`, label: t(`bill.${
 const energyField = (wh, check = readEnergy) => field("energy", { check, inputmode: "decimal", value: wh === null ? "" : writeEnergy(wh) });
 
 /** Ask for the fields and a reason, and send them. `bodyOf(values)` returns the request's body, or an error text. */
-async function issue({ title, hint, yes, path, fields, bodyOf }) {
+async function issue({ title, hint, yes, path, fields, bodyOf, onIssued = (bill) => (location.hash = `#/receipt/${bill.id}`) }) {
   const all = { ...fields, reason: field("reason", { check: needed, maxlength: 255 }) };
   const error = h("p", { class: "error", role: "alert" });
   async function send() {
@@ -35,21 +36,21 @@ async function issue({ title, hint, yes, path, fields, bodyOf }) {
     }
   }
   const issued = await askWithForm(title, [h("p", { class: "soft small" }, hint), Object.values(all).map(({ element }) => element), error], yes, send);
-  if (issued !== null) location.hash = `#/receipt/${issued.bill.id}`;
+  if (issued !== null) onIssued(issued.bill);
 }
 
 /** Change a bill's energy or driver. */
-export function correct(bill) {
+export function correct(bill, onIssued) {
   const fields = { energy_wh: energyField(bill.energy_wh), driver_id: field("driver", { check: needed, maxlength: 100, value: bill.driver_id }) };
   function bodyOf({ reason, ...values }) {
     const changes = Object.entries(values).filter(([name, value]) => value !== bill[name]);
     return changes.length === 0 ? t("bill.unchanged") : { reason, ...Object.fromEntries(changes) };
   }
-  return issue({ title: t("bill.correct", { id: bill.id }), hint: t("bill.final"), yes: t("bill.issue"), path: `/v1/bills/${bill.id}/corrections`, fields, bodyOf });
+  return issue({ title: t("bill.correct", { id: bill.id }), hint: t("bill.final"), yes: t("bill.issue"), path: `/v1/bills/${bill.id}/corrections`, fields, bodyOf, onIssued });
 }
 
 /** Take an amount off a bill, at first all of it. */
-export function refund(bill) {
+export function refund(bill, onIssued) {
   const { currency, incl_minor: totalMinor } = bill;
   function check(text) {
     const result = readPrice(text, currency);
@@ -57,7 +58,7 @@ export function refund(bill) {
   }
   const fields = { refund_minor: field("amount", { label: t("bill.amount", { currency }), check, inputmode: "decimal", value: writePrice(totalMinor, currency) }) };
   const bodyOf = (values) => (values.refund_minor === totalMinor ? { reason: values.reason, refund_all: true } : values);
-  return issue({ title: t("bill.refund", { id: bill.id }), hint: `${t("bill.final")} ${t("bill.no_payment")}`, yes: t("bill.issue"), path: `/v1/bills/${bill.id}/corrections`, fields, bodyOf });
+  return issue({ title: t("bill.refund", { id: bill.id }), hint: `${t("bill.final")} ${t("bill.no_payment")}`, yes: t("bill.issue"), path: `/v1/bills/${bill.id}/corrections`, fields, bodyOf, onIssued });
 }
 
 /** Bill a station's report: to a driver, or with a charge that was billed at its point. */

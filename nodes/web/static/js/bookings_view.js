@@ -39,6 +39,7 @@ export function bookingsView(place) {
   const incomplete = h("p", { class: "note bad", role: "status" });
   const stopping = h("p", { class: "note bad", role: "status" });
   const parts = [["charging", charging], ["coming", upcoming], ["trips", trips], ["history", history]].map(([name, list]) => h("section", { hidden: true, "aria-labelledby": `mine-${name}` }, h("h2", { id: `mine-${name}` }, t(`mine.${name}`)), list));
+  history.before(h("p", {}, h("a", { href: "#/charges" }, t("mine.all"))));
   setChildren(place, h("div", { class: "page" }, h("h1", { tabindex: -1 }, t("mine.title")), user, incomplete, stopping, empty, ...parts));
 
   function draw() {

@@ -207,6 +207,7 @@ export const en = {
   "mine.charging": "Charging now",
   "mine.coming": "Upcoming",
   "mine.trips": "Trips",
+  "mine.all": "All charges, with older ones and totals by month",
   "mine.history": "History",
   "mine.start": "Start charging",
   "mine.move": "Change time",

@@ -207,6 +207,7 @@ export const pt = {
   "mine.charging": "Carregando agora",
   "mine.coming": "Próximas",
   "mine.trips": "Viagens",
+  "mine.all": "Todas as recargas, com as mais antigas e os totais por mês",
   "mine.history": "Histórico",
   "mine.start": "Iniciar recarga",
   "mine.move": "Alterar horário",

@@ -36,16 +36,25 @@ export function receiptView(place, id) {
     history.replaceState(history.state, "", `#/receipt/${bill.id}`);
     setChildren(title, t(bill.kind === "credit" ? "receipt.credit" : "receipt.title"), " ", h("span", { class: "soft" }, bill.id));
     document.title = `${title.textContent} · Recarga`;
-    const mayCorrect = isOperator() && mayManage(bill.id.split(".")[0]) && bill.kind === "bill" && bill.replaced_by === null;
-    const change = (name) => h("button", { type: "button", onclick: () => import("./bill_dialogs.js").then((dialogs) => dialogs[name](bill), (error) => toast(explain(error), "bad")) }, t(`receipt.${name}`));
-    setChildren(actions, mayCorrect && [change("correct"), change("refund")], h("button", { type: "button", class: "primary", onclick: () => print() }, t("receipt.print")));
-    const tariff = facts([["tariff", tariffLine(bill.tariff.summary) + (bill.tariff_id === null ? "" : ` (${bill.tariff_id})`)]]);
-    return setChildren(content, relations(bill), details(bill), amounts(bill), tariff, signed?.verdict && signedValues(bill, signed));
+    setChildren(actions, correctionButtons(bill), h("button", { type: "button", class: "primary", onclick: () => print() }, t("receipt.print")));
+    return setChildren(content, relations(bill), details(bill), amounts(bill), tariff(bill), signed?.verdict && signedValues(bill, signed));
   }
 
   read().catch((error) => setChildren(content, h("p", { class: "error", role: "alert" }, explain(error))));
   return () => (isOver = true);
 }
+
+/** Return the buttons that correct and refund a bill, if the user may. `onIssued` replaces the way to the new receipt. */
+export function correctionButtons(bill, onIssued = undefined) {
+  if (!isOperator() || !mayManage(bill.id.split(".")[0]) || bill.kind !== "bill" || bill.replaced_by !== null) return [];
+  const open = (name) => import("./bill_dialogs.js").then((dialogs) => dialogs[name](bill, onIssued), (error) => toast(explain(error), "bad"));
+  return ["correct", "refund"].map((name) => h("button", { type: "button", onclick: () => open(name) }, t(`receipt.${name}`)));
+}
+
+/** Return how a bill comes about, for a page that names its charge. */
+export const billParts = (bill) => h("div", { class: "stack" }, relations(bill), amounts(bill), tariff(bill));
+
+const tariff = (bill) => facts([["tariff", tariffLine(bill.tariff.summary) + (bill.tariff_id === null ? "" : ` (${bill.tariff_id})`)]]);
 
 /** Return what the bill cancels or replaces and why, and what has replaced it. */
 function relations(bill) {

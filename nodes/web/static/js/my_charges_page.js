@@ -1,0 +1,69 @@
+// All charges of the driver, month by month, with each month's totals.
+
+import { get, query } from "./api.js";
+import { amounts, chargeList, costOf, dateTime, energyOf, lasted, monthOf, monthSpan, pointName, stateTag, sum } from "./charge_parts.js";
+import { h, keyed, setChildren, setText } from "./dom.js";
+import { capital, energy } from "./format.js";
+import { language, t } from "./i18n.js";
+import { driver, onIdentity } from "./identity.js";
+import { emptyState, olderButton, pageHeader, statusNote } from "./page_parts.js";
+import { points } from "./point_store.js";
+import { now } from "./server_time.js";
+import { zoneOf } from "./zones.js";
+
+const summary = (totals) => [t("charges.n", { n: sum(totals, "charges") }), energy(sum(totals, "energy_wh")), amounts(totals)].join(" · ");
+
+export function view(root) {
+  const list = chargeList();
+  const status = statusNote();
+  const total = h("p", { class: "soft" });
+  const months = h("div", { class: "charge-results" });
+  const empty = h("div", { hidden: true }, emptyState("bolt", t("charges.none_yet")));
+  const older = olderButton(async () => (await list.older()) && draw());
+  setChildren(root, h("div", { class: "page" }, pageHeader({ title: t("charges.mine"), back: ["#/mine", t("mine.title")] }), total, status.element, empty, months, older));
+
+  async function read() {
+    months.replaceChildren();
+    setText(total, driver() === "" ? t("mine.nobody") : "");
+    try {
+      if (driver() !== "" && (await list.first({ driver_id: driver() }))) draw();
+    } catch (error) {
+      status.failed(error);
+    }
+  }
+
+  function draw() {
+    const byMonth = new Map();
+    for (const charge of list.items) {
+      const month = monthOf(charge.ended_ms ?? now());
+      byMonth.set(month, [...(byMonth.get(month) ?? []), charge]);
+    }
+    status.missing(list.missing);
+    empty.hidden = list.items.length > 0;
+    older.hidden = list.cursor === null;
+    setText(total, empty.hidden ? t("charges.in_all", { summary: summary(list.totals) }) : "");
+    keyed(months, [...byMonth], ([month]) => month, ([month]) => newMonth(month), (element, [, charges]) => keyed(element.lastChild, charges, ({ id }) => id, newRow, () => {}));
+  }
+
+  /** Its totals are asked for, because the list may end within the month. */
+  function newMonth(month) {
+    const span = monthSpan(month);
+    const line = h("p", { class: "soft" });
+    get(`/v1/charges${query({ driver_id: driver(), ...span, limit: 1 })}`).then((page) => {
+      setText(line, summary(page.totals));
+      if (page.missing.length > 0) status.missing(page.missing.map(({ node }) => node));
+    }, status.failed);
+    const name = capital(new Date(span.from_ms).toLocaleDateString(language(), { month: "long", year: "numeric" }));
+    return h("section", { class: "charge-month" }, h("div", { class: "split" }, h("h2", {}, name), line), h("ul", { class: "points past-list" }));
+  }
+
+  read();
+  return onIdentity(read);
+}
+
+function newRow(charge) {
+  const href = charge.bill_id !== null ? `#/receipt/${charge.bill_id}` : charge.status === "running" ? "#/mine" : null;
+  const what = h("span", { class: "what" }, h("strong", {}, pointName(charge)), h("small", {}, `${dateTime(charge.started_ms, zoneOf(points.get(charge.point_id)))} · ${lasted(charge)}`));
+  const cost = h("span", { class: "when" }, h("b", { class: "charge-cost" }, stateTag(charge), costOf(charge)), h("small", {}, energyOf(charge), charge.bill_id !== null && [" · ", h("u", {}, t("receipt.title"))]));
+  return h("li", {}, h("a", { class: "past row", href }, what, cost));
+}

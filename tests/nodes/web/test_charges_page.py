@@ -1,0 +1,81 @@
+"""The operator's page of charges, and a driver's own list."""
+
+import csv
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.nodes.web.browser_user import BrowserUser
+from tests.nodes.web.network import Process, node, point
+from tests.nodes.web.test_sites_view import assert_accessible
+from tests.nodes.web.test_tariffs_view import done
+
+pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+MARCIA = "Márcia <b>Sá</b>"
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Process]:
+    process = node(tmp_path_factory.mktemp("charges"), "server1", {"farol": "Farol"})
+    for _ in range(52):
+        charge(process.url, "server1.farol", "Ana", 0)
+    yield process
+    assert process.stop() == 0
+
+
+def charge(url: str, point_id: str, driver_id: str, energy_wh: int) -> Any:
+    session = done(f"{url}/v1/points/{point_id}/start", "POST", {"driver_id": driver_id})
+    reading = {"driver_id": driver_id, "energy_wh": energy_wh}
+    while done(f"{url}/v1/sessions/{session['id']}/meter", "POST", reading)["energy_wh"] < energy_wh:
+        pass
+    return done(f"{url}/v1/sessions/{session['id']}/stop", "POST", reading)
+
+
+def test_an_operator_finds_a_charge_corrects_it_and_exports_the_month(server: Process, user: BrowserUser) -> None:
+    url = server.url
+    done(f"{url}/v1/points", "POST", point("cais", "Cais", max_power_w=5_000_000, price_per_kwh_minor=200))
+    charge(url, "server1.cais", MARCIA, 150)  # at 5 MW, a moment is enough for a plausible reading
+    page = user.open(url, "/ui/#/operator/charges?period=all", zone="America/Recife")
+    page.locator(".tile", has_text="Charges").get_by_text("53").wait_for()
+    page.get_by_role("button", name="older").click()
+    page.locator("tbody tr").nth(52).wait_for()
+    page.get_by_role("searchbox", name="Driver").fill("marcia")
+    page.locator("tbody tr").nth(1).wait_for(state="detached")
+    assert_accessible(page)
+
+    page.get_by_role("cell", name=MARCIA).click()
+    page.locator(".plot canvas").wait_for()
+    assert_accessible(page)
+    page.get_by_role("button", name="Correct").click()
+    page.get_by_label("Energy in kWh").fill("12,5")
+    page.get_by_label("Reason").fill("Meter")
+    page.keyboard.press("Enter")
+    page.locator(".tile", has_text="R$25.00").wait_for()
+    page.locator("a.back").click()
+    page.get_by_role("row", name="Corrected").wait_for()
+    assert page.get_by_role("searchbox", name="Driver").input_value() == "marcia"
+
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Export CSV").click()
+    (row,) = csv.DictReader(Path(download.value.path()).read_text(encoding="utf-8-sig").splitlines())
+    assert (row["driver"], row["gross"], row["time_zone"]) == (MARCIA, "25.00", "America/Recife")
+
+    page.get_by_label("Period").select_option("range")
+    page.get_by_label("From", exact=True).fill("2024-02-01")
+    page.get_by_label("To", exact=True).fill("2024-02-29")
+    with page.expect_request(lambda request: "from_ms=1706756400000&until_ms=1709262000000" in request.url):
+        page.reload()
+    page.get_by_text("No charges fit these filters.").wait_for()
+
+
+def test_a_driver_reaches_all_their_charges(server: Process, user: BrowserUser) -> None:
+    page = user.open(server.url, "/ui/#/mine", width=390)
+    page.get_by_role("link", name="All charges").click()
+    page.get_by_text("In all: 52 charges").wait_for()
+    page.locator(".charge-month").first.get_by_text("0.00 kWh · R$0.00").wait_for()
+    page.get_by_role("button", name="older").click()
+    page.locator(".past.row").nth(51).wait_for()
+    assert_accessible(page)
