@@ -57,12 +57,19 @@ def sum_bills(connection: Connection, query: BillQuery) -> list[BillTotals]:
 
 
 def by_currency(connection: Connection, sums: Select[Any], currency: Any) -> list[tuple[str, list[int]]]:
-    """Return the sums of a query for each currency that it has rows of."""
-    sums = sums.add_columns(func.min(currency), func.max(currency))
-    rows = connection.execute(sums).all()
-    if rows[0][-2] != rows[0][-1]:  # grouping sorts the rows, which takes several times as long as adding them
-        rows = connection.execute(sums.group_by(currency).order_by(currency)).all()
-    return [(code, [*map(int, values)]) for *values, _, code in rows if code is not None]
+    """Return the sums of a query for each currency that it has rows of, in order.
+
+    Grouping would sort the rows, which takes several times as long as adding them. So the first currency's sums are those
+    of all rows, less those of the later currencies.
+    """
+    *values, first, last = connection.execute(sums.add_columns(func.min(currency), func.max(currency))).one()
+    if first is None:
+        return []
+    own = [int(value) for value in values]
+    later = [] if first == last else by_currency(connection, sums.where(currency > first), currency)
+    for _, others in later:
+        own = [value - other for value, other in zip(own, others, strict=True)]
+    return [(first, own), *later]
 
 
 def _time(query: BillQuery) -> Any:
