@@ -1,106 +1,94 @@
-// Operator's list of the cards with which drivers charge at stations, and a form for new ones.
+// A table of cards, which blocks and deletes them.
 
+import { addCard, saveAndTell } from "./card_dialogs.js";
+import { deleteCard, findCards } from "./cards.js";
 import { confirm } from "./dialog.js";
-import { h, keyed, setProp, setText } from "./dom.js";
-import { formField } from "./form_field.js";
-import { day } from "./format.js";
+import { h, setChildren, setText } from "./dom.js";
+import { day, quantity } from "./format.js";
 import { t } from "./i18n.js";
 import { icon } from "./icons.js";
-import { mayManage } from "./identity.js";
+import { address, dataTable, olderButton, poll, section, statusNote, tag, twoLines } from "./page_parts.js";
 import { explain } from "./problems.js";
 import { now } from "./server_time.js";
-import { CARD_TAG, deleteCard, readCards, saveCard } from "./stations.js";
 import { toast } from "./toast.js";
 
-const MOST = 100;
+export const POLL_MS = 10_000;
+const PAGE = 100;
+const MOST = 1_000;
 
-/** Return `{element, read, cards}`. `read()` reads the cards of all nodes that are `present()`; `cards()` returns them. `down()` names
- * nodes that have crashed. */
-export function cardList({ present, down }) {
-  let cards = [];
-  const list = h("ul", { class: "card rfid" });
-  const note = h("p", { class: "soft small", role: "status" });
-  const filled = (flaw) => (text) => (text.trim() === "" ? { flaw: t(flaw) } : { value: text.trim() });
-  const fields = {
-    tag: formField({ id: "card-tag", label: t("card.tag"), check: (text) => (CARD_TAG.test(text.trim()) ? { value: text.trim() } : { flaw: t("card.tag_rule") }), maxlength: 36, class: "mono", spellcheck: "false", autocapitalize: "characters", oninput: draw }),
-    driver: formField({ id: "card-driver", label: t("card.driver"), check: filled("card.driver_rule"), maxlength: 100 }),
-    expires: formField({ id: "card-expires", label: t("card.expires"), type: "date" }),
-    atOnce: formField({ id: "card-at-once", label: t("card.at_once"), options: [["", t("card.one")], ["several", t("card.several")]] }),
-  };
-  const form = h("form", { class: "card new-point", novalidate: true, onsubmit: submit }, h("div", { class: "fields" }, Object.values(fields).map((each) => each.element)), h("div", { class: "buttons" }, h("button", { type: "submit", class: "primary" }, icon("plus"), t("card.save"))));
-  const element = h("section", { "aria-labelledby": "op-cards" }, h("h2", { id: "op-cards" }, t("card.title")), list, note, form);
+function stateOf(card) {
+  const isActive = card.status === "ACCEPTED";
+  const until = card.expires_ms === null ? null : t(card.expires_ms < now() ? "card.expired" : "card.until", { day: day(card.expires_ms, now()) });
+  const notes = [until, card.concurrent && t("card.concurrent"), card.differs && t("card.differs"), card.stations_behind > 0 && t("card.behind", { n: card.stations_behind })];
+  const label = isActive && card.driver_blocked ? tag(t("card.driver_blocked"), "bad") : tag(t(`card.is.${card.status}`), isActive ? "good" : "bad");
+  return twoLines(label, notes.filter(Boolean).join(" · "));
+}
 
-  async function submit(event) {
-    event.preventDefault();
-    const { tag, driver, expires, atOnce } = Object.fromEntries(Object.entries(fields).map(([name, field]) => [name, field.read()]));
-    if (tag.flaw ?? driver.flaw) return;
-    const expiresMs = expires.value === "" ? null : new Date(`${expires.value}T23:59:59`).getTime();
-    if (await save({ id_tag: tag.value, driver_id: driver.value, status: "ACCEPTED", expires_ms: expiresMs, parent: null, concurrent: atOnce.value === "several" })) {
-      for (const field of Object.values(fields)) field.fill("");
-      draw();
-    }
+/** Return `{elements, read}`. `read()` shows the cards that fit `filter()`: `q` or `driver_id`. */
+export function cardTable(filter) {
+  const isOfDriver = "driver_id" in filter();
+  let limit = PAGE;
+  let reads = 0;
+  const note = statusNote();
+  const empty = h("p", { class: "empty" });
+  const cut = h("p", { class: "soft small", hidden: true }, t("card.most", { shown: quantity(MOST) }));
+  const more = olderButton(() => read((limit += PAGE)), t("card.more"));
+  const columns = [
+    { label: t("card.column"), cell: (card) => h("span", { class: "mono" }, card.id_tag) },
+    !isOfDriver && { label: t("card.driver"), cell: (card) => h("a", { href: address("drivers", card.driver_id) }, card.driver_id) },
+    { label: t("card.state"), cell: stateOf },
+    { label: "", wide: true, cell: actionsOf },
+  ];
+  const table = dataTable({ label: t("card.list"), columns: columns.filter(Boolean), key: (card) => card.id_tag, empty });
+
+  function actionsOf({ id_tag: number, status }) {
+    const isActive = status === "ACCEPTED";
+    const act = (change) => () => changeCard(number, change);
+    const toggle = h("button", { type: "button", role: "switch", class: "switch", "aria-checked": String(isActive), "aria-label": t("card.may", { tag: number }), dataset: { tag: number }, onclick: act((card) => saveAndTell({ ...card, status: isActive ? "BLOCKED" : "ACCEPTED" })) }, h("span", {}));
+    return h("div", { class: "card-actions" }, toggle, h("button", { type: "button", class: "small", title: t("card.delete"), "aria-label": t("card.delete_of", { tag: number }), onclick: act(remove) }, icon("trash")));
   }
 
-  async function save(card) {
+  /** Change the card as it is now: another operator may have changed it since it was shown. */
+  async function changeCard(number, change) {
     try {
-      const saved = await saveCard(present().filter(mayManage), card);
-      toast(t(saved.status === "ACCEPTED" ? "card.accepted" : "card.blocked", { tag: saved.id_tag, driver: saved.driver_id }));
-      if (down().length > 0) toast(t("card.missed", { nodes: down().join(", ") }), "bad");
-      return true;
-    } catch (error) {
-      toast(explain(error), "bad");
-      return false;
-    } finally {
-      await read();
-    }
-  }
-
-  async function remove(card) {
-    if (!(await confirm(t("card.delete_ask", { tag: card.id_tag, driver: card.driver_id }), t("card.delete"), t("cancel")))) return;
-    try {
-      await deleteCard(present().filter(mayManage), card);
-      toast(t("card.deleted", { tag: card.id_tag }));
-      if (down().length > 0) toast(t("card.not_deleted", { nodes: down().join(", ") }), "bad");
+      const [card] = (await findCards({ tags: [number] })).cards;
+      if (card !== undefined) await change(card);
     } catch (error) {
       toast(explain(error), "bad");
     }
     await read();
+    if (document.activeElement === document.body) table.element.querySelector(`[data-tag="${CSS.escape(number)}"]`)?.focus();
+  }
+
+  async function remove({ id_tag: number, driver_id: driver }) {
+    if (!(await confirm(t("card.delete_ask", { tag: number, driver }), t("card.delete"), t("cancel")))) return;
+    const missing = await deleteCard(number);
+    toast(t("card.deleted", { tag: number }));
+    if (missing.length > 0) toast(t("card.not_deleted", { nodes: missing.join(", ") }), "bad");
   }
 
   async function read() {
+    const turn = ++reads;
     try {
-      cards = await readCards(present().filter(mayManage));
-      draw();
-    } catch {
-      // no node responds, which the page shows elsewhere
+      const { cards, hasMore, missing } = await findCards({ ...filter(), limit: Math.min(limit, MOST) });
+      if (turn !== reads) return;
+      setText(empty, t(isOfDriver ? "card.none_of_driver" : filter().q ? "card.no_match" : "card.empty"));
+      table.show(cards);
+      note.missing(missing);
+      more.hidden = !hasMore || limit >= MOST;
+      cut.hidden = !hasMore || limit < MOST;
+    } catch (error) {
+      if (turn === reads) note.failed(error);
     }
   }
 
-  function draw() {
-    const typed = fields.tag.input.value.trim().toUpperCase();
-    const found = cards.filter(({ id_tag: tag }) => tag.startsWith(typed));
-    list.hidden = found.length === 0;
-    setText(note, cards.length === 0 ? t("card.empty") : found.length > MOST ? t("card.most", { shown: MOST }) : "");
-    keyed(list, found.slice(0, MOST), ({ id_tag: tag }) => tag, newRow, fillRow);
-  }
+  return { elements: [note.element, table.element, more, cut], read };
+}
 
-  function newRow() {
-    const toggle = h("button", { type: "button", role: "switch", class: "switch", onclick: () => save({ ...row.card, status: row.card.status === "ACCEPTED" ? "BLOCKED" : "ACCEPTED" }) }, h("span", {}));
-    const bin = h("button", { type: "button", class: "small", title: t("card.delete"), onclick: () => remove(row.card) }, icon("trash"));
-    const row = h("li", {}, h("span", { class: "what" }, h("strong", { class: "mono" }), h("small", { class: "soft" })), toggle, bin);
-    return row;
-  }
-
-  function fillRow(row, card) {
-    row.card = card;
-    const [what, toggle, bin] = row.children;
-    setText(what.firstChild, card.id_tag);
-    const until = card.expires_ms === null ? null : t(card.expires_ms < now() ? "card.expired" : "card.until", { day: day(card.expires_ms, now()) });
-    setText(what.lastChild, [card.driver_id, until, card.concurrent && t("card.concurrent")].filter(Boolean).join(" · "));
-    setProp(toggle, "aria-checked", String(card.status === "ACCEPTED"));
-    setProp(toggle, "aria-label", t("card.may", { tag: card.id_tag }));
-    setProp(bin, "aria-label", t("card.delete_of", { tag: card.id_tag }));
-  }
-
-  return { element, read, cards: () => cards };
+/** Fill `root` with the section of a driver's cards. Returns a function that ends it. */
+export function driverCards(root, driver) {
+  const { elements, read } = cardTable(() => ({ driver_id: driver }));
+  const add = h("button", { type: "button", onclick: () => addCard(driver).then(read) }, icon("plus"), t("card.add"));
+  setChildren(root, section(t("page.cards"), { actions: [add] }, elements));
+  return poll(read, POLL_MS);
 }

@@ -1,0 +1,46 @@
+// Texts of the alerts.
+
+import { addTexts } from "./i18n.js";
+
+addTexts({
+  en: {
+    "alert.title": "Needs attention",
+    "alert.none": "Nothing needs your attention.",
+    "alert.none_known": "No alerts at the servers that respond.",
+    "alert.all": "Show all {count}",
+    "alert.since": "Since {moment}",
+    "alert.station_offline": "Station {subject} is offline",
+    "alert.station_offline.advice": "Check its power and network.",
+    "alert.never_seen": "Station {subject} has never connected",
+    "alert.never_seen.advice": "Check the address that was entered at the station.",
+    "alert.fault": "{name} has a fault",
+    "alert.fault.advice": "Reported: {fault}",
+    "alert.unbilled_energy": "{energy} at station {subject} not billed",
+    "alert.unbilled_energy.advice": "Assign it to a driver, or dismiss it.",
+    "alert.a_charge": "A charge",
+    "alert.power_limit_ignored": "{name} ignores its power limit",
+    "alert.power_limit_ignored.advice": "Check the station's smart charging settings.",
+    "alert.disk_filling": "The disk of {subject} is almost full",
+    "alert.disk_filling.advice": "{free} MB left. The server stops when it is full.",
+  },
+  "pt-BR": {
+    "alert.title": "Precisa de atenção",
+    "alert.none": "Nada precisa da sua atenção.",
+    "alert.none_known": "Nenhum alerta nos servidores que respondem.",
+    "alert.all": "Mostrar todos os {count}",
+    "alert.since": "Desde {moment}",
+    "alert.station_offline": "A estação {subject} está sem conexão",
+    "alert.station_offline.advice": "Confira a energia e a rede dela.",
+    "alert.never_seen": "A estação {subject} nunca se conectou",
+    "alert.never_seen.advice": "Confira o endereço configurado na estação.",
+    "alert.fault": "{name} está com defeito",
+    "alert.fault.advice": "Informado: {fault}",
+    "alert.unbilled_energy": "{energy} sem cobrança na estação {subject}",
+    "alert.unbilled_energy.advice": "Atribua a um motorista ou descarte.",
+    "alert.a_charge": "Uma recarga",
+    "alert.power_limit_ignored": "{name} ignora o limite de potência",
+    "alert.power_limit_ignored.advice": "Confira as configurações de recarga inteligente da estação.",
+    "alert.disk_filling": "O disco de {subject} está quase cheio",
+    "alert.disk_filling.advice": "Restam {free} MB. O servidor para quando o disco enche.",
+  },
+});

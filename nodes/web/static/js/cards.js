@@ -1,0 +1,63 @@
+// Requests about drivers' cards. Each node has its own copy of a card, so all are asked.
+
+import { call, get, query } from "./api.js";
+import { mayManage } from "./identity.js";
+
+const EVENTS_MOST = 50;
+const path = (tag, values) => `/v1/cards/${encodeURIComponent(tag)}${query(values)}`;
+
+/** Return `{answers, missing, errors}` of `ask(node)` at the user's nodes. Throws if none succeeds. */
+async function everywhere(ask) {
+  const nodes = (await get("/v1/nodes")).items.filter(({ id, state }) => mayManage(id) && ["ALIVE", "SUSPECT", "DEAD"].includes(state));
+  const result = { answers: [], missing: [], errors: [] };
+  const outcomes = await Promise.allSettled(nodes.map(({ id, state }) => (state === "DEAD" ? Promise.reject(null) : ask(id))));
+  outcomes.forEach(({ status, value, reason }, at) => {
+    if (status === "fulfilled") result.answers.push(value);
+    else result.missing.push(nodes[at].id);
+    if (reason) result.errors.push(reason);
+  });
+  if (result.answers.length === 0) throw result.errors[0] ?? new Error("no server responds");
+  return result;
+}
+
+/** Return `{cards, hasMore, missing}`. `filter`: `q`, `driver_id`, or `tags`. Each card has its `copies`, and shows one that may charge, if any. */
+export async function findCards({ tags = [], limit = 100, ...filter }) {
+  const named = tags.map((tag) => `&id_tag=${encodeURIComponent(tag)}`).join("");
+  const { answers, missing } = await everywhere((node) => get(`/v1/cards${query({ node, limit, ...filter })}${named}`));
+  const byTag = new Map();
+  for (const card of answers.flatMap(({ items }) => items)) byTag.set(card.id_tag, [...(byTag.get(card.id_tag) ?? []), card]);
+  const cards = [...byTag.keys()].filter((tag) => tags.length === 0 || tags.includes(tag)).sort().slice(0, limit).map((tag) => {
+    const copies = byTag.get(tag);
+    const shown = copies.find(({ status }) => status === "ACCEPTED") ?? copies[0];
+    const differs = copies.length < answers.length || copies.some((each) => each.status !== shown.status || each.driver_id !== shown.driver_id);
+    return { ...shown, copies, differs, stations_behind: copies.reduce((sum, each) => sum + (each.stations_behind ?? 0), 0) };
+  });
+  return { cards, hasMore: byTag.size > limit || answers.some(({ next_cursor: next }) => next !== null), missing };
+}
+
+/** Save a card on all nodes; `ifNew`: unless they know it otherwise. Returns `{card, missing}`. */
+export async function saveCard({ id_tag: tag, driver_id, status, expires_ms, parent, concurrent }, ifNew = false) {
+  const body = { driver_id, status, expires_ms, parent, ...(concurrent && { concurrent }) }; // older nodes refuse the member
+  const { answers, missing, errors } = await everywhere((node) => call("PUT", path(tag, { node, if_new: ifNew || null }), { body }));
+  const refusal = errors.find(({ isPassing }) => isPassing === false);
+  if (refusal !== undefined) throw refusal;
+  return { card: answers[0].data, missing };
+}
+
+/** Delete a card on all nodes that have it. Returns those that are missing. */
+export async function deleteCard(tag) {
+  const { missing, errors } = await everywhere((node) => call("DELETE", path(tag, { node })).catch((error) => (error.kind === "unknown-card" ? null : Promise.reject(error))));
+  const refusal = errors.find(({ isPassing }) => isPassing === false);
+  if (refusal !== undefined) throw refusal;
+  return missing;
+}
+
+/** Return the last refusal of up to `most` cards, newest first, with `isKnown`. Cards that were registered since are left out. */
+export async function refusedCards(most) {
+  const { answers } = await everywhere(async (node) => (await get(`/v1/station-events${query({ node, kind: "card", limit: EVENTS_MOST })}`)).items.map((event) => ({ ...event, node })));
+  const oldestFirst = answers.flat().filter(({ id_tag: tag }) => /^[ -~]{1,36}$/.test(tag ?? "")).sort((a, b) => a.last_ms - b.last_ms);
+  const last = [...new Map(oldestFirst.map((event) => [event.id_tag, event])).values()].sort((a, b) => b.last_ms - a.last_ms).slice(0, EVENTS_MOST);
+  if (last.length === 0) return [];
+  const known = new Set((await findCards({ tags: last.map(({ id_tag: tag }) => tag) })).cards.map(({ id_tag: tag }) => tag));
+  return last.map((event) => ({ ...event, isKnown: known.has(event.id_tag) })).filter(({ code, isKnown }) => !(code === "unknown" && isKnown)).slice(0, most);
+}
