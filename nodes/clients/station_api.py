@@ -193,16 +193,23 @@ class Stations:
         parent: str | None = None,
         *,
         concurrent: bool = False,
+        if_new: bool = False,
     ) -> ListResult:
-        """Add or change a card on all nodes. Returns each node's answer."""
+        """Add or change a card on all nodes. Returns each node's answer. ``if_new``: raise ``Refused`` instead of changing one."""
         body: Json = {"driver_id": driver_id, "status": status, "expires_ms": expires_ms, "parent": parent}
         if concurrent:  # older nodes refuse the member
             body["concurrent"] = True
 
         async def put(node_id: str) -> Sequence[Card]:
-            path = _card_path(id_tag, node_id)
+            path = _card_path(id_tag, node_id) + ("&if_new=true" if if_new else "")
             return (Card.read((await self._client.ask("PUT", path, body=body)).data),)
 
+        async def put_if_known(node_id: str) -> Sequence[Card]:
+            page = (await self._client.ask("GET", "/v1/cards", query={"node": node_id, "id_tag": id_tag})).data
+            return await put(node_id) if _read_items(Card, page) else ()
+
+        if if_new:  # nodes that know it refuse before the others get it
+            await _everywhere(self._network, put_if_known)
         return await _everywhere(self._network, put)
 
     async def delete_card(self, id_tag: str) -> ListResult:

@@ -99,6 +99,10 @@ _COMMANDS = {
         "Charging stations that connect by OCPP: accept them, restart them, begin charges. For operators, at any node.",
     ),
     "card": ("nodes.clients.commands.station:card", "Drivers' cards for charging stations. For operators."),
+    "alerts": (
+        "nodes.clients.commands._alerts:alerts",
+        "What needs attention, such as stations that are offline; a test of the webhooks. For operators.",
+    ),
     "site": (
         "nodes.clients.commands._site:site",
         "Sites, whose points share a grid connection: define them, limit them, watch them. For operators.",

@@ -248,6 +248,7 @@ async def set_card(
         str | None, typer.Option(metavar="TAG", help="Its group: cards of a group use one another's reservations.")
     ] = None,
     concurrent: Annotated[bool, typer.Option("--concurrent", help="Let it charge at several points at once.")] = False,
+    if_new: Annotated[bool, typer.Option("--if-new", help="Refuse if that would change a registered card.")] = False,
 ) -> None:
     """Add or change a card on all nodes. --driver says who pays; what isn't given is reset."""
     if context.settings.driver is None:
@@ -256,7 +257,9 @@ async def set_card(
         raise BadInput("bad.card_status", typed=status[:40], known=", ".join(_CARD_STATUSES))
     expires_ms = None if expires is None else parse_time_ms(expires, context.now_ms)
     driver = context.settings.driver
-    saved = await _stations(context).put_card(tag, driver, status.upper(), expires_ms, parent, concurrent=concurrent)
+    saved = await _stations(context).put_card(
+        tag, driver, status.upper(), expires_ms, parent, concurrent=concurrent, if_new=if_new
+    )
     if not saved.items:
         raise saved.errors[0]
     card = saved.items[0]
