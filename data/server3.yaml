@@ -1,4 +1,6 @@
-# Points of server3 (Sul), read at every start (docs/points_files.md).
+# Points of server3, read at every start (docs/points_files.md).
+company: Recarga Sul
+
 defaults:
   currency: BRL
   terms: {no_show_s: 900, max_window_s: 14400, max_reservations: 5, max_reserved_s: 43200}

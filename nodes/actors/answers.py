@@ -1,5 +1,8 @@
 """Responses to commands and queries about a point."""
 
+from collections.abc import Iterable
+from itertools import islice
+
 import orjson
 
 from nodes.domain.apply import Subject
@@ -32,7 +35,7 @@ from nodes.domain.session import Session
 from nodes.requests.request import Action, Query, ReadCalendar, ReadReservation, ReadSession
 from nodes.responses.answer import Answer, CachedResponse, Witness
 from nodes.responses.problems import KEY_REUSED, problem, refusal_answer
-from nodes.responses.record_json import affected_json, encode, json_bytes, point_json, windows_json
+from nodes.responses.record_json import affected_json, encode, json_bytes, point_json, reservation_json, windows_json
 
 POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault, ReportStationState, ReportChargeState)
 """Commands whose response is the point itself."""
@@ -69,6 +72,12 @@ def success_answer(
         return Answer(200, json_bytes(point_json(subject, now_ms) | affected), witness)
     body = encode(subject, now_ms, point)
     return Answer(201, body, witness, path_of(subject)) if created else Answer(200, body, witness)
+
+
+def retired_answer(point: Point, cancelled: Iterable[Reservation], witness: Witness, now_ms: int) -> Answer:
+    """Return the response to the retirement of a point, with the first of the reservations that this has cancelled."""
+    affected = [reservation_json(each) for each in islice(cancelled, _AFFECTED_MAX)]
+    return Answer(200, json_bytes(point_json(point, now_ms) | {"affected_reservations": affected}), witness)
 
 
 def refused_answer(

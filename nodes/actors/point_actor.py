@@ -8,6 +8,7 @@ from nodes.actors.answers import (
     query_answer,
     refused_answer,
     repeated_answer,
+    retired_answer,
     subject_id,
     success_answer,
 )
@@ -19,6 +20,7 @@ from nodes.domain._readings import Reading
 from nodes.domain.apply import Subject, apply_event
 from nodes.domain.commands import (
     BeginTransaction,
+    ChangePoint,
     Command,
     CommitStop,
     MoveReservation,
@@ -231,6 +233,10 @@ class PointActor:
             self._context.on_start_repeated(self.point)
         subject = self._change(decision, now_ms, request.key)
         if isinstance(action, POINT_COMMANDS):
+            if isinstance(action, ChangePoint) and action.retired:
+                over = (self.just_ended(each.reservation_id) for each in decision if type(each) is ReservationReleased)
+                cancelled = (each for each in over if isinstance(each, Reservation))
+                return retired_answer(self.point, cancelled, self.witness, now_ms)
             subject = self.point
         elif subject is None:
             subject = self._unchanged(action)

@@ -20,6 +20,7 @@ from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._bills import bills_router
 from nodes.api.routes._charges import charges_router
+from nodes.api.routes._company import company_router
 from nodes.api.routes._figures import figures_router
 from nodes.api.routes._groups import groups_router
 from nodes.api.routes._quotes import quotes_router
@@ -65,6 +66,7 @@ _ROUTERS = (
     quotes_router,
     tariffs_router,
     groups_router,
+    company_router,
     readings_router,
 )
 """The busiest routes first, because they are tried in order."""

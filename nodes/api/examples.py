@@ -49,6 +49,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "putSite": {"limit_a": 63, "points": [_POINT], "meter": {"firm_limit_a": 16}},
     "putTariff": _TARIFF,
     "previewTariff": _TARIFF,
+    "putCompany": {"name": "Recarga Sul"},
     "putGroup": {"drivers": ["ana"]},
     "pushSiteMeter": {"currents_a": [21.5, 18.0, 24.2]},
     "criarPonto": {

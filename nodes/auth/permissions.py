@@ -34,6 +34,8 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "watchEvents":       (_D,     _O,       _R,     _N,   _C,),
     "createPoint":       (        _O,                        ),
     "changePoint":       (        _O,                        ),
+    "getCompany":        (        _O,                        ),
+    "putCompany":        (        _O,                        ),
     "removeNode":        (        _O,                        ),
     "reserve":           (_D,     _O,                        ),  # a node: for clients of its legacy API, if that is open
     "listReservations":  (_D,     _O,                        ),

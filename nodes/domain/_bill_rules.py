@@ -136,7 +136,7 @@ def _zone(priced: Session | Reservation | Bill) -> str:
 
 def _place(point: Point, station_id: str | None) -> Place:
     spec, at = point.spec, point.spec.location
-    return Place(spec.name, at.address, at.lat, at.lon, spec.connector, spec.max_power_w, station_id)
+    return Place(spec.name, at.address, at.lat, at.lon, spec.connector, spec.max_power_w, station_id, spec.company)
 
 
 def _draft(

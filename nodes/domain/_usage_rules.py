@@ -7,7 +7,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from nodes.domain.commands import BeginTransaction, Command, Meter, ReportChargeState, ReportTransaction, Stop
+from nodes.domain.commands import (
+    BeginTransaction,
+    ChangePoint,
+    Command,
+    Meter,
+    ReportChargeState,
+    ReportTransaction,
+    Stop,
+)
 from nodes.domain.events import (
     Event,
     SessionAttached,
@@ -34,6 +42,8 @@ _STATES_MAX = 1_000
 def priced_session(point: Point, command: Command) -> Session | None:
     """Return the session that a command may change, if it has a tariff."""
     session = point.session
+    if isinstance(command, ChangePoint) and not command.retired:
+        return None
     if isinstance(command, (BeginTransaction, ReportTransaction)):
         is_by_app = isinstance(command, BeginTransaction) and session is not None and session.station_id is None
         session = transaction_of(point, command.station_id, command.transaction_id) or (session if is_by_app else None)

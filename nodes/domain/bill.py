@@ -4,7 +4,17 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Annotated
 
-from nodes.domain.fields import IN_MEMORY, Currency, Millis, PointId, PriceMinor, ReservationId, SessionId, Value
+from nodes.domain.fields import (
+    IN_MEMORY,
+    Currency,
+    Layout,
+    Millis,
+    PointId,
+    PriceMinor,
+    ReservationId,
+    SessionId,
+    Value,
+)
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import NODE_ID_PATTERN
 from nodes.domain.pricing import Line, TaxAmount
@@ -68,6 +78,7 @@ class Place:
     connector: str | None
     max_power_w: int
     station_id: str | None
+    company: Annotated[str | None, Layout(since=10)] = None
 
 
 @statically_frozen

@@ -37,6 +37,15 @@ class ChangePoint:
     time_zone: Annotated[str | None, LATER] = None
     tariff: Annotated[str | None, Layout(since=9)] = None
     """See ``PointSpec.tariff``; empty: None."""
+    location: Annotated[tuple[tuple[str, float | str | None], ...] | None, Layout(since=10)] = None
+    """Fields of the location to change, by name."""
+    max_power_w: Annotated[int | None, Layout(since=10)] = None
+    connector: Annotated[str | None, Layout(since=10)] = None
+    """This and the label: empty for none. Another connector is without the former label."""
+    connector_label: Annotated[str | None, Layout(since=10)] = None
+    currency: Annotated[str | None, Layout(since=10)] = None
+    retired: Annotated[bool | None, Layout(since=10)] = None
+    """True ends its session and reservations; False puts a retired point into service again."""
 
 
 @statically_frozen

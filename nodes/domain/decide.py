@@ -1,13 +1,20 @@
 """Decides a command: ``decide(point, command, now_ms) -> events | refusal``. Does not change the point.
 
 Rules for windows are in ``reservation_rules``, for trip stops in ``trip_stop_rules``, for sessions in
-``charging_rules``; those for the operator's changes and for the passing of time are here.
+``charging_rules``, for the operator's changes in ``_point_rules``; those for faults and the passing of time are here.
 """
 
 from collections.abc import Sequence
 from dataclasses import replace
 
-from nodes.domain import charging_rules, reservation_rules, tariff_rules, transaction_rules, trip_stop_rules
+from nodes.domain import (
+    _point_rules,
+    charging_rules,
+    reservation_rules,
+    tariff_rules,
+    transaction_rules,
+    trip_stop_rules,
+)
 from nodes.domain._driver_limits import over_limit
 from nodes.domain._move_rules import move
 from nodes.domain._usage_rules import priced_session, with_usage
@@ -52,7 +59,7 @@ from nodes.domain.session import SessionStatus
 Decision = Sequence[Event] | Refusal
 """The events of an accepted command, in order (none if nothing changes), or the reason of a refusal."""
 _OF_USAGE = frozenset(
-    (Meter, Stop, Tick, ReportFault, BeginTransaction, ReportTransaction, ReportChargeState, DropSession)
+    (Meter, Stop, Tick, ReportFault, ChangePoint, BeginTransaction, ReportTransaction, ReportChargeState, DropSession)
 )
 """Commands that may change what a session costs."""
 _LIMITED = frozenset((Reserve, ReserveNow, MoveReservation, PrepareStop, PlugIn))
@@ -135,7 +142,7 @@ def _of_point(
         case CreatePoint():
             return PointExists(point.id) if point.seq else _create(point, command.spec, now_ms)
         case ChangePoint():
-            return _change(point, command, now_ms)
+            return _point_rules.change(point, command, now_ms)
         case ReportFault():
             return _report_fault(point, command, now_ms)
         case ClearFault():
@@ -148,32 +155,13 @@ def _create(point: Point, spec: PointSpec, now_ms: int) -> Decision:
     is_of_file = spec.file_digest is not None  # checked with the file's sites, which come later
     if not is_of_file and (reason := tariff_rules.why_not_in_force(point.tariffs, point.id, spec, None)):
         return PointInvalid(f"tariff: {reason}")
-    return [PointCreated(tariff_rules.with_tariff_in_force(point, spec, now_ms))]
+    return [PointCreated(_point_rules.completed(point, spec, now_ms))]
 
 
 def _repriced(point: Point, now_ms: int) -> Decision:
-    """Return the change of a point whose tariff has a new version, or another price at this time of day."""
-    spec = tariff_rules.with_tariff_in_force(point, point.spec, now_ms)
+    """Return the change of a point whose tariff has a new version or another price by now, or whose company another name."""
+    spec = _point_rules.completed(point, point.spec, now_ms)
     return [] if spec is point.spec or spec == point.spec else [PointChanged(spec, point.maintenance, point.fault)]
-
-
-def _change(point: Point, command: ChangePoint, now_ms: int) -> Decision:
-    spec = point.spec if command.spec is None else command.spec
-    try:
-        spec = replace(
-            spec,
-            name=spec.name if command.name is None else command.name,
-            terms=replace(spec.terms, **dict(command.terms)),
-            time_zone=spec.time_zone if command.time_zone is None else command.time_zone,
-        )
-        spec = tariff_rules.with_choice(point, spec, command.tariff, command.price_per_kwh_minor)
-    except (ValueError, TypeError) as error:
-        return PointInvalid(str(error))
-    spec = tariff_rules.with_tariff_in_force(point, spec, now_ms)
-    maintenance = point.maintenance if command.maintenance is None else command.maintenance
-    if spec == point.spec and maintenance == point.maintenance:
-        return []
-    return [PointChanged(spec, maintenance, point.fault)]
 
 
 def _report_fault(point: Point, command: ReportFault, now_ms: int) -> Decision:

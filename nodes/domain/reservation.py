@@ -58,7 +58,7 @@ class Reservation:
     """Whether the window was extended for an overrunning session (at most once)."""
     reason: str | None = None
     """Why it ended: ``driver``, ``no-show``, ``window-over``, ``fault``, ``point-unavailable``, ``trip-aborted``,
-    ``stop-replaced``."""
+    ``stop-replaced``, ``point-retired``."""
     created_ms: Millis
     epoch: Counter
     """With ``seq``: the version of the point at the last change of this reservation."""

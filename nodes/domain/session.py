@@ -80,7 +80,7 @@ class Session:
     """The battery's free capacity, if the vehicle reported it."""
     metered_ms: Millis | None = None
     reason: str | None = None
-    """Why it ended: ``driver``, ``window-over``, ``fault``, ``station``; ``not-reserved`` if a station charged although the
+    """Why it ended: ``driver``, ``window-over``, ``fault``, ``point-retired``, ``station``; ``not-reserved`` if a station charged although the
     point wasn't free for this driver."""
     epoch: Counter
     """With ``seq``: the version of the point at the last change of this session."""
@@ -141,7 +141,7 @@ class Session:
     @property
     def stop_pending(self) -> bool:
         """Whether it has ended at its point, and its station hasn't confirmed the stop: energy may still flow."""
-        return self.is_open and self.reason in ("driver", "window-over", "fault")
+        return self.is_open and self.reason in ("driver", "window-over", "fault", "point-retired")
 
     @property
     def has_closing_reading(self) -> bool:

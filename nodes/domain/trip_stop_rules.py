@@ -6,6 +6,7 @@ A prepared stop is changed by nothing else: two-phase commit with presumed abort
 
 from collections.abc import Sequence
 
+from nodes.domain._point_rules import released
 from nodes.domain.commands import AbortStop, CommitStop, PrepareStop, Reserve
 from nodes.domain.events import Event, ReservationConfirmed, ReservationPrepared, ReservationReleased
 from nodes.domain.point import Point
@@ -26,7 +27,10 @@ def decide_stop(point: Point, command: PrepareStop | CommitStop | AbortStop, now
             prepared = prepare(point, command, now_ms)
             return prepared if isinstance(prepared, Refusal) else [prepared]
         case CommitStop():
-            return commit(point, command)
+            confirmed = commit(point, command)
+            if point.spec.retired_ms is None or isinstance(confirmed, Refusal):
+                return confirmed
+            return [*confirmed, released(point.reservations[command.reservation_id], now_ms)]
         case AbortStop():
             return abort(point, command, now_ms)
 

@@ -77,7 +77,7 @@ def priced_without_energy(session: Session, tariff: Tariff) -> Priced | None:
 
     Its reservation costs what a cancellation at plug-in would, unless the point has failed.
     """
-    if session.reserved_ms is None or session.reason == "fault" or session.stop_reason in _FAILURES:
+    if session.reserved_ms is None or session.reason in ("fault", "point-retired") or session.stop_reason in _FAILURES:
         return None
     usage = reservation_usage(min(session.reserved_ms, session.started_ms), session.started_ms, False)
     due = price_usage(tariff, usage, session.time_zone or "UTC")

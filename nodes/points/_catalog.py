@@ -1,13 +1,14 @@
-"""Changes a node's tariffs and groups: makes versions, writes them through the journal, and tells the points."""
+"""Changes a node's tariffs, groups and company: makes versions, writes them through the journal, and tells the points."""
 
 import json
 import logging
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from nodes.documents import Finding, Plain
 from nodes.documents.problems import found, suggestion
+from nodes.domain._company import Company
 from nodes.domain.catalog import MAX_TARIFFS, GroupVersion, TariffVersion, definition_of, name_in
 from nodes.domain.ids import is_slug
 from nodes.domain.point import Point
@@ -104,6 +105,7 @@ class TariffCatalog:
         self.catalog = node_actor.tariffs
         self.catalog.site_of = sites.site_of
         self._node_actor = node_actor
+        self._company = node_actor.recovered_company or Company(node_actor.config.node_id)
         self._store = store
         self._clock = clock
         self._sites = sites
@@ -112,7 +114,9 @@ class TariffCatalog:
 
     async def start(self) -> None:
         """Give the points the versions and prices of now: time has passed, or a crash came after a new version."""
-        if not self.catalog.last:
+        if not self.catalog.last and all(
+            each.spec.company == self.catalog.company for each in self._node_actor.points()
+        ):
             return
         for point in self._node_actor.points():
             if reason := why_not_in_force(self.catalog, point.id, point.spec, self._sites.site_of(point.id)):
@@ -123,10 +127,25 @@ class TariffCatalog:
     async def settled(self) -> None:
         """Wait until all points have what is in force, and that is on disk. A point that is late has it before its next request."""
         until_s = self._clock.monotonic_s() + self._node_actor.config.limits.wait_ms(None) / 2000
-        waiting = list(self._node_actor.actors.values()) if self.catalog.last else []
+        waiting = list(self._node_actor.actors.values())
         while (waiting := [each for each in waiting if each.is_repricing]) and self._clock.monotonic_s() < until_s:
             await self._clock.sleep_s(_POLL_S)
         await self._node_actor.flushed()
+
+    def name_company(self, name: str | None) -> None:
+        """Give the company a name, or none. The points have it when they are ``settled``."""
+        self._save_company(replace(self._company, name=name))
+        for point in self._node_actor.points():
+            self._node_actor.actors[point.id].reprice()
+
+    def import_company(self, name: str | None) -> None:
+        """Take the name in the points file, unless the file had it before. The points get it with ``start``."""
+        if name is not None and name != self._company.file_name:
+            self._save_company(replace(self._company, name=name, file_name=name))
+
+    def _save_company(self, company: Company) -> None:
+        self._company, self.catalog.company = company, company.name
+        self._node_actor.journal.register(company)
 
     async def find(self, tariff_id: str) -> Tariff:
         """Return the tariff of any version that a booking names."""

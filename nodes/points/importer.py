@@ -43,6 +43,7 @@ class PointsImporter:
         created = changed = 0
         todo: list[Request] = []
         kept: list[str] = []
+        replaced: list[str] = []
         for slug, spec in entries:
             identifier = point_id(self._node_actor.config.node_id, slug)
             point = self._node_actor.point(identifier)
@@ -53,8 +54,11 @@ class PointsImporter:
                 edit = ChangePoint(spec=_edited(slug, point.spec, spec, (former or {}).get(slug, spec)))
                 todo.append(Request(identifier, edit, timeout_ms=_TIMEOUT_MS))
                 changed += 1
+                replaced += (f"{identifier}: {name}" for name in _replaced(point.spec, edit.spec or spec))
                 if edit.spec is not None and spec.tariff is not None and edit.spec.tariff is None:
                     kept.append(f"{identifier}: {spec.tariff}")
+        if replaced:
+            _log.info("edited entries of the points file replace what these points had (%s)", named(replaced))
         if kept:
             advice = "give them their tariffs with 'recarga tariff assign'"
             _log.warning("points keep the price per kWh that an earlier version read (%s); %s", named(kept), advice)
@@ -74,6 +78,12 @@ class PointsImporter:
                     raise
                 await self._clock.sleep_s(_AGAIN_S)
         return await self._node_actor.handle(request)
+
+
+def _replaced(known: PointSpec, edited: PointSpec) -> list[str]:
+    """Return the fields of the description that an entry changes. An operator may have corrected them since."""
+    names = ("name", "location", "max_power_w", "connector", "currency", "terms")
+    return [name for name in names if getattr(known, name) != getattr(edited, name)]
 
 
 def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) -> PointSpec:

@@ -36,6 +36,7 @@ class Filters:
     """The window is free, as far as is known."""
     nodes: frozenset[str] | None = None
     """The point belongs to one of these nodes."""
+    with_retired: bool = False
 
 
 class PointIndex:
@@ -129,6 +130,8 @@ class PointIndex:
 
     def _foreign_match(self, view: PointView, filters: Filters) -> Json | None:
         data = view.data
+        if data.retired_ms is not None and not filters.with_retired:
+            return None
         if not _fits(filters, data.name, data.connector, data.max_power_w, data.maintenance):
             return None
         item = self._foreign_json(view)
@@ -204,6 +207,8 @@ _GONE = (NodeState.DEAD, NodeState.FORKED, NodeState.LEFT)
 
 def _own_match(point: Point, filters: Filters, now_ms: int) -> Json | None:
     spec = point.spec
+    if spec.retired_ms is not None and not filters.with_retired:
+        return None
     if not _fits(filters, spec.name, spec.connector, spec.max_power_w, point.maintenance):
         return None
     if filters.available is not None and (point.status(now_ms) is PointStatus.AVAILABLE) != filters.available:

@@ -87,7 +87,7 @@ class EntryModel(ModelOf[_Entry, PointSpec, _entry_field]):
 
 POINTS_KEY = "points"
 SITES_KEY = "sites"
-_KEYS = (POINTS_KEY, DEFAULTS_KEY, SITES_KEY, "tariffs", "groups")
+_KEYS = (POINTS_KEY, DEFAULTS_KEY, SITES_KEY, "tariffs", "groups", "company")
 
 
 def read_native(document: Document, problems: list[Problem]) -> list[Draft]:

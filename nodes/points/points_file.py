@@ -12,6 +12,7 @@ import orjson
 from nodes.documents import Document, DocumentError, Plain, Problem, check
 from nodes.documents.problems import found, suggestion
 from nodes.documents.validation import split_field
+from nodes.domain.fields import MAX_NAME_CHARS
 from nodes.domain.point import Connector, PointSpec
 from nodes.domain.tariff import NO_CURRENCY
 from nodes.points._sites import SiteEntry, read_sites
@@ -64,6 +65,7 @@ class PointsFile:
     sites: list[SiteEntry] = field(default_factory=list)
     catalog: CatalogEntries = field(default_factory=CatalogEntries)
     """Its tariffs and groups."""
+    company: str | None = None
 
 
 def read_points(path: str | os.PathLike[str]) -> list[PointEntry]:
@@ -123,6 +125,7 @@ def _read(source: Source, context: Context) -> PointsFile:
     catalog = tariffs.finish()
     problems += _lacking_problems(lacking)
     problems += _duplicates(drafts)
+    company = _company(own, problems)
     if problems:
         raise DocumentError(problems)
     unusual = (
@@ -134,7 +137,7 @@ def _read(source: Source, context: Context) -> PointsFile:
     warnings = [*of_table, *context.notes.texts(), *(warning for warning in unusual if warning)]
     has_sites = own is not None and isinstance(own.data, dict) and SITES_KEY in own.data
     sites = read_sites(own, tariffs.sites, {entry.slug for entry in entries}, warnings) if own and has_sites else []
-    return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns(), sites, catalog)
+    return PointsFile(entries, kind, warnings, source.column_names(), source.ignored_columns(), sites, catalog, company)
 
 
 def _own_document(source: Source) -> Document | None:
@@ -143,6 +146,17 @@ def _own_document(source: Source) -> Document | None:
         root = None if document is None or isinstance(document, TableDocument) else document.data
         if isinstance(root, dict) and key in root:
             return document
+    return None
+
+
+def _company(own: Document | None, problems: list[Problem]) -> str | None:
+    """Return the company's name, if the file has one."""
+    if own is None or not isinstance(own.data, dict) or (name := own.data.get("company")) is None:
+        return None
+    if isinstance(name, str) and 0 < len(name.strip()) <= MAX_NAME_CHARS and name.strip().isprintable():
+        return name.strip()
+    message = f"expected a name of up to {MAX_NAME_CHARS} characters in one line, found {found(name)}"
+    problems.append(own.problem(("company",), message))
     return None
 
 

@@ -61,6 +61,7 @@ class SourceModel(_Strict):
     sites: list[object] = []
     tariffs: object = None
     groups: object = None
+    company: object = None
 
 
 @dataclass(frozen=True, slots=True)

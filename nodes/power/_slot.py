@@ -98,8 +98,9 @@ class Slot:
 
     @property
     def max_w(self) -> int:
-        """The most that the point can deliver."""
-        return self.point.spec.max_power_w
+        """The most that the point can deliver. A session that began before its power was lowered may take the former."""
+        point = self.point
+        return max(point.spec.max_power_w, 0 if point.session is None else point.session.max_power_w)
 
     @property
     def min_w(self) -> int:

@@ -138,6 +138,8 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
 async def _import(node: Node, file: PointsFile) -> None:
     former = {entry.slug: entry.former for entry in file.entries if entry.former is not None}
     await node.import_tariffs(file.catalog)
+    if node.forked is None:
+        node.tariffs.import_company(file.company)
     await node.import_points(((entry.slug, entry.spec) for entry in file.entries), former)
     await node.import_sites(file.sites)
 

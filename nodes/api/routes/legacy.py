@@ -195,7 +195,7 @@ def legacy_router(handler: RequestHandler) -> APIRouter:
         async def answer() -> Answer:
             node.check_history()
             now_ms = node.clock.now_ms()
-            found = [_ponto(point, now_ms) for point in node.actor.points()]
+            found = [_ponto(point, now_ms) for point in node.actor.points() if point.spec.retired_ms is None]
             await node.actor.flushed()
             wanted = [
                 ponto

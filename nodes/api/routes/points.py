@@ -13,7 +13,7 @@ from nodes.api.schemas.fields import Moment, Name, NodeId, PointId, PointPath, i
 from nodes.api.schemas.requests import PlugInBody, PointBody, PointPatchBody
 from nodes.api.schemas.responses import CalendarAnswer, ChangedPointAnswer, PointAnswer, PointPage, SessionAnswer
 from nodes.domain.calendar import Window
-from nodes.domain.commands import ChangePoint, ClearFault, CreatePoint, ReportFault
+from nodes.domain.commands import CreatePoint
 from nodes.domain.fields import MS_MAX
 from nodes.domain.ids import owner_of, point_id
 from nodes.domain.point import Connector
@@ -42,6 +42,7 @@ def points_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         available: Annotated[bool | None, Query(description="whether the point is free and in service now")] = None,
         maintenance: bool | None = None,
+        with_retired: Annotated[bool, Query(description="whether retired points are listed, too")] = False,
         connector: Connector | None = None,
         min_power_w: Annotated[int | None, Query(ge=0, description="watts")] = None,
         node_id: Annotated[NodeId | None, Query(alias="node", description="only this node's points")] = None,
@@ -68,6 +69,7 @@ def points_router(handler: RequestHandler) -> APIRouter:
             name=name,
             near=_near(near, radius_m),
             free=_free(free_from, free_until),
+            with_retired=with_retired,
         )
 
         is_timed = read_headers(http).is_timed
@@ -105,7 +107,7 @@ def points_router(handler: RequestHandler) -> APIRouter:
     @router.patch(
         "/{id}",
         operation_id="changePoint",
-        summary="Change price, tariff, maintenance, terms; report or clear a fault",
+        summary="Change or retire a point; report or clear a fault",
         openapi_extra=command_docs(),
         responses=success(ChangedPointAnswer)
         | problems(
@@ -119,21 +121,13 @@ def points_router(handler: RequestHandler) -> APIRouter:
 
         A reservation whose point was out of service at any time from its start is never a no-show: if it isn't used, it
         ends as `CANCELED` (`point-unavailable`).
+
+        Reservations and a running session keep their price, currency and power.
+
+        `retired` takes the point out of all lists and puts it under maintenance. Its reservations are cancelled free of
+        charge, and a running session is stopped and billed (`point-retired`). Its sessions and bills stay.
         """
-        action: ChangePoint | ReportFault | ClearFault
-        if body.fault is not None:
-            action = ReportFault(body.fault) if body.fault else ClearFault()
-        else:
-            terms = {} if body.terms is None else body.terms.given()
-            action = ChangePoint(
-                body.name,
-                body.price_per_kwh_minor,
-                tuple(sorted(terms.items())),
-                body.maintenance,
-                time_zone=body.time_zone,
-                tariff=body.tariff,
-            )
-        return await handler.ask(http, "changePoint", identifier, action)
+        return await handler.ask(http, "changePoint", identifier, body.action())
 
     @router.get(
         "/{id}/calendar",

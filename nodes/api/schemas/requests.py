@@ -10,6 +10,7 @@ from nodes.api.schemas.fields import (
     WHO_DRIVES,
     Address,
     Body,
+    Currency,
     DateTime,
     DriverId,
     EnergyWh,
@@ -25,7 +26,16 @@ from nodes.api.schemas.fields import (
     request_field,
     to_ms,
 )
-from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveNow
+from nodes.domain.commands import (
+    ChangePoint,
+    ClearFault,
+    MoveReservation,
+    PlugIn,
+    PrepareStop,
+    ReportFault,
+    Reserve,
+    ReserveNow,
+)
 from nodes.domain.fields import MAX_NAME_CHARS, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.point import _SET_BY_NODE, Connector, Location, PointSpec, Terms
@@ -138,6 +148,12 @@ class PointPatchBody(Body):
     maintenance: StrictBool | None = None
     terms: TermsBody | None = None
     time_zone: TimeZone | None = None
+    location: LocationBody | None = Field(default=None, description="its missing members stay; null removes one")
+    max_power_w: PowerW | None = None
+    connector: Connector | Literal[""] | None = Field(default=None, description="empty: none. It removes the label")
+    connector_label: Annotated[Text, Field(max_length=MAX_NAME_CHARS)] | None = Field(None, description="empty: none")
+    currency: Currency | None = Field(default=None, description="prices are not converted")
+    retired: StrictBool | None = Field(default=None, description="false brings a retired point back into service")
     fault: Annotated[Text, Field(max_length=500)] | None = Field(
         default=None,
         description="description of a fault; empty: the point works again. Cannot be combined with other changes",
@@ -145,12 +161,21 @@ class PointPatchBody(Body):
 
     @model_validator(mode="after")
     def _is_consistent(self) -> "PointPatchBody":
-        others = (self.name, self.price_per_kwh_minor, self.maintenance, self.terms, self.time_zone, self.tariff)
+        others = [value for name, value in self if name != "fault"]
         if self.fault is not None and any(value is not None for value in others):
             raise ValueError("fault cannot be combined with other changes")
         if self.fault is None and all(value is None for value in others):
             raise ValueError("expected at least one change")
         return self
+
+    def action(self) -> ChangePoint | ReportFault | ClearFault:
+        """Return the command."""
+        if self.fault is not None:
+            return ReportFault(self.fault) if self.fault else ClearFault()
+        terms = {} if self.terms is None else self.terms.given()
+        location = None if self.location is None else tuple(self.location.model_dump(exclude_unset=True).items())
+        plain = {name: value for name, value in self if name not in ("fault", "terms", "location")}
+        return ChangePoint(terms=tuple(sorted(terms.items())), location=location, **plain)
 
 
 class _WithNeeds(Body):

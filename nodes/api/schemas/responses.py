@@ -127,7 +127,7 @@ class ChangedPointAnswer(PointAnswer):
 
     affected_reservations: list[ReservationAnswer] | None = Field(
         default=None,
-        description="after a change that takes the point out of service: the next 100 reservations, which can't be used meanwhile",
+        description="after a change that takes the point out of service: the next 100 reservations, which can't be used meanwhile, or which its retirement has cancelled",
     )
 
 

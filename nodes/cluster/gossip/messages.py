@@ -343,4 +343,6 @@ def lasting(data: Availability) -> tuple[object, ...]:
         data.session_id,
         data.updated_ms,
         data.terms,
+        data.retired_ms,
+        data.company,
     )

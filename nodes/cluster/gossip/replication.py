@@ -48,8 +48,9 @@ class ReplicationEndpoint:
         return self._node_actor.epoch, self._node_actor.journal.ver
 
     async def find(self, query: FindPoints) -> Answer:
-        """Return the points with that name."""
-        found = [{"id": point.id} for point in self._node_actor.points() if point.spec.name == query.name]
+        """Return the points with that name, without retired ones."""
+        named = (point for point in self._node_actor.points() if point.spec.name == query.name)
+        found = [{"id": point.id} for point in named if point.spec.retired_ms is None]
         await self._node_actor.flushed()
         return Answer(200, orjson.dumps({"items": found, "next_cursor": None}))
 

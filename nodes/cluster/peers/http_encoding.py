@@ -332,4 +332,10 @@ def _changes(change: ChangePoint) -> dict[str, Any]:
         "maintenance": change.maintenance,
         "time_zone": change.time_zone,
         "tariff": change.tariff,
+        "location": None if change.location is None else dict(change.location),
+        "max_power_w": change.max_power_w,
+        "connector": change.connector,
+        "connector_label": change.connector_label,
+        "currency": change.currency,
+        "retired": change.retired,
     }

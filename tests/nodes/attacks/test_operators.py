@@ -84,6 +84,8 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "previewTariff": ("POST", "/v1/tariffs/preview", {}),
     "putTariff": ("PUT", "/v1/tariffs/server2.a", {}),
     "deleteTariff": ("DELETE", "/v1/tariffs/server2.a", None),
+    "getCompany": ("GET", "/v1/company?node=server2", None),
+    "putCompany": ("PUT", "/v1/company?node=server2", {"name": "Other"}),
     "listGroups": ("GET", "/v1/groups?node=server2", None),
     "getGroup": ("GET", "/v1/groups/server2.a", None),
     "putGroup": ("PUT", "/v1/groups/server2.a", {"drivers": []}),
