@@ -1,0 +1,86 @@
+"""The operator's page Today."""
+
+import json
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+from websockets.sync.client import connect
+
+from tests.nodes.web.browser_user import BrowserUser
+from tests.nodes.web.network import ask, node
+from tests.nodes.web.test_sites_view import assert_accessible
+
+pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+DRIVER = "Márcia <b>1</b>"
+
+
+@pytest.fixture
+def url(tmp_path: Path) -> Iterator[str]:
+    """A node without points."""
+    process = node(tmp_path, "server1", {})
+    yield process.url
+    assert process.stop() == 0
+
+
+def charge(url: str, connector: int, *, is_ended: bool) -> None:
+    """Let CP1 report a charge of 2 kWh with the card ``TAG<connector>``, and go offline."""
+    now = datetime.now(UTC)
+    with connect(f"{url.replace('http', 'ws')}/ocpp/CP1", subprotocols=["ocpp1.6"]) as connection:
+
+        def call(action: str, **payload: object) -> dict[str, object]:
+            connection.send(json.dumps([2, action, action, payload]))
+            while (frame := json.loads(connection.recv()))[0] != 3:
+                pass  # calls of the node
+            return frame[2]
+
+        began = (now - timedelta(minutes=20)).isoformat()
+        started = call(
+            "StartTransaction", connectorId=connector, idTag=f"TAG{connector}", meterStart=0, timestamp=began
+        )
+        number = started["transactionId"]
+        if is_ended:
+            call("StopTransaction", transactionId=number, meterStop=2_000, timestamp=now.isoformat())
+        else:
+            values = [{"timestamp": now.isoformat(), "sampledValue": [{"value": "2000"}]}]
+            call("MeterValues", connectorId=connector, transactionId=number, meterValue=values)
+
+
+def test_a_new_network_gets_first_steps_then_figures_and_charges_that_can_be_stopped(
+    url: str, user: BrowserUser
+) -> None:
+    zone = f"Etc/GMT{datetime.now(UTC).hour - 12:+}"  # it is noon there
+    page = user.open(url, "/ui/#/operator", width=320, zone=zone)
+    page.get_by_role("link", name="Add a point").wait_for()
+    assert not page.get_by_role("heading", name="Charging now").is_visible()
+    assert_accessible(page)
+
+    for slug, currency in (("a", "BRL"), ("b", "EUR"), ("c", "EUR")):
+        point = {"id": slug, "name": slug.upper(), "max_power_w": 22_000, "connector": "IEC_62196_T2"}
+        assert ask(f"{url}/v1/points", "POST", point | {"price_per_kwh_minor": 150, "currency": currency}).status == 201
+    ask(f"{url}/v1/stations/CP1", "PUT", {"connectors": {"1": "server1.a", "2": "server1.b", "3": "server1.c"}})
+    for connector in (1, 2, 3):
+        ask(f"{url}/v1/cards/TAG{connector}", "PUT", {"driver_id": DRIVER})
+        charge(url, connector, is_ended=connector < 3)
+    today = page.get_by_role("region", name="Today so far")
+    for figure in ("R$3.00", "€3.00", "4 kWh"):
+        today.locator(".today-figure", has_text=figure).wait_for()
+    today.locator("canvas").nth(3).wait_for()
+    assert not page.get_by_role("link", name="Add a point").is_visible()
+    assert_accessible(page)
+
+    session_id = ask(f"{url}/v1/points/server1.c").json["session_id"]
+    page.get_by_role("button", name=f"Stop the charge of {DRIVER} at C").click()
+    page.get_by_role("dialog").get_by_text("Station CP1 is offline, so the car may go on charging").wait_for()
+    page.get_by_role("button", name="Let it run").click()
+    assert ask(f"{url}/v1/sessions/{session_id}").json["status"] == "ACTIVE"
+    page.goto(f"{url}/ui/#/point/server1.c")
+    page.get_by_role("button", name="Stop the charge").click()
+    page.get_by_role("dialog").get_by_role("button", name="Stop the charge").click()
+    page.get_by_text("Station CP1 is stopped when it reconnects").wait_for()
+    session = ask(f"{url}/v1/sessions/{session_id}").json
+    assert (session["status"], session["stop_pending"], session["energy_wh"]) == ("COMPLETED", True, 2_000)
+    page.goto(f"{url}/ui/#/operator")
+    page.get_by_text("Nobody is charging at the moment.").wait_for()
