@@ -69,6 +69,8 @@ class Dispatcher:
         self.driver_bookings = DriverBookings(node_actor, store, view, clock, config.limits, self.ask)
         self.answer_with_power: Callable[[Request], Awaitable[Answer]] = node_actor.handle
         """Answers about a session with its share of a site's power. The node sets it."""
+        self.check_driver: Callable[[Request], None] = lambda _request: None
+        """Raises if a request books or starts for a blocked driver. The node sets it."""
         self._node_id = config.node_id
         self._limits = config.limits
         self._metering = config.metering
@@ -108,6 +110,7 @@ class Dispatcher:
             raise Forked(node_id, forked)
         if isinstance(action, (FindPoints, ReadJournal, ReadSnapshot, ReadBookings)):
             return await self._answer_query(action)
+        self.check_driver(request)
         if isinstance(action, PrepareStop) and not self._membership.can_ask(asker := owner_of(action.trip_id)):
             # A prepared stop is only released by its coordinator's decision, for which this node must be able to ask.
             return problem(

@@ -47,6 +47,18 @@ class EnergyForbidden(Forbidden):
     """The caller is a driver, who may not report energy at this node."""
 
 
+class DriverBlocked(Forbidden):
+    """An operator has blocked the driver."""
+
+
+class InvitationInvalid(Forbidden):
+    """There is no such invitation, or it has expired or was withdrawn."""
+
+
+class InvitationUsed(Forbidden):
+    """Another device has used the invitation."""
+
+
 class TokenForOtherNodes(RequestError):
     """The caller's token is limited to ``nodes``, and the request concerns ``node_id``."""
 

@@ -29,6 +29,7 @@ from nodes.config import NodeConfig
 from nodes.dispatcher import Dispatcher
 from nodes.domain.ids import owner_of
 from nodes.domain.point import PointSpec
+from nodes.drivers._blocks import Blocks
 from nodes.errors import RecargaError, StoreError
 from nodes.node_events import NodeBusListener, NodeEvents
 from nodes.ocpp.gateway import StationGateway
@@ -181,9 +182,13 @@ class Node:
             faults,
         )
         self.trips = self.dispatcher.trips
+        self.drivers = Blocks(self.actor, self.view, clock, self.dispatcher.ask)
+        self.dispatcher.check_driver = self.drivers.check_request
         self.stations = StationGateway(
             self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes
         )
+        self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
+        self.drivers.observers.append(self.stations.withdrawals.review)
         self.actor.is_offline = self.stations.is_offline
         self.power = PowerControl(self.sites, self.actor, clock, self.stations.profiles, has_threads=has_threads)
         self.stations.share_power(self.power)
@@ -251,6 +256,7 @@ class Node:
             return
         await self.tariffs.start()
         self.trips.start()
+        self.drivers.start()
         self.stations.start()
         self.power.start()
         self.billing.issuer.start()
@@ -270,6 +276,7 @@ class Node:
         self.stations.history.save()
         self.stations.close()
         await self.billing.issuer.stop()
+        await self.drivers.stop()
         await self.trips.stop()
         if self._stopping_trips is not None:
             await self._stopping_trips
@@ -327,6 +334,7 @@ class Node:
         events.history_doubted.add(self.rollback_detector.suspect)
         events.member_changed.add(self.event_stream.on_member_changed)
         events.member_changed.add(self._on_member_changed)
+        events.member_changed.add(self.drivers.wake)
         events.store_failed.add(self._on_store_failed)
         events.fenced.add(self._on_fenced)
         events.forked.add(self._on_forked)

@@ -5,7 +5,7 @@ Each port has a live adapter (``nodes.util.clocks``, ``nodes.store``, ``nodes.cl
 ``nodes.cluster.peers``) and a simulated one. One contract suite (``tests/nodes/contracts``) runs over every adapter.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any, Protocol, runtime_checkable
@@ -13,6 +13,7 @@ from typing import Any, Protocol, runtime_checkable
 from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
 from nodes.domain._company import Company
+from nodes.domain._drivers import DriverNotice, DriverQuery, Invitation
 from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
@@ -108,6 +109,8 @@ Registered = (
     | GroupVersion
     | Bill
     | DueBill
+    | Invitation
+    | DriverNotice
     | Company
 )
 """A record that is written without an event."""
@@ -178,6 +181,9 @@ class Recovered:
     """The last version of each tariff, and the versions that the points, their bookings and these name."""
     groups: list[GroupVersion] = field(default_factory=list)
     """The last version of each."""
+    invitations: dict[str, Invitation] = field(default_factory=dict)
+    """Those that haven't expired, by id."""
+    notices: list[DriverNotice] = field(default_factory=list)
     withdrawals: list[_Withdrawal] = field(default_factory=list)
     alerts: list[Alert] = field(default_factory=list)
     messages: list[WebhookMessage] = field(default_factory=list)
@@ -262,6 +268,9 @@ class Store(Protocol):
 
     async def read_figures(self, edges_ms: Sequence[int]) -> list[Figures]:
         """Return the figures of durable bills and points between each two of these ascending times."""
+
+    async def list_drivers(self, query: DriverQuery, others: Collection[str]) -> list[str]:
+        """Return a page of the names in durable bookings and bills, and of ``others``."""
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order."""

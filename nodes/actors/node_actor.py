@@ -73,16 +73,15 @@ class NodeActor:
         self._on_time = on_time
         self._on_failed = on_failed
         self._buggify = buggify
-        now_ms = clock.now_ms()
-        recovered = store.open(now_ms)
+        recovered = store.open(now_ms := clock.now_ms())
         self.recovered_trips = recovered.trips
         """Trips that the previous process left without a decision, or whose decision not every owner has acknowledged."""
         self.recovered_stations, self.recovered_cards = recovered.stations, recovered.cards
-        self.recovered_withdrawals = recovered.withdrawals
         self.recovered_alerts, self.recovered_messages = recovered.alerts, recovered.messages
         self.recovered_sites, self.recovered_allotments = recovered.sites, recovered.allotments
+        self.recovered_invitations, self.recovered_notices = recovered.invitations, recovered.notices
         self.tariffs = Catalog(recovered.tariffs, recovered.groups)
-        self.recovered_company = recovered.company
+        self.recovered_company, self.recovered_withdrawals = recovered.company, recovered.withdrawals
         self.tariffs.company = None if recovered.company is None else recovered.company.name
         self.recovered_bill_number, self.recovered_due_bills = recovered.bill_number, recovered.due_bills
         limits = config.limits

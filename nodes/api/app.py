@@ -21,6 +21,7 @@ from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._bills import bills_router
 from nodes.api.routes._charges import charges_router
 from nodes.api.routes._company import company_router
+from nodes.api.routes._drivers import drivers_router
 from nodes.api.routes._figures import figures_router
 from nodes.api.routes._groups import groups_router
 from nodes.api.routes._quotes import quotes_router
@@ -68,6 +69,7 @@ _ROUTERS = (
     groups_router,
     company_router,
     readings_router,
+    drivers_router,
 )
 """The busiest routes first, because they are tried in order."""
 
@@ -127,6 +129,7 @@ def create_app(
     own_url = node.url if authenticator is None else None
     app.add_middleware(CsrfProtection, own_url=own_url, refused=node.metrics.refused)
     if authenticator is not None:
+        authenticator.check_principal = node.drivers.check_principal
         app.add_middleware(AuthMiddleware, authenticator=authenticator, node=node)
     app.add_middleware(ReadRequests)
     errors.install(app)

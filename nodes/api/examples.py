@@ -39,6 +39,10 @@ BODIES: dict[str, dict[str, Any]] = {
         }
     },
     "signIn": {},
+    "inviteDriver": _DRIVER,
+    "openInvitation": {"code": "server1.what-the-link-ends-with"},
+    "blockDriver": {**_DRIVER, "blocked": False},
+    "takeNotices": {"items": []},
     "putStation": {"registration": "ACCEPTED", "connectors": {"1": _POINT}},
     "changeConfiguration": {"key": "HeartbeatInterval", "value": "300"},
     "commandStation": {"action": "Reset", "payload": {"type": "Soft"}},

@@ -2,13 +2,15 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 
+from nodes.auth._grants import Authority, Secret, check_token, new_grant, sign_grant
 from nodes.auth.key_file import KeySource
 from nodes.auth.keys import KeySet
-from nodes.auth.tokens import Grant, key_of, sign, verify
-from nodes.errors import Unauthenticated
+from nodes.auth.tokens import LIFETIME_S_MAX, Grant, key_of, sign, unverified_claims, verify
+from nodes.errors import DriverBlocked, Forbidden, Unauthenticated
 from nodes.ports import Clock
-from nodes.requests.principal import Principal, Role
+from nodes.requests.principal import Caller, Principal, Role
 
 OWN_TOKEN_S = 600
 """Lifetime of a node's own token, and so the longest time that a node with a revoked key is still trusted."""
@@ -29,9 +31,11 @@ class Authenticator:
 
     def __init__(self, source: KeySource, clock: Clock, *, node_id: str, cluster: str, remembered_max: int) -> None:
         """``remembered_max``: size of the cache, some 500 bytes per token."""
+        self.cluster = cluster
+        self.check_principal: Callable[[Principal], None] = lambda _principal: None
+        """Raises if a valid token no longer counts, because its driver or device is blocked. The application sets it."""
         self._source = source
         self._clock = clock
-        self._cluster = cluster
         self._node_id = node_id
         self._remembered_max = remembered_max
         self._keys = source.keys()
@@ -47,21 +51,22 @@ class Authenticator:
         """Whether a token is valid now."""
         try:
             self.principal(token)
-        except Unauthenticated:
+        except (Unauthenticated, DriverBlocked):
             return False
         return True
 
     def principal(self, token: str, looking: Callable[[], None] | None = None) -> Principal:
-        """Return the principal of a token. Raises ``Unauthenticated``.
+        """Return the principal of a token. Raises ``Unauthenticated`` or ``DriverBlocked``.
 
         ``looking`` is called if the token isn't cached, because verifying a signature takes a tenth of a
         millisecond. An exception from it prevents that.
         """
-        keys, now_ms = self._current(), self._clock.now_ms()
+        keys, now_ms = self.keys(), self._clock.now_ms()
         known = self._remembered.get(token)
         if known is not None:
             assert known.expires_ms is not None
             if now_ms < known.expires_ms:
+                self.check_principal(known)
                 return known
             del self._remembered[token]
         key = key_of(token, keys) or key_of(token, self._reload())
@@ -69,11 +74,31 @@ class Authenticator:
             raise Unauthenticated("the token's key is unknown")
         if looking is not None:
             looking()
-        found = verify(token, key, self._cluster, self._node_id, now_ms, self._keys.revoked)
+        check_grants = partial(check_token, self._keys, self.cluster)
+        found = verify(token, key, self.cluster, self._node_id, now_ms, self._keys.revoked, check_grants)
         if len(self._remembered) >= self._remembered_max:
             del self._remembered[next(iter(self._remembered))]
         self._remembered[token] = found
+        self.check_principal(found)
         return found
+
+    def authority(self, operator: Caller) -> Authority:
+        """Return what signs an operator's invitations and blocks. Raises ``Forbidden`` if nothing can.
+
+        That is the grant in the token. For a token without one, a node whose key may sign for operators makes it.
+        """
+        claims, who = unverified_claims(operator.token), operator.principal
+        if "grants" in claims:
+            return Authority(claims["grants"], Secret(claims["secret"]))
+        key = self.keys().signing(who.role, who.sub, who.nodes)
+        if key is None:
+            raise Forbidden(
+                "this token can't invite or block drivers: get a new one from 'recarga token' or 'recarga invite'"
+            )
+        secret, issued_s, to = Secret(), int(claims["iat"]), Grant(self.cluster, who.role, who.sub, who.nodes)
+        lifetime_s = min(int(claims["exp"]) - issued_s, LIFETIME_S_MAX)
+        grant = new_grant(secret, to, issued_s * 1000, lifetime_s, jti=claims["jti"])  # revoked with the token
+        return Authority(sign_grant(key, grant), secret)
 
     def own_token(self, to: str) -> str:
         """Return the token that this node sends to another one, and that is valid only there.
@@ -81,12 +106,12 @@ class Authenticator:
         It is reused for half its lifetime if its key still exists, so a new key need not reach all nodes at the same
         time.
         """
-        keys, now_ms = self._current(), self._clock.now_ms()
+        keys, now_ms = self.keys(), self._clock.now_ms()
         own = self._own.get(to)
         if own is None or now_ms >= own.until_ms or not self._counts(own, keys):
             key = keys.signing(Role.NODE, self._node_id)
             assert key is not None, "key sources contain a key that signs for the node"
-            token = sign(key, Grant(self._cluster, Role.NODE, self._node_id, to), now_ms, OWN_TOKEN_S)
+            token = sign(key, Grant(self.cluster, Role.NODE, self._node_id, to), now_ms, OWN_TOKEN_S)
             own = self._own[to] = _OwnToken(token, key.kid, now_ms // 1000, now_ms + OWN_TOKEN_S * 500)
         return own.text
 
@@ -95,7 +120,8 @@ class Authenticator:
         is_revoked = keys.revoked.covers(None, Role.NODE, self._node_id, own.issued_s)
         return keys.find(own.kid) is not None and not is_revoked
 
-    def _current(self) -> KeySet:
+    def keys(self) -> KeySet:
+        """Return the network's present keys."""
         return self._take(self._source.keys())
 
     def _reload(self) -> KeySet:

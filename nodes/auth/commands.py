@@ -1,4 +1,4 @@
-"""``recarga keys`` and ``recarga token``: the keys of a network, and tokens signed with them."""
+"""``recarga keys``, ``recarga token`` and ``recarga invite``: the keys of a network, and what is signed with them."""
 
 import re
 import sys
@@ -132,15 +132,50 @@ def token(
     ] = None,
 ) -> None:
     """Print a new token."""
+    from nodes.auth._grants import operator_token
     from nodes.auth.key_file import signing_key
     from nodes.auth.tokens import Grant, sign
 
     with errors(json=False):
         grant = Grant(_cluster(cluster), role, sub, frozenset(node) if node else None)
-        text = sign(
+        text = (operator_token if role is Role.OPERATOR else sign)(
             signing_key(key_file, (role, sub), grant.nodes), grant, time.time_ns() // 1_000_000, _seconds(expires)
         )
     sys.stdout.write(text + "\n")
+
+
+def invite(
+    key_file: Annotated[Path, typer.Option("--keys", envvar="RECARGA_AUTH_KEYS", help="The nodes' keys.")],
+    sub: Annotated[str, typer.Option(help="The operator's name, which bills and tariffs record.")],
+    url: Annotated[str, typer.Option(envvar="RECARGA_INVITE_URL", help="The web client's address in the browser.")],
+    at: Annotated[str, typer.Option(envvar="RECARGA_INVITE_AT", help="The id of the node that takes the link.")],
+    cluster: Annotated[str, typer.Option(envvar="RECARGA_CLUSTER", help="The network's name.")] = "recarga",
+    node: Annotated[
+        list[str] | None,
+        typer.Option(
+            help="Limit the operator, and the drivers they invite, to this node; may be repeated. Default: every node.",
+            show_default=False,
+        ),
+    ] = None,
+) -> None:
+    """Print a link that signs an operator's browser in for 180 days. It works once, within a day."""
+    from nodes._redaction import is_http_url
+    from nodes.auth._grants import CHAIN_CHARS_MAX, Secret, new_grant, sign_grant
+    from nodes.auth.key_file import signing_key
+    from nodes.auth.tokens import Grant
+    from nodes.domain._drivers import DEVICE_S
+
+    with errors(json=False):
+        if not is_http_url(url) or "#" in url:
+            raise ConfigError("--url: expected the web client's address, such as https://example.org/ui/")
+        checked_node_id(at, "--at")
+        to = Grant(_cluster(cluster), Role.OPERATOR, sub, frozenset(node) if node else None)
+        secret, now_s = Secret(), int(time.time())
+        grant = new_grant(secret, to, now_s * 1000, DEVICE_S, node=at, use_by=now_s + _UNITS_S["d"])
+        chain = sign_grant(signing_key(key_file, (to.role, sub), to.nodes), grant)
+        if len(chain) > CHAIN_CHARS_MAX:
+            raise ConfigError("--node: too many for a cookie; name fewer, or none for all")
+    sys.stdout.write(f"{url}#/invite/{at}.{secret.text}.{chain}\n")
 
 
 def _new_key(
@@ -183,7 +218,8 @@ def _revocation(
         jti, expires_s = claims.get("jti"), claims.get("exp")
         if not isinstance(jti, str) or not isinstance(expires_s, (int, float)):
             raise ConfigError(f"{token_file}: the token lacks its id (jti) or its expiry (exp)")
-        until_s = min(until_s, int(expires_s) + 1)
+        if claims.get("role") != Role.OPERATOR:  # the devices that an operator has invited outlive the token
+            until_s = min(until_s, int(expires_s) + 1)
     return Revocation(until_s, jti=jti)
 
 

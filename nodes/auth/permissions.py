@@ -108,6 +108,12 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "deleteGroup":       (        _O,                        ),
     "addToGroup":        (        _O,                        ),
     "removeFromGroup":   (        _O,                        ),
+    "listDrivers":       (        _O,                        ),
+    "inviteDriver":      (        _O,                        ),
+    "signOutDevice":     (        _O,                        ),
+    "blockDriver":       (        _O,                        ),
+    "takeNotices":       (                          _N,      ),  # each needs an operator's signature
+    "listNotices":       (                          _N,      ),
     "getMetrics":        (        _O,       _R,     _N,      ),
     "criarPonto":        (        _O,                        ),
     "listarPontos":      (_D,     _O,       _R,     _N,   _C,),
@@ -122,6 +128,7 @@ _OPEN = (
     "whoAmI",
     "signIn",
     "signOut",
+    "openInvitation",
     # pages and static files, by their paths: they contain no user data
     "/openapi.json",
     "/docs",

@@ -4,6 +4,7 @@ Validation follows RFC 8725: the token names its key, the key determines the alg
 """
 
 import secrets
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -58,8 +59,10 @@ class Grant:
         return frozenset((self.to,)) if isinstance(self.to, str) else self.to
 
 
-def sign(key: Key, grant: Grant, now_ms: int, lifetime_s: int) -> str:
-    """Return a token that expires after ``lifetime_s`` seconds. Raises ``ConfigError`` for an invalid lifetime."""
+def sign(key: Key, grant: Grant, now_ms: int, lifetime_s: int, more: Mapping[str, str] | None = None) -> str:
+    """Return a token that expires after ``lifetime_s`` seconds, with ``more`` claims. Raises ``ConfigError`` for an
+    invalid lifetime.
+    """
     assert key.signs, "a public key cannot sign"
     if not 1 <= lifetime_s <= LIFETIME_S_MAX:
         raise ConfigError(f"expires: expected 1 second to {LIFETIME_S_MAX // 86_400} days")
@@ -72,6 +75,7 @@ def sign(key: Key, grant: Grant, now_ms: int, lifetime_s: int) -> str:
         "iat": now_s,
         "exp": now_s + lifetime_s,
         "jti": secrets.token_urlsafe(12),
+        **(more or {}),
     }
     return jwt.encode(claims, key.material, key.algorithm, headers={"kid": key.kid})
 
@@ -94,11 +98,18 @@ def key_of(token: str, keys: KeySet) -> Key | None:
 
 
 def verify(
-    token: str, key: Key, cluster: str, node_id: str, now_ms: int, revoked: Revoked = NOTHING_REVOKED
+    token: str,
+    key: Key,
+    cluster: str,
+    node_id: str,
+    now_ms: int,
+    revoked: Revoked = NOTHING_REVOKED,
+    check_grants: Callable[[dict[str, Any], Key, Principal], None] | None = None,
 ) -> Principal:
     """Return the principal of a token that was sent to ``node_id``.
 
-    Raises ``Unauthenticated`` with the reason, which contains nothing of the token.
+    Raises ``Unauthenticated`` with the reason, which contains nothing of the token. ``check_grants`` decides whether the
+    key may sign a token with grants (``nodes.auth._grants``).
     """
     # times are checked below, by the node's clock, which is simulated in virtual time
     options: Any = {"require": list(_CLAIMS), "verify_exp": False, "verify_iat": False, "verify_nbf": False}
@@ -115,7 +126,10 @@ def verify(
     found = replace(_principal(claims, now_ms), nodes=nodes)
     if found.role is Role.NODE and nodes is not None and node_id not in nodes:
         raise Unauthenticated("the token is for another node")
-    if not key.is_for(found.role, found.sub, nodes):
+    if check_grants is not None and "grants" in claims:
+        check_grants(claims, key, found)
+        found = replace(found, device=claims["jti"])
+    elif not key.is_for(found.role, found.sub, nodes):
         raise Unauthenticated("the token's key may not sign for this role, subject and nodes")
     if revoked.covers(claims["jti"], found.role, found.sub, claims["iat"]):
         raise Unauthenticated("the token has been revoked")

@@ -62,9 +62,11 @@ class Authorization:
         """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
         started here by app or the operator allows it.
         """
-        if any(self._is_valid(tag, point) for tag in self._app_tags(id_tag)):
-            return CardAnswer(CardStatus.ACCEPTED)
+        if (tag := next((each for each in self._app_tags(id_tag) if self._is_valid(each, point)), None)) is not None:
+            return CardAnswer(CardStatus.BLOCKED if self._registry.is_blocked(tag.driver_id) else CardStatus.ACCEPTED)
         card = self._registry.card(id_tag)
+        if card is not None and self._registry.is_blocked(card.driver_id):
+            return replace(card_answer(card), status=CardStatus.BLOCKED)
         answer, session = card_answer(card), None if point is None else point.session
         if card is None or card.concurrent or answer.status is not CardStatus.ACCEPTED or point is None:
             return answer

@@ -49,6 +49,8 @@ class StationRegistry:
         """Called with the id of a point whose station was changed or deleted by its operator."""
         self.on_card: Callable[[Card, bool], None] = lambda _card, _was_known: None
         """Called with a card that is saved or deleted, before that is written."""
+        self.is_blocked: Callable[[str], bool] = lambda _driver_id: False
+        """Whether an operator has blocked a driver. The node sets it."""
         self._journal = journal
         self._clock = clock
         self._random_bytes = random_bytes

@@ -37,6 +37,8 @@ class Principal:
     """When their token expires; None: there is none."""
     nodes: frozenset[str] | None = None
     """The only nodes that their token is for; None: all. At others it reads what every role may read."""
+    device: str | None = field(default=None, compare=False)
+    """The id of their token's grant, by which an operator signs an invited device out."""
 
     def check_node(self, node_id: str) -> None:
         """Raise ``TokenForOtherNodes`` unless their token is for that node."""

@@ -16,7 +16,9 @@ from starlette.types import ASGIApp
 from nodes.alerts._webhooks import Receiver
 from nodes.api.app import create_app
 from nodes.api.middleware.request_log import RequestLog
+from nodes.auth.authenticator import Authenticator
 from nodes.cluster.peers.http_peers import without_login
+from nodes.drivers._notices import Notices
 from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
 from nodes.http_server.tls_listener import mutual_tls_context
@@ -113,9 +115,7 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
     serving: asyncio.Task[None] | None = None
     republishing: asyncio.Task[None] | None = None
     try:
-        for peer_id, url in settings.peers.items():
-            node.view.configure(peer_id, without_login(url))
-        await node.rollback_detector.check()
+        await _ask_peers(node, settings, authenticator)
         await _import(node, file)
         await node.start()
         serving = asyncio.create_task(server.serve(sockets=sockets))
@@ -133,6 +133,16 @@ async def running(settings: Settings) -> AsyncGenerator[Node, None]:
             each.close()
         if traces is not None:
             await asyncio.to_thread(traces.close)
+
+
+async def _ask_peers(node: Node, settings: Settings, authenticator: Authenticator | None) -> None:
+    """Learn whether the database is an outdated copy, and who has been blocked meanwhile."""
+    for peer_id, url in settings.peers.items():
+        node.view.configure(peer_id, without_login(url))
+    await node.rollback_detector.check()
+    if node.forked is None:
+        timeout_ms = settings.config.limits.fork_check_ms
+        await Notices(node.drivers, authenticator).catch_up(node.view, node.membership.peers, node.id, timeout_ms)
 
 
 async def _import(node: Node, file: PointsFile) -> None:

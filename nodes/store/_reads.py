@@ -1,10 +1,11 @@
 """The reads of the ``Store`` port, for stores that have a ``Database``. They differ only in where a read blocks."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import TypeVar, TypeVarTuple
 
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
+from nodes.domain._drivers import DriverQuery
 from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
@@ -117,6 +118,10 @@ class DatabaseReads(ABC):
     async def read_figures(self, edges_ms: Sequence[int]) -> list[Figures]:
         """See ``Store.read_figures``."""
         return await self._read_many(self._database.read_figures, edges_ms)
+
+    async def list_drivers(self, query: DriverQuery, others: Collection[str]) -> list[str]:
+        """See ``Store.list_drivers``."""
+        return await self._read_many(self._database.list_drivers, query, others)
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

@@ -4,7 +4,7 @@ runs them in threads.
 
 import logging
 import os
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Collection, Generator, Sequence
 from importlib import import_module
 from pathlib import Path
 from typing import Any, TypeVar
@@ -13,6 +13,7 @@ from sqlalchemy import Connection, Executable
 from sqlmodel import col, func, insert, select, update
 
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
+from nodes.domain._drivers import DriverQuery
 from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
@@ -27,7 +28,7 @@ from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, St
 from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
-from nodes.store import _bills, _charges, _station_queries, _tariff_queries, queries
+from nodes.store import _bills, _charges, _drivers, _station_queries, _tariff_queries, queries
 from nodes.store._batch import BatchWriter, rows_of
 from nodes.store._figures import read_figures
 from nodes.store.export import ExportedTable, export_lines
@@ -206,6 +207,10 @@ class Database:
         """See ``Store.read_figures``."""
         return self._read(lambda connection: read_figures(connection, edges_ms))
 
+    def list_drivers(self, query: DriverQuery, others: Collection[str]) -> list[str]:
+        """See ``Store.list_drivers``."""
+        return self._read(lambda connection: _drivers.list_drivers(connection, query, others))
+
     def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""
         return self._read(lambda connection: queries.journal_after(connection, after_ver, limit))
@@ -246,6 +251,8 @@ class Database:
             recovered.due_bills = _bills.load_due_bills(connection)
             recovered.tariffs = _tariff_queries.load_tariffs(connection, points.values())
             recovered.groups = _tariff_queries.load_groups(connection)
+            recovered.invitations = _drivers.load_invitations(connection, now_ms)
+            recovered.notices = _drivers.load_notices(connection, now_ms)
             recovered.withdrawals = queries.load_withdrawals(connection)
             recovered.alerts, recovered.messages = queries.load_alerts(connection)
             recovered.company = _tariff_queries.load_company(connection)

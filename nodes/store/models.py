@@ -14,6 +14,7 @@ from sqlmodel import Field, SQLModel
 
 from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain._company import Company
+from nodes.domain._drivers import DriverNotice, Invitation
 from nodes.domain._station_events import NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
 from nodes.domain.bill import Bill, DueBill
@@ -556,6 +557,41 @@ class GroupRow(Row, table=True):
     created_ms: int = Field(sa_type=BigInteger)
     created_by: str | None = Field(default=None, sa_type=_STRING)
     file_digest: str | None = Field(default=None, sa_type=_STRING)
+
+
+class InvitationRow(Row, table=True):
+    """An invitation, and the device that has used it. After ``expires_ms`` the row can be deleted."""
+
+    record = Invitation
+    __tablename__ = "invitation"
+    __table_args__ = (Index("invitation_expires", "expires_ms"),)
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    role: str = Field(sa_type=_STRING)
+    holder: str = Field(sa_type=_STRING)
+    grants: str | None = Field(default=None, sa_type=_STRING)
+    created_ms: int = Field(sa_type=BigInteger)
+    created_by: str | None = Field(default=None, sa_type=_STRING)
+    use_by_ms: int = Field(sa_type=BigInteger)
+    expires_ms: int = Field(sa_type=BigInteger)
+    used_ms: int | None = Field(default=None, sa_type=BigInteger)
+    device: str | None = Field(default=None, sa_type=_STRING)
+    attempt: str | None = Field(default=None, sa_type=_STRING)
+
+
+class DriverNoticeRow(Row, table=True):
+    """The latest block or unblock of a driver, or the sign-out of a device."""
+
+    record = DriverNotice
+    __tablename__ = "driver_notice"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    subject: str = Field(sa_type=_STRING)
+    is_blocked: bool
+    at_ms: int = Field(sa_type=BigInteger)
+    nodes: str = Field(sa_type=_JSON)
+    text: str = Field(sa_type=_STRING)
+    driver_id: str | None = Field(default=None, sa_type=_STRING)
 
 
 OF_SETTINGS = text("type in ('point.created', 'point.changed')")

@@ -82,6 +82,10 @@ _COMMANDS = {
     ),
     "keys": ("nodes.auth.commands:keys", "The keys that tokens are signed with."),
     "token": ("nodes.auth.commands:token", "Print a new token."),
+    "invite": (
+        "nodes.auth.commands:invite",
+        "Print a link that signs an operator's browser in for 180 days. It works once, within a day.",
+    ),
     "access": (
         "nodes.broker_acl.commands:access",
         "Write Mosquitto's access list, passwords and tokens, and keep them up to date with the nodes' points.",
@@ -93,6 +97,10 @@ _COMMANDS = {
     "client": (
         "nodes.clients.commands:app",
         "Client for the terminal: an application without a command, and commands for scripts.",
+    ),
+    "driver": (
+        "nodes.clients.commands._drivers:driver",
+        "Drivers: invite them, see their devices, block them. For operators, at any node.",
     ),
     "station": (
         "nodes.clients.commands.station:station",

@@ -13,7 +13,7 @@ from nodes.auth.authenticator import Authenticator
 from nodes.auth.permissions import LegacyApi, permitted
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, FORWARDED_HEADER
-from nodes.errors import Forbidden, RequestError, Unauthenticated, UntrustedNode
+from nodes.errors import DriverBlocked, Forbidden, RequestError, Unauthenticated, UntrustedNode
 from nodes.node import Node
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.responses.problems import error_answer
@@ -76,7 +76,7 @@ class AuthMiddleware:
             return CallerIdentity()
         try:
             principal = self._principal(shown.token, scope)
-        except Unauthenticated as flaw:
+        except (Unauthenticated, DriverBlocked) as flaw:
             return CallerIdentity(flaw=flaw)
         caller = None if principal.role is Role.NODE else Caller(principal, shown.token)
         return CallerIdentity(principal, caller, token=shown.token)

@@ -10,7 +10,7 @@ from fastapi import Request as HttpRequest
 
 from nodes.api.schemas.fields import invalid
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, EPOCH_HEADER, FORWARDED_HEADER, MET_HEADER
-from nodes.errors import Forbidden, Unauthenticated
+from nodes.errors import DriverBlocked, Forbidden, Unauthenticated
 from nodes.http_server.root_path import PREFIX_HEADER, is_path
 from nodes.requests.principal import GUEST, Caller, Principal, Role
 
@@ -159,7 +159,7 @@ class CallerIdentity:
     principal: Principal = GUEST
     caller: Caller | None = None
     """On whose behalf to forward the request; None for nodes and guests."""
-    flaw: Unauthenticated | None = None
+    flaw: Unauthenticated | DriverBlocked | None = None
     """Why the token of a guest was rejected."""
     token: str | None = field(default=None, repr=False)
     """The credentials of the request."""

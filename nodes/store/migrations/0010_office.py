@@ -3,7 +3,7 @@
 import unicodedata
 
 from alembic.operations import Operations
-from sqlalchemy import BigInteger, Column, Integer, text
+from sqlalchemy import BigInteger, Boolean, Column, Integer, text
 
 from nodes.store.migrations._types import JSON_TEXT, STRING
 
@@ -11,6 +11,7 @@ from nodes.store.migrations._types import JSON_TEXT, STRING
 def upgrade(op: Operations) -> None:
     """Upgrade schema 9 to 10."""
     _add_points(op)
+    _add_invitations(op)
     _add_alerts(op)
     _add_station_history(op)
     _add_charges(op)
@@ -117,4 +118,33 @@ def _add_alerts(op: Operations) -> None:
         Column("receiver", STRING, nullable=False),
         Column("created_ms", BigInteger, nullable=False),
         Column("body", JSON_TEXT, nullable=False),
+    )
+
+
+def _add_invitations(op: Operations) -> None:
+    """Nobody is invited or blocked yet."""
+    op.create_table(
+        "invitation",
+        Column("id", STRING, primary_key=True),
+        Column("role", STRING, nullable=False),
+        Column("holder", STRING, nullable=False),
+        Column("grants", STRING),
+        Column("created_ms", BigInteger, nullable=False),
+        Column("created_by", STRING),
+        Column("use_by_ms", BigInteger, nullable=False),
+        Column("expires_ms", BigInteger, nullable=False),
+        Column("used_ms", BigInteger),
+        Column("device", STRING),
+        Column("attempt", STRING),
+    )
+    op.create_index("invitation_expires", "invitation", ["expires_ms"])
+    op.create_table(
+        "driver_notice",
+        Column("id", STRING, primary_key=True),
+        Column("subject", STRING, nullable=False),
+        Column("is_blocked", Boolean, nullable=False),
+        Column("at_ms", BigInteger, nullable=False),
+        Column("nodes", JSON_TEXT, nullable=False),
+        Column("text", STRING, nullable=False),
+        Column("driver_id", STRING),
     )

@@ -149,6 +149,17 @@ CREATE TABLE driver_group (
 
 CREATE INDEX driver_group_version ON driver_group (name, version);
 
+CREATE TABLE driver_notice (
+  id VARCHAR NOT NULL,
+  subject VARCHAR NOT NULL,
+  is_blocked BOOLEAN NOT NULL,
+  at_ms BIGINT NOT NULL,
+  nodes TEXT NOT NULL,
+  text VARCHAR NOT NULL,
+  driver_id VARCHAR,
+  PRIMARY KEY (id)
+);
+
 CREATE TABLE idempotency_key (
   id INTEGER NOT NULL,
   "key" VARCHAR NOT NULL,
@@ -163,6 +174,23 @@ CREATE TABLE idempotency_key (
 );
 
 CREATE UNIQUE INDEX idempotency_key_key ON idempotency_key ("key");
+
+CREATE TABLE invitation (
+  id VARCHAR NOT NULL,
+  role VARCHAR NOT NULL,
+  holder VARCHAR NOT NULL,
+  grants VARCHAR,
+  created_ms BIGINT NOT NULL,
+  created_by VARCHAR,
+  use_by_ms BIGINT NOT NULL,
+  expires_ms BIGINT NOT NULL,
+  used_ms BIGINT,
+  device VARCHAR,
+  attempt VARCHAR,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX invitation_expires ON invitation (expires_ms);
 
 CREATE TABLE journal (
   ver INTEGER NOT NULL,

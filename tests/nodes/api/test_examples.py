@@ -18,6 +18,7 @@ getStation listStations commandStation assignUnassigned dismissUnassigned putCar
 putSite getSite getSitePower listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
+inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""
@@ -28,8 +29,11 @@ REFUSED = {
     "removeNode": 409,
     "commandStation": 409,
     "assignUnassigned": 409,
+    "openInvitation": 404,
+    "signOutDevice": 404,
 }
-"""The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""
+"""No example can know an invitation's secret.
+The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""
 
 
 async def test_every_example_works_as_it_is(client: Client) -> None:

@@ -13,7 +13,7 @@ from nodes.auth.permissions import PERMISSIONS, LegacyApi, permitted
 from nodes.requests.principal import SIGNED_IN, Role
 from tests.nodes.running import running_node
 
-PUBLIC = {"isAlive", "isReady", "whoAmI", "signIn", "signOut"}
+PUBLIC = {"isAlive", "isReady", "whoAmI", "signIn", "signOut", "openInvitation"}
 DOCUMENT = orjson.loads((Path(__file__).parents[3] / "docs" / "openapi.json").read_bytes())
 
 

@@ -224,6 +224,7 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 
 
 AS_SCHEMA_9 = """
+    drop table invitation, driver_notice;
     drop table alert, webhook_message, card_withdrawal;
     alter table station drop withdrawal;
     drop table old_charge;

@@ -1,0 +1,1 @@
+"""Drivers as operators manage them: invitations, devices and blocks."""
