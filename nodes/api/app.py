@@ -18,6 +18,7 @@ from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
+from nodes.api.routes._alerts import alerts_router
 from nodes.api.routes._bills import bills_router
 from nodes.api.routes._charges import charges_router
 from nodes.api.routes._company import company_router
@@ -69,6 +70,7 @@ _ROUTERS = (
     groups_router,
     company_router,
     readings_router,
+    alerts_router,
     drivers_router,
 )
 """The busiest routes first, because they are tried in order."""

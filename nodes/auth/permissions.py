@@ -81,6 +81,8 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "listCards":         (        _O,                        ),
     "putCard":           (        _O,                        ),
     "deleteCard":        (        _O,                        ),
+    "listAlerts":        (        _O,                        ),
+    "testWebhooks":      (        _O,                        ),
     "listBills":         (_D,     _O,                        ),
     "listCharges":       (_D,     _O,                        ),
     "getBill":           (_D,     _O,                        ),

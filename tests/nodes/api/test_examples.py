@@ -15,6 +15,7 @@ listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip 
 listNodes ping removeNode getAttested getJournal getSnapshot
 putStation listAllStationEvents listStationEvents listStationMessages getStationUptime getConfiguration changeConfiguration
 getStation listStations commandStation assignUnassigned dismissUnassigned putCard listCards deleteCard deleteStation
+listAlerts testWebhooks putCompany getCompany
 putSite getSite getSitePower listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup

@@ -153,6 +153,22 @@ def test_cards_are_the_same_on_all_nodes(card: CommandRunner, nodes: Nodes) -> N
     assert "is not one of" in card.run("set", "AA11", "--status", "lost", code=2).stderr
 
 
+def test_a_card_that_one_node_knows_is_not_new(card: CommandRunner, nodes: Nodes) -> None:
+    assert ask(f"{nodes[1].url}/v1/cards/OLGA", "PUT", {"driver_id": "olga"}).status == 200
+    assert "registered already" in card.run("set", "olga", "--if-new", code=4).stderr
+    assert [each["driver_id"] for each in card.lines("list") if each["id_tag"] == "OLGA"] == ["olga"]
+    assert card.one("set", "FRESH", "--if-new")["driver_id"] == "ana"
+
+
+def test_alerts_of_other_nodes_are_listed(nodes: Nodes) -> None:
+    alerts, point = CommandRunner(nodes[:1], "alerts"), f"{nodes[1].url}/v1/points/server2.c"
+    assert ask(point, "PATCH", {"fault": "cable"}).status == 200
+    assert ("fault", "server2.c") in [(each["kind"], each["subject"]) for each in alerts.lines("list")]
+    assert "server2.c" in alerts.run("list").stdout
+    assert ask(point, "PATCH", {"fault": ""}).status == 200
+    assert "start them with --webhook" in alerts.run("test", code=1).stderr
+
+
 def test_a_card_is_deleted_on_all_nodes(card: CommandRunner) -> None:
     card.one("set", "b&2", "--driver", "ana")
     assert card.run("delete", "b&2").stdout == "deleted: B&2\n"
