@@ -330,7 +330,11 @@ TEXTS: dict[str, tuple[str, str]] = {
     # results and errors
     "confirmed": ("reserved: {point}, {window}, {price}", "reservado: {point}, {window}, {price}"),
     "shortened": ("shorter than you asked for: reserved {until}", "menos tempo do que você pediu: reservado {until}"),
-    "moved": ("moved: {point}, {window}, {price}", "remarcada: {point}, {window}, {price}"),
+    "move.too_old": (
+        "this server's version can't move reservations: cancel it and reserve again",
+        "a versão deste servidor não remarca reservas: cancele e reserve de novo",
+    ),
+    "move.done": ("moved: {point}, {window}, {price}", "remarcada: {point}, {window}, {price}"),
     "cancelled": ("cancelled: {what}", "cancelada: {what}"),
     "charging_at": ("charging at {point}", "carregando em {point}"),
     "session_at": ("the charge at {point} is {session}", "a recarga em {point} é {session}"),

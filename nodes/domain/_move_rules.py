@@ -95,8 +95,8 @@ def _taken(point: Point, held: Reservation, start_ms: int, end_ms: int, now_ms: 
     is_soon = free_ms <= now_ms + point.spec.terms.horizon_s * 1000
     is_offered = is_soon and too_late(point, held, free_ms, free_ms + length_ms, now_ms) is None
     other = point.reservations[taken.reservation_id]
-    free = (free_ms, free_ms + length_ms) if is_offered else (None, None)
-    return WindowTaken(taken.start_ms, taken.end_ms, *free, other.open_ended, point.unused_until_ms(other))
+    from_ms, until_ms = (free_ms, free_ms + length_ms) if is_offered else (None, None)
+    return WindowTaken(taken.start_ms, taken.end_ms, from_ms, until_ms, other.open_ended, point.unused_until_ms(other))
 
 
 def _others(point: Point, held: Reservation, from_ms: int) -> Iterator[Entry]:

@@ -39,7 +39,7 @@ export async function confirm(question, yes, no, content = null) {
 }
 
 /** Show a form until `send()` returns, or resolves to, something other than null. Resolves to that, or to null. */
-export async function askWithForm(title, content, yes, send, className = "") {
+export async function askWithForm(title, content, yes, send, className = "", no = t("cancel")) {
   let sending = null;
   async function submit(event) {
     event.preventDefault();
@@ -48,7 +48,7 @@ export async function askWithForm(title, content, yes, send, className = "") {
     if ((await sending) === null) sending = null;
     else dialog.close();
   }
-  const close = h("button", { type: "button", onclick: () => dialog.close() }, t("cancel"));
+  const close = h("button", { type: "button", onclick: () => dialog.close() }, no);
   const form = h("form", { class: "stack", novalidate: true, onsubmit: submit }, h("h2", { id: "form-title" }, title), content, h("div", { class: "buttons" }, h("button", { type: "submit", class: "primary" }, yes), close));
   const dialog = h("dialog", { class: `dialog ${className}`, "aria-labelledby": "form-title" }, form);
   await openDialog(dialog);

@@ -83,8 +83,9 @@ export function moveDialog(held) {
       return entry.answer;
     }
     const free = alternative(entry.problem);
-    const take = free !== null && h("button", { type: "submit", onclick: () => ([startMs, endMs] = free) }, t("booking.take", { when: windowText(...free, zone) }));
-    const text = entry.state === "refused" ? `${explainFailure(entry)} ${t("move.kept")}` : explainFailure(entry);
+    const take = free !== null && h("button", { type: "button", onclick: () => { pick(...free); outcome.closest("form").requestSubmit(); } }, t("booking.take", { when: windowText(...free, zone) }));
+    const why = entry.problem?.status === 405 ? t("move.too_old") : explainFailure(entry);
+    const text = entry.state === "refused" ? `${why} ${t("move.kept")}` : why;
     pick(startMs, endMs);
     setChildren(outcome, h("div", { class: "note bad", role: "alert" }, icon("warn"), h("div", {}, h("p", {}, text), take)));
     if (!outcome.isConnected) toast(text); // the dialog was closed meanwhile
@@ -94,7 +95,7 @@ export function moveDialog(held) {
   }
 
   const content = [
-    h("p", { class: "soft" }, t("move.now", { name: point?.name ?? held.point_id, when: windowText(held.start_ms, held.end_ms, zone) })),
+    h("p", { class: "soft" }, point?.name ?? held.point_id, h("br", {}), capital(windowText(held.start_ms, held.end_ms, zone))),
     !mayMove && !isCharging && h("p", {}, t("move.only_longer")),
     h("div", { class: "chips", role: "group", "aria-label": t("move.quick") }, chips),
     mayMove && [h("div", { class: "fields" }, h("label", {}, h("span", {}, t("booking.start")), start.input), h("label", {}, h("span", {}, t("booking.length")), length.select)), start.note, h("details", {}, h("summary", {}, t("move.calendar")), calendar.element)],
@@ -105,5 +106,5 @@ export function moveDialog(held) {
   ];
   pick(startMs, endMs);
   readCalendar();
-  return askWithForm(t(isCharging ? "move.extend_title" : "move.title"), content, t("move.save"), send);
+  return askWithForm(t(isCharging ? "move.extend_title" : "move.title"), content, t("move.save"), send, "", t("move.keep")); // "Cancel" would read as cancelling it
 }
