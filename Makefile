@@ -97,6 +97,8 @@ nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power
 	$(BIN)/recarga explore scenarios/stations.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/power_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS)
+	$(BIN)/recarga explore scenarios/trips_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
+	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/stations.yaml --planted all

@@ -243,7 +243,8 @@ class _Node:
         curve = [(at_ms, wh * energy_wh // row.energy_wh) for at_ms, wh in usage.curve if row.energy_wh]
         usage = usage._replace(curve=[*curve, (usage.end_ms, energy_wh)])
         is_unused = row.status != "ACTIVE" and not energy_wh
-        pays_reservation = usage.reserved is not None and row.reason != "fault" and row.stop_reason not in _FAILURES
+        has_failed = row.reason in ("fault", "point-retired") or row.stop_reason in _FAILURES
+        pays_reservation = usage.reserved is not None and not has_failed
         if is_unused and pays_reservation:
             usage = Usage(usage.start_ms, usage.start_ms, reserved=usage.reserved, has_session=False)
         due = self._due(row, usage, corrections, is_free=is_unused and not pays_reservation)

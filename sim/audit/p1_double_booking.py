@@ -14,7 +14,8 @@ from typing import TypeVar
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
 from sim.audit.point_model import PointLog
-from sim.audit.rows import ReservationRow, SessionRow
+from sim.audit.requests import Request
+from sim.audit.rows import ReservationRow, SessionRow, Witness
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil, span
 from sim.audit.windows import Windows
@@ -146,12 +147,18 @@ def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
     """Return the acknowledged reservations of every point, in the order in which they were made."""
     found: dict[str, dict[str, _Grant]] = defaultdict(dict)
     no_show_ms = {point_id: _shortest_no_show_ms(log) for point_id, log in audit_input.logs.items()}
+    retirements: dict[str | None, list[Request]] = defaultdict(list)
+    for request in audit_input.requests:
+        if request.attempts[0].asked.get("retired") is True and request.may_have_acted:
+            retirements[request.attempts[0].point].append(request)
     for operation in audit_input.acknowledged("reserve"):
         if operation.point is None or operation.witness is None or operation.told["id"] in found[operation.point]:
             continue
         told, point_id = operation.told, operation.point
         free_from_ms = min(told["end_ms"], told["start_ms"] + no_show_ms.get(point_id, 0))
-        release = _releasable_index(audit_input, operation)
+        release = min(
+            _releasable_index(audit_input, operation), _retired_index(retirements[point_id], operation.witness)
+        )
         grant = _Grant(operation, told["id"], told["start_ms"], told["end_ms"], free_from_ms, release)
         found[point_id][grant.id] = grant
     return {
@@ -173,6 +180,12 @@ def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
     requests = [*callers.about("cancel", name), *callers.starts_of(name, operation.point, driver_id)]
     requests += callers.about("move", name)
     return min((request.first_index for request in requests if request.may_have_acted), default=inf)
+
+
+def _retired_index(retirements: list[Request], granted: Witness) -> float:
+    """Return the line of the first request to retire the point that isn't known to have acted before that version."""
+    later = (each for each in retirements if all((told.witness or granted) >= granted for told in each.decisions))
+    return min((request.first_index for request in later), default=inf)
 
 
 def _shortest_no_show_ms(log: PointLog) -> int:

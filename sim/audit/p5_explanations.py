@@ -119,6 +119,9 @@ def objection_to_read(state: PointState, operation: Operation) -> Objection:
     running = state.running[-1] if state.running else None
     if "session_id" in operation.told and session_id != running:
         return f"the response has session {session_id}, the point had {running}"
+    retired_ms = None if state.point is None else state.point.retired_ms
+    if status is not None and operation.told.get("retired_ms") != retired_ms:
+        return f"the response has retired_ms {operation.told.get('retired_ms')}, the point had {retired_ms}"
     possible = _possible_statuses(state)
     if status is not None and status not in possible:
         return f"the response has status {status}, the point had {' or '.join(possible)}"
@@ -129,6 +132,9 @@ def objection_to_change(state: PointState, operation: Operation) -> Objection:
     """Return how the point's state differs from the response to an operator's change."""
     if state.point is None:
         return "the point did not exist"
+    is_retired = state.point.retired_ms is not None
+    if operation.asked.get("retired", is_retired) != is_retired:
+        return f"the request set retired to {not is_retired}, the point had {is_retired}"
     was, told = described(state.point), operation.told
     for name, value in was.items():
         if told.get(name) != value:

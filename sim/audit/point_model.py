@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from itertools import islice
 
 from sim._wording import count
+from sim.audit._retirement import retirement_faults
 from sim.audit.databases import MEMBERS
 from sim.audit.point_prices import price_of, wrong_prices
 from sim.audit.rows import (
@@ -52,6 +53,8 @@ AGAINST_TERMS = {
     "moved-late": "moved or shortened when it could no longer be cancelled",
     "moved-too-far": "moved to a window that the terms don't allow",
     "charge-cut-short": "a charge without an end was stopped, although it could have gone on",
+    "retired-in-use": "in force, although the point is retired",
+    "not-retired": "ended for a retirement that didn't happen",
 }
 """Ends and extensions of reservations that contradict the terms. Not checked for reservations of older nodes, which had other
 rules."""
@@ -565,6 +568,7 @@ class PointLog:
         self.final = PointState(self.point_id)
         self.anomalies = [anomaly for event in self.events for anomaly in self.final.apply(event)]
         self.anomalies += [Anomaly("price", *found) for found in wrong_prices(self.events)]
+        self.anomalies += [Anomaly(*found) for found in retirement_faults(self.events)]
 
     def state_exists(self, witness: Witness) -> str | None:
         """Return why no durable state ever had that witness; None if one had.

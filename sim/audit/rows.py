@@ -55,6 +55,8 @@ class PointRow(NamedTuple):
     station_state: str | None = None
     """Not of the ``spec``: it has an event of its own."""
     tariff_id: str | None = None
+    retired_ms: int | None = None
+    company: str | None = None
 
 
 class ReservationRow(NamedTuple):

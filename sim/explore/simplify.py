@@ -19,6 +19,7 @@ _BASELINE: Json = {
     "repeat_share": 0.0,
     "crowds_per_hour": 0.0,
     "operator_acts_per_hour": 0.0,
+    "retirements_per_hour": 0.0,
     "meter_values_per_hour": 0.0,
     "grid_limits_per_hour": 0.0,
     "billing_acts_per_hour": 0.0,

@@ -32,6 +32,7 @@ _GIVE_UP_S = 600.0
 _UNDO: dict[str, tuple[ChangePoint | ClearFault, Json]] = {
     "maintenance": (ChangePoint(maintenance=False), {"maintenance": False}),
     "fault": (ClearFault(), {"fault": ""}),
+    "retirement": (ChangePoint(maintenance=False, retired=False), {"maintenance": False, "retired": False}),
 }
 """The command that ends each kind of outage, with its recorded value."""
 
@@ -66,6 +67,23 @@ class Operator(BackgroundClient):
         yield from client.pause(max(0.0, outage.until_s - client.environment.now))
         yield from self._send(outage.point_id, *_UNDO[kind])
         client.queue.freed(outage.point_id)
+
+    def retire_points(self, rng: Random, per_hour: float) -> Generator[Event, Any, None]:
+        """Retire a point and bring it back after a while, ``per_hour`` times on average."""
+        client, environment = self._client, self._client.environment
+        while (pause_s := rng.expovariate(per_hour / 3600)) < self._until_s - environment.now:
+            yield environment.timeout(pause_s)
+            point_id = self._choose_point(rng)
+            self._taken_out[point_id, "retirement"] = None
+            yield from self._send(point_id, ChangePoint(retired=True), {"maintenance": True, "retired": True})
+            yield environment.timeout(min(max(0.0, self._until_s - environment.now), rng.uniform(*_OUTAGE_S)))
+            yield from self._send(point_id, *_UNDO["retirement"])
+            client.queue.freed(point_id)
+
+    def _choose_point(self, rng: Random) -> str:
+        city = self._client.city
+        is_of_station = bool(city.station_points) and rng.random() < _STATIONS_SHARE
+        return (rng.choice(city.station_points) if is_of_station else city.favourite(rng)).id
 
     def restore_points(self) -> Generator[Event, Any, None]:
         """Put every point that was out of service back into service: a delayed duplicate may have taken it out

@@ -101,6 +101,8 @@ def recorded_answer(f: str, kind: str, body: Any, asked: Json) -> Json | None:
         return {name: body.get(name) for name in _RECORDED_READS[asked["what"]]}
     if f == "read" and "items" not in body:
         shown = {"status": body.get("status"), "session_id": body.get("session_id")}
+        if body.get("retired_ms") is not None:
+            shown["retired_ms"] = body["retired_ms"]
         return shown | {name: body[name] for name in ("as_of_ms", "stale") if name in body}
     items = body["items"]
     return {"count": len(items), "stale": len([item for item in items if item.get("stale")])}

@@ -247,6 +247,10 @@ class VirtualRun:
         operator = self._operator(client)
         operating = environment.process(operator.run())
         outages = [environment.process(operator.take_out(outage)) for outage in self._fleet.outages]
+        if per_hour := self._scenario.virtual.retirements_per_hour:
+            outages.append(
+                environment.process(operator.retire_points(self._randomness.stream("retirements"), per_hour))
+            )
         environment.process(self._misbehaving_client(client).run())
         billed = [self._loop.event_of(billing.run())] if self._scenario.virtual.billing_acts_per_hour else []
         healing = environment.process(self._heal(world, record, faults))

@@ -78,6 +78,7 @@
     crash_at_commit_share: 0.001
     repeat_share: 0.01
     operator_acts_per_hour: 6
+    retirements_per_hour: 4
     meter_values_per_hour: 60
     grid_limits_per_hour: 1
     billing_acts_per_hour: 20

@@ -75,7 +75,9 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("virtual", "crowds_per_hour crowd_size through_api", _WITH_NODES),
     **_each("virtual", "latency_ms links fsync_ms read_ms boot_s clock_skew_ms shuffle buggify limits", _VIRTUAL),
     **_each("virtual", "crash_at_commit_share repeat_share operator_acts_per_hour nuisance_per_hour", _VIRTUAL),
-    **_each("virtual", "meter_values_per_hour grid_limits_per_hour billing_acts_per_hour", _VIRTUAL),
+    **_each(
+        "virtual", "meter_values_per_hour grid_limits_per_hour billing_acts_per_hour retirements_per_hour", _VIRTUAL
+    ),
     **_each("virtual", "view_reads_per_hour point_reads_per_hour settle_s cpu cores", _VIRTUAL),
     **_each("client", "timeout_ms retries_max", _WITH_NODES),
     **_each("client", "connections_max", _REAL),

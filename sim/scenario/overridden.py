@@ -35,7 +35,10 @@ def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
     network, fleet, virtual = scenario.network, scenario.fleet, scenario.virtual
     # these clients choose among all points by popularity, also those that no vehicle comes to
     has_others = has_nodes and bool(
-        virtual.crowds_per_hour or virtual.operator_acts_per_hour or virtual.nuisance_per_hour
+        virtual.crowds_per_hour
+        or virtual.operator_acts_per_hour
+        or virtual.retirements_per_hour
+        or virtual.nuisance_per_hour
     )
     has_stations = has_nodes and network.stations.per_node > 0
     kinds = () if has_stations else ("network.kinds",)  # the points of stations are of these kinds, too
