@@ -10,7 +10,16 @@ from tests.nodes.web.network import Network
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
 BACKGROUND = "getComputedStyle(document.body.parentElement).backgroundColor"
-VIEWS = ("", "point/server2.lagoa", "trip", "mine", "operator/points", "operator/servers")
+VIEWS = (
+    "",
+    "point/server2.lagoa",
+    "trip",
+    "mine",
+    "operator/points",
+    "operator/points/new",
+    "operator/points/server2.lagoa",
+    "operator/servers",
+)
 
 
 def views(page: Any, url: str) -> Any:

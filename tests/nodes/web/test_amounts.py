@@ -97,7 +97,7 @@ def test_a_very_different_price_needs_a_confirmation(network: Network, user: Bro
 def test_the_form_for_a_point_shows_all_errors_and_sends_nothing_until_they_are_fixed(
     network: Network, user: BrowserUser
 ) -> None:
-    page = user.open(network.client_1.url, "/#/operator/points", language="pt-BR", zone="America/Recife")
+    page = user.open(network.client_1.url, "/#/operator/points/new", language="pt-BR", zone="America/Recife")
     page.wait_for_selector("#new-node option >> nth=1", state="attached")
     asked: list[str] = []
     page.on("request", lambda request: asked.append(request.method))
@@ -124,6 +124,7 @@ def test_the_form_for_a_point_shows_all_errors_and_sends_nothing_until_they_are_
     assert (made["max_power_w"], made["price_per_kwh_minor"], made["currency"]) == (7_400, 1_250, "IQD")
     assert made["time_zone"] == "America/Recife"
     assert (made["location"]["lat"], made["location"]["lon"]) == (-12.9, -38.5)
+    page.get_by_role("link", name="Novo ponto").click()
     assert page.locator("#new-price").input_value() == "1,89"
     page.goto(f"{network.client_1.url}/#/")
     page.wait_for_selector(".row:has-text('Iaque') >> text=1,250")

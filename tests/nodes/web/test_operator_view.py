@@ -10,7 +10,7 @@ pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
 
 def test_points_are_created_and_changed_on_another_node(network: Network, user: BrowserUser) -> None:
-    page = user.open(network.client_1.url, "/#/operator/points")
+    page = user.open(network.client_1.url, "/#/operator/points/new")
     page.wait_for_selector("#new-node option:nth-child(2)", state="attached")
     page.get_by_label("Name", exact=True).fill("Praça da Sé 1")
     page.locator("#new-node").select_option("server2")
@@ -50,7 +50,7 @@ def test_points_are_created_and_changed_on_another_node(network: Network, user: 
 
 
 def test_a_refused_point_keeps_the_forms_input(network: Network, user: BrowserUser) -> None:
-    page = user.open(network.client_1.url, "/#/operator/points", expects=is_conflict)
+    page = user.open(network.client_1.url, "/#/operator/points/new", expects=is_conflict)
     page.wait_for_selector("#new-node option:nth-child(2)", state="attached")
     page.get_by_label("Name", exact=True).fill("Farol")
     page.locator("#new-node").select_option("server1")

@@ -14,7 +14,7 @@ import { driver, identity, onIdentity, promptForName } from "./identity.js";
 import { moveButton } from "./move_button.js";
 import { needsText } from "./needs_fields.js";
 import { whyOut } from "./out_of_service.js";
-import { onPoints, points } from "./point_store.js";
+import { companyOf, onPoints, points } from "./point_store.js";
 import { requestButton } from "./request_button.js";
 import { now } from "./server_time.js";
 import { sessionCard } from "./session_card.js";
@@ -46,7 +46,7 @@ export function bookingsView(place) {
     setText(user, driver() === "" ? t("mine.nobody") : t("mine.of", { name: driver() }));
     const away = unavailableNodes();
     incomplete.hidden = away.length === 0;
-    setText(incomplete, incomplete.hidden ? "" : t("mine.missing", { nodes: away.join(", ") }));
+    setText(incomplete, incomplete.hidden ? "" : t("mine.missing", { nodes: away.map(companyOf).join(", ") }));
     const reservations = bookings("reservations");
     const sessions = bookings("sessions");
     const unconfirmed = sessions.filter((item) => item.stop_pending && item.ended_ms > now() - STOP_NOTE_MS);
@@ -224,6 +224,6 @@ function fillPast({ firstChild: link }, { item, bill }) {
     setChildren(when.lastChild, isCharge ? energy((bill ?? item).energy_wh) : status, bill !== null && [" · ", h("u", {}, t("receipt.title"))]);
   } else {
     setText(when.firstChild, isCharge ? money(item.cost_minor, item.currency) : status);
-    setText(when.lastChild, isCharge ? t("charge.invalid") : item.reason === "point-unavailable" ? t("mine.unavailable") : "");
+    setText(when.lastChild, isCharge ? t("charge.invalid") : item.reason === "point-unavailable" ? t("mine.unavailable") : item.reason === "point-retired" ? t("mine.retired") : "");
   }
 }

@@ -64,6 +64,7 @@ export const en = {
   "driver.change": "Driver: {name}. Change",
   "affected.notice.one": "{name} is out of service. You may not be able to use your reservation {when}.",
   "affected.notice.other": "{n} points that you have reserved are out of service. The first is {name}, {when}.",
+  "affected.retired": "{name} has been retired. Your reservation {when} is cancelled, free of charge.",
   "affected.see": "View",
 
   "status.AVAILABLE": "Available",
@@ -79,6 +80,7 @@ export const en = {
   "out.offline": "The charging station is offline. You can still reserve for later.",
   "out.UNAVAILABLE": "The charging station has switched this connector off. You can still reserve for later.",
   "out.fault": "Out of service because of a fault: “{fault}”.",
+  "out.retired": "This point has been retired.",
   "out.others": "Other points",
   "out.choose": "Choose another point.",
 
@@ -225,6 +227,7 @@ export const en = {
   "mine.out_of_service": "You can only charge here if the point works again in time.",
   "mine.others": "See other points",
   "mine.stop_pending": "The station at {name} has not confirmed the stop yet. Energy may still flow, and is billed. If the charge goes on, stop it at the station or in the car.",
+  "mine.retired": "the point was retired",
   "mine.unavailable": "the point was out of service",
 
   "charge.cost": "Cost",

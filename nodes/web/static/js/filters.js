@@ -3,6 +3,7 @@
 import { h, setProp } from "./dom.js";
 import { t } from "./i18n.js";
 import { icon } from "./icons.js";
+import { companyOf } from "./point_store.js";
 import { shown, STATUSES } from "./status.js";
 
 /**
@@ -34,9 +35,9 @@ export function isWanted(point) {
   );
 }
 
-/** Whether a point's name, address, id and connector contain all typed words, regardless of accents and case. */
+/** Whether a point's name, address, id, company and connector contain all typed words, regardless of accents and case. */
 export function matches(point, text) {
-  const words = plain(`${point.name} ${point.location.address ?? ""} ${point.id} ${connectorName(point)}`);
+  const words = plain(`${point.name} ${point.location.address ?? ""} ${point.id} ${point.company ?? ""} ${connectorName(point)}`);
   return plain(text).split(/\s+/).every((word) => words.includes(word));
 }
 
@@ -106,7 +107,7 @@ export function filterForm({ onChange, onNear, onEnter }) {
       const nodes = new Set([...points.map(({ node }) => node), filters.node]);
       nodes.delete("");
       selects.connector.offer(connectors.map((id) => [id, nameOf(id)]));
-      selects.node.offer([...nodes].sort().map((node) => [node, node]));
+      selects.node.offer([...nodes].sort().map((node) => [node, companyOf(node)]));
     },
   };
 }

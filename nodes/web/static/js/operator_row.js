@@ -7,6 +7,7 @@ import { power } from "./format.js";
 import { t } from "./i18n.js";
 import { isUnusable, whyOut } from "./out_of_service.js";
 import { submit } from "./outbox.js";
+import { address } from "./page_parts.js";
 import { storePoint } from "./point_store.js";
 import { priceField } from "./price_field.js";
 import { explainFailure } from "./problems.js";
@@ -21,7 +22,7 @@ export function newRow() {
   const ahead = h("button", { type: "button", class: "link", onclick: () => inform(t("ahead.title", { name: row.point.name }), reservationList(row.point), t("close")) }, t("ahead.show"));
   const cell = (name, ...children) => h("td", { role: "cell", dataset: { column: name, label: t(`operator.${name}`) } }, children);
   const head = h("th", { scope: "row", role: "rowheader" }, h("span", { class: "inline" }, h("span", { class: "sign" }), h("span", { class: "what" }, h("a", {}), h("small", { class: "soft" }))));
-  const row = h("tr", { role: "row" }, head, cell("node"), cell("power"), cell("price", price.element), cell("service", h("div", { class: "service" }, service, ahead)));
+  const row = h("tr", { role: "row" }, head, cell("node"), cell("power"), cell("price", price.element), cell("service", h("div", { class: "service" }, service, ahead, h("a", { class: "edit" }, t("points.edit")))));
   row.price = price;
   return row;
 }
@@ -36,24 +37,27 @@ export function fillRow(row, point) {
     setChildren(sign, badge(point.status));
   }
   setText(what.firstChild, point.name);
-  setProp(what.firstChild, "href", `#/point/${point.id}`);
+  setProp(what.firstChild, "href", address("points", point.id));
   setText(what.lastChild, isUnusable(point) ? `${point.id} · ${whyOut(point)}` : point.id);
   setText(node, point.node);
   setText(power_, `${power(point.max_power_w)} · ${connectorName(point)}`);
   row.price.show(point);
-  const [toggle, ahead] = service.firstChild.children;
+  const [toggle, ahead, edit] = service.firstChild.children;
+  setProp(edit, "href", address("points", point.id));
+  setProp(edit, "aria-label", t("points.edit_of", { name: point.name }));
   setProp(toggle, "aria-checked", String(!isOut(point)));
   setProp(toggle, "aria-label", t("operator.service_of", { name: point.name }));
   setProp(ahead, "aria-label", t("ahead.title", { name: point.name }));
 }
 
-const isOut = ({ maintenance, fault }) => maintenance || Boolean(fault);
+/** Whether a point is under maintenance or faulty. */
+export const isOut = ({ maintenance, fault }) => maintenance || Boolean(fault);
 
 /**
  * Take a point out of service once the operator has seen whose reservations that affects, or put it back: end its
  * maintenance, and clear its fault if the operator says that it has been fixed.
  */
-async function switchService(point) {
+export async function switchService(point) {
   if (isOut(point)) {
     if (point.fault) {
       if (!(await confirm(t("operator.fault_ask", { name: point.name, fault: point.fault }), t("operator.fault_yes"), t("operator.fault_no")))) return;
@@ -66,7 +70,7 @@ async function switchService(point) {
 }
 
 /** Submit a change and report its result. Returns the outbox entry. */
-function patch(point, body) {
+export function patch(point, body) {
   const entry = submit({ kind: "change", method: "PATCH", path: `/v1/points/${point.id}`, body });
   reportResult(entry, point);
   return entry;

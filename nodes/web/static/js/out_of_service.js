@@ -13,7 +13,8 @@ const OTHERS = 3;
 export const isUnusable = ({ status }) => isOutOfService(status) || status === "UNAVAILABLE";
 
 /** Return why a point is unusable. `fault`: the operator's description, or null. */
-export function whyOut({ status, fault = null, station_state: stationState = null }) {
+export function whyOut({ status, fault = null, station_state: stationState = null, retired_ms: retiredMs }) {
+  if (retiredMs) return t("out.retired");
   if (status === "UNAVAILABLE" && stationState === "OFFLINE") return t("out.offline");
   return shown(status) === "OUTOFORDER" && fault ? t("out.fault", { fault }) : t(`out.${shown(status)}`);
 }

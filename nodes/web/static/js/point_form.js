@@ -1,8 +1,10 @@
-// Form for a new point. Its input is kept until the point has been created.
+// Form for a new point, or for the correction of one. A new one's input is kept until the point has been created.
 
-import { readDegrees, readPower, readRate, writePrice } from "./amounts.js";
+import { readDegrees, readPower, readRate, writeDecimal, writePrice } from "./amounts.js";
+import { confirm } from "./dialog.js";
 import { h, setChildren } from "./dom.js";
 import { tariffOfPrice } from "./exact_price.js";
+import { checkedPosition } from "./far_position.js";
 import { CONNECTOR_IDS, connectorName } from "./filters.js";
 import { formField } from "./form_field.js";
 import { t } from "./i18n.js";
@@ -13,41 +15,54 @@ import { progress } from "./progress.js";
 
 const ID = /^[a-z0-9]([a-z0-9-]{0,62}[a-z0-9])?$/;
 const CURRENCY = /^[A-Z]{3}$/;
+const TERM_UNITS_S = { no_show_s: 60, early_start_s: 60, late_stop_s: 60, cancel_until_s: 60, min_window_s: 60, max_window_s: 60, horizon_s: 86_400, max_reservations: 1, max_reserved_s: 60 };
 const EMPTY = { name: "", node: "", id: "", address: "", lat: "", lon: "", zone: Intl.DateTimeFormat().resolvedOptions().timeZone, kw: "22", connector: "IEC_62196_T2", price: null, currency: "BRL" };
-const draft = { ...EMPTY };
+const newDraft = { ...EMPTY };
 let isIdTyped = false;
 
-/** Return `{element, offer}`. `offer()` updates the choice of nodes. */
-export function pointForm({ nodes, onCreated }) {
+/** Return `{element, offer}`. With a `point`, only what the user changes is sent. `offer()` updates the choice of nodes. */
+export function pointForm({ nodes = () => [], point = null, onSaved }) {
+  const before = point === null ? {} : textsOf(point);
+  const draft = point === null ? newDraft : { ...before };
+  const isChanged = (name) => draft[name] !== before[name];
   const outcome = h("div", { class: "outcome", "aria-live": "polite" });
-  const connectors = CONNECTOR_IDS.map((id) => [id, connectorName({ connector: id })]);
+  const connectors = [...new Set([...CONNECTOR_IDS, draft.connector])].map((id) => [id, connectorName(CONNECTOR_IDS.includes(id) ? { connector: id } : point)]);
+  const zones = [...new Set([draft.zone, EMPTY.zone, ...Intl.supportedValuesOf("timeZone")])].sort().map((zone) => [zone, zone.replaceAll("_", " ") || "–"]);
+  const tariff = point?.tariff_id?.split(".")[1];
   const code = { class: "mono", spellcheck: "false", autocapitalize: "none" };
   const amount = { inputmode: "decimal", spellcheck: "false" };
   const degrees = (most) => ({ check: (text) => readDegrees(text, most), spellcheck: "false" }); // no `inputmode`: decimal keypads may lack the minus sign
-  const fields = {
+  const description = {
     name: field("name", { check: (text) => (text.trim() === "" ? { flaw: t("new.needed") } : { value: text.trim() }), required: true, maxlength: 200 }),
-    node: field("node", { options: [] }),
-    id: field("id", { check: (text) => (ID.test(text) ? { value: text } : { flaw: t("new.id_rule") }), required: true, maxlength: 64, ...code }),
+    ...(point === null && {
+      node: field("node", { options: [] }),
+      id: field("id", { check: (text) => (ID.test(text) ? { value: text } : { flaw: t("new.id_rule") }), required: true, maxlength: 64, ...code }),
+    }),
     address: field("address", { check: (text) => ({ value: text.trim() || null }), maxlength: 300 }),
     lat: field("lat", degrees(90)),
     lon: field("lon", degrees(180)),
-    zone: field("zone", { options: [...new Set([EMPTY.zone, ...Intl.supportedValuesOf("timeZone")])].sort().map((zone) => [zone, zone.replaceAll("_", " ")]) }),
-    kw: field("kw", { check: readPower, required: true, ...amount }),
+    zone: field("zone", { options: zones }),
+    kw: field("kw", { check: (text) => (isChanged("kw") ? readPower(text) : {}), required: true, ...amount }),
     connector: field("connector", { options: connectors }),
-    price: field("price", { check: (text) => readRate(text, currency()), required: true, ...amount }),
+    price: field("price", { check: (text) => (isChanged("price") || isChanged("currency") ? readRate(text, currency()) : {}), required: !tariff, placeholder: tariff && t("operator.tariff", { name: tariff }), ...amount }),
     currency: field("currency", { check: () => (CURRENCY.test(currency()) ? { value: currency() } : { flaw: t("new.currency_rule") }), required: true, maxlength: 3, spellcheck: "false", autocapitalize: "characters" }),
   };
-  const button = h("button", { type: "submit", class: "primary" }, icon("plus"), t("new.create"));
+  const readTerm = (name) => (text) => (!isChanged(name) ? {} : /^\s*\d{1,6}\s*$/.test(text) ? { value: Number(text) * TERM_UNITS_S[name] } : { flaw: t("new.whole") });
+  const terms = Object.fromEntries(Object.keys(point === null ? {} : TERM_UNITS_S).map((name) => [name, field(name, { check: readTerm(name), inputmode: "numeric" })]));
+  const fields = { ...description, ...terms };
+  const grid = (some) => h("div", { class: "fields" }, Object.values(some).map((each) => each.element));
+  const button = h("button", { type: "submit", class: "primary" }, point === null ? [icon("plus"), t("new.create")] : t("points.save"));
   const element = h(
     "form",
     { class: "card new-point", novalidate: true, onsubmit: (event) => { event.preventDefault(); send(); } },
-    h("div", { class: "fields" }, Object.values(fields).map((each) => each.element)),
+    grid(description),
+    point !== null && [h("details", {}, h("summary", {}, t("new.terms")), grid(terms)), h("p", { class: "soft small" }, t("new.keeps"))],
     outcome, h("div", { class: "buttons" }, button),
   );
 
   function field(name, props) {
     const made = formField({ id: `new-${name}`, label: t(`new.${name}`), oninput: () => changed(name, made.input.value), ...props });
-    made.fill(shown(name));
+    made.fill(draft[name] ?? writePrice(189, EMPTY.currency));
     return made;
   }
 
@@ -57,7 +72,7 @@ export function pointForm({ nodes, onCreated }) {
 
   function changed(name, value) {
     draft[name] = value;
-    if (name === "name" && !isIdTyped) fields.id.fill((draft.id = slug(value)));
+    if (name === "name" && point === null && !isIdTyped) fields.id.fill((draft.id = slug(value)));
     if (name === "id") isIdTyped = true;
   }
 
@@ -77,46 +92,49 @@ export function pointForm({ nodes, onCreated }) {
       wrong.push(values.lat === null ? fields.lat : fields.lon);
       wrong[0].refuse(t("new.place_rule"));
     }
-    wrong[0]?.input.focus();
+    wrong[0]?.reveal();
     return wrong.length === 0 ? values : null;
+  }
+
+  /** Return the request's body, or null if the user has answered a question with no. */
+  async function bodyOf(values) {
+    const ifChanged = (name) => (isChanged(name) ? values[name] : undefined);
+    const position = isChanged("lat") || isChanged("lon") ? await checkedPosition(values, point?.id) : {};
+    if (position === null) return null;
+    const { exact } = fields.price.read();
+    const to = `${draft.price} ${values.currency}`;
+    if (tariff && values.price !== undefined && !(await confirm(t("operator.leave_tariff", { name: point.name, tariff, to }), t("operator.far_set", { to }), t("cancel")))) return null;
+    return {
+      id: point !== null ? undefined : values.node === "" ? values.id : `${values.node}.${values.id}`,
+      name: ifChanged("name"),
+      location: { ...position, address: ifChanged("address") },
+      time_zone: ifChanged("zone"),
+      max_power_w: values.kw,
+      connector: ifChanged("connector"),
+      currency: ifChanged("currency"),
+      terms: Object.fromEntries(Object.keys(terms).map((name) => [name, values[name]])),
+      ...(exact === undefined ? { price_per_kwh_minor: values.price } : { tariff: await tariffOfPrice(point?.node ?? values.node, exact, values.currency) }),
+    };
   }
 
   async function send() {
     const values = read();
     if (values === null) return;
-    const body = {
-      id: values.node === "" ? values.id : `${values.node}.${values.id}`,
-      name: values.name,
-      location: { lat: values.lat, lon: values.lon, address: values.address },
-      time_zone: values.zone,
-      max_power_w: values.kw,
-      connector: values.connector,
-      currency: values.currency,
-    };
+    const refuse = (text) => setChildren(outcome, h("p", { class: "error", role: "alert" }, text));
     button.disabled = true;
-    const { exact } = fields.price.read();
-    try {
-      Object.assign(body, exact === undefined ? { price_per_kwh_minor: values.price } : { tariff: await tariffOfPrice(values.node, exact, values.currency) });
-    } catch (error) {
-      button.disabled = false;
-      setChildren(outcome, h("p", { class: "error", role: "alert" }, explain(error)));
-      return;
+    const body = await bodyOf(values).catch((error) => refuse(explain(error)) && null);
+    if (body !== null) {
+      const entry = submit(point === null ? { kind: "create", method: "POST", path: "/v1/points", body } : { kind: "change", method: "PATCH", path: `/v1/points/${point.id}`, body });
+      setChildren(outcome, progress(entry));
+      await entry.finished;
+      setChildren(outcome);
+      if (entry.state !== "done") refuse(explainFailure(entry));
+      else {
+        if (point === null) forgetDraft();
+        onSaved(entry.answer);
+      }
     }
-    const entry = submit({ kind: "create", method: "POST", path: "/v1/points", body });
-    setChildren(outcome, progress(entry));
-    await entry.finished;
     button.disabled = false;
-    setChildren(outcome);
-    if (entry.state === "done") {
-      onCreated(entry.answer);
-      empty();
-    } else setChildren(outcome, h("p", { class: "error", role: "alert" }, explainFailure(entry)));
-  }
-
-  function empty() {
-    Object.assign(draft, EMPTY, { node: draft.node });
-    isIdTyped = false;
-    for (const [name, each] of Object.entries(fields)) each.fill(shown(name));
   }
 
   function offer() {
@@ -127,12 +145,31 @@ export function pointForm({ nodes, onCreated }) {
     draft.node = ids.includes(draft.node) ? draft.node : (ids[0] ?? "");
     fields.node.fill(draft.node);
   }
-  offer();
+  if (point === null) offer();
   return { element, offer };
 }
 
-/** Return a field's initial text: the draft's, or the default price in the page's language. */
-const shown = (name) => draft[name] ?? writePrice(189, EMPTY.currency);
+function forgetDraft() {
+  Object.assign(newDraft, EMPTY, { node: newDraft.node });
+  isIdTyped = false;
+}
+
+/** Return a point as the texts of the form's fields. Under a tariff, the price is empty. */
+function textsOf({ name, location: { address, lat, lon }, terms, ...point }) {
+  const degrees = (value) => (value === null ? "" : writeDecimal(value));
+  return {
+    name,
+    address: address ?? "",
+    lat: degrees(lat),
+    lon: degrees(lon),
+    zone: point.time_zone ?? "",
+    kw: writeDecimal(point.max_power_w / 1000),
+    connector: point.connector ?? "",
+    price: point.tariff_id ? "" : writePrice(point.price_per_kwh_minor, point.currency),
+    currency: point.currency,
+    ...Object.fromEntries(Object.entries(TERM_UNITS_S).map(([term, unitS]) => [term, writeDecimal((terms[term] ?? 0) / unitS)])),
+  };
+}
 
 /** Derive an id from a name: "Praça da Sé 1" -> "praca-da-se-1". */
 export function slug(name) {

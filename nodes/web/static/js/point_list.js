@@ -56,7 +56,7 @@ function fill(element, point, selected, from) {
   }
   setText(what.firstChild, point.name);
   const metres = from === null ? Infinity : metresBetween(from, point.location);
-  const place = metres === Infinity ? point.node : distance(metres);
+  const place = metres === Infinity ? (point.company ?? point.node) : distance(metres);
   setText(what.lastChild, [power(point.max_power_w), connectorName(point), place].join(" · "));
   setText(when.firstChild.firstChild, money(point.price_per_kwh_minor, point.currency));
   tariff.hidden = !point.tariff_id;

@@ -32,7 +32,7 @@ export async function pickPoint() {
       chosen = point;
       dialog.close();
     };
-    const facts = [power(point.max_power_w), connectorName(point), point.node].join(" · ");
+    const facts = [power(point.max_power_w), connectorName(point), point.company ?? point.node].join(" · ");
     return h("li", {}, h("button", { type: "button", class: "row", disabled: isOutOfService(point.status), onclick: choose }, h("span", { class: "sign" }, badge(point.status)), h("span", { class: "what" }, h("strong", {}, point.name), h("small", {}, facts)), h("span", { class: "when" }, h("span", {}, h("b", {}, money(point.price_per_kwh_minor, point.currency)), h("small", {}, " / kWh")), h("small", { class: shown(point.status) }))));
   }
 

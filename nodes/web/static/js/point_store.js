@@ -16,6 +16,8 @@ const POLL_MS = 30_000; // windows begin and end without an event
 const POLL_PER_POINT_MS = 20;
 
 const known = new Map();
+const retired = new Map(); // kept for their names in a driver's history
+const companies = new Map();
 const changed = emitter();
 let changedIds = new Set();
 let readTimer = null;
@@ -23,8 +25,11 @@ let announced = new Set();
 let frameTimer = null;
 let refreshing = null;
 
-/** All points in order of id, or one of them. */
-export const points = { all: () => known.values(), get: (id) => known.get(id), count: () => known.size, isLoaded: false, asOfMs: null };
+/** All points in order of id, the retired ones, or one of either. */
+export const points = { all: () => known.values(), retired: () => retired.values(), get: (id) => known.get(id) ?? retired.get(id), count: () => known.size, isLoaded: false, asOfMs: null };
+
+/** Return the name of a node's company, or else the node's id. */
+export const companyOf = (node) => companies.get(node) ?? node;
 
 /** Call `listener` with the set of changed ids, at most every 16 ms. */
 export const onPoints = (listener) => changed.subscribe(listener);
@@ -54,9 +59,11 @@ export async function refreshPoint(id) {
 
 /** Store a point unless a newer version is known. */
 export function storePoint(point) {
-  const before = known.get(point.id);
+  const before = points.get(point.id);
   if (before !== undefined && isOlder(point, before)) return;
-  known.set(point.id, withShownStatus(point));
+  (point.retired_ms ? known : retired).delete(point.id);
+  (point.retired_ms ? retired : known).set(point.id, withShownStatus(point));
+  companies.set(point.node, point.company);
   announce(point.id);
 }
 
@@ -65,7 +72,7 @@ async function readAll() {
   try {
     let cursor = null;
     for (let page = 0; page < PAGES_MAX; page += 1) {
-      const { items, next_cursor: next } = await get(`/v1/points${query({ limit: PAGE, cursor })}`);
+      const { items, next_cursor: next } = await get(`/v1/points${query({ limit: PAGE, cursor, with_retired: true })}`);
       for (const item of items) {
         listed.add(item.id);
         storePoint(item);

@@ -52,6 +52,7 @@ export function pointView(place, id, { onReady }) {
     }
     outOfService.draw(point);
     charge.draw(point);
+    rest.hidden = Boolean(point.retired_ms);
     drawRunning(running, point);
     if (form === null) {
       form = bookingForm(point, {
@@ -115,7 +116,7 @@ function drawFacts(facts, point) {
     [t("point.power"), power(point.max_power_w)],
     [t("point.connector"), connectorName(point)],
     [t(point.tariff_id ? "point.price_now" : "point.price"), rate(point.price_per_kwh_minor, point.currency)],
-    [t("point.node"), point.node],
+    [t("point.node"), point.company ?? point.node],
     [t("point.cancel"), terms.cancel_until_s === 0 ? t("point.cancel_any") : t("point.cancel_until", { span: duration(terms.cancel_until_s * 1000) })],
     [t("point.no_show"), duration(terms.no_show_s * 1000)],
   ];

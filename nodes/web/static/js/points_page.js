@@ -1,45 +1,101 @@
-// Operator's page of points and sites.
+// Operator's page of points and sites, with the company's name; and the page of one point.
 
+import { call, get, query as queryText } from "./api.js";
 import { down, followNodes, nodes, present } from "./cluster.js";
+import { askWithForm } from "./dialog.js";
 import { h, keyed, setChildren, setText } from "./dom.js";
 import { matches } from "./filters.js";
+import { formField } from "./form_field.js";
+import { moment } from "./format.js";
 import { t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { mayManage } from "./identity.js";
+import { addStyles } from "./lazy_view.js";
 import { fillRow, newRow } from "./operator_row.js";
-import { pageHeader, section } from "./page_parts.js";
-import { pointForm } from "./point_form.js";
-import { onPoints, points, storePoint } from "./point_store.js";
+import { address, dataTable, pageHeader, section, setQuery, twoLines } from "./page_parts.js";
+import { newPointPage, pointPage } from "./point_page.js";
+import { onPoints, points } from "./point_store.js";
+import "./points_texts.js";
+import { explain } from "./problems.js";
+import { now } from "./server_time.js";
 import { siteList } from "./site_list.js";
 import { toast } from "./toast.js";
+import { zoneOf } from "./zones.js";
+
+await addStyles("points.css");
 
 const ROWS_MOST = 200;
-let searched = "";
+const byId = (a, b) => a.id.localeCompare(b.id, undefined, { numeric: true });
 
 /** Show the page; returns a function that ends it. */
-export function view(root) {
+export function view(root, { id, query }) {
+  if (id !== null) return id === "new" ? newPointPage(root) : pointPage(root, id);
+  let searched = query.q ?? "";
   const rows = h("tbody", { role: "rowgroup" });
   const count = h("p", { class: "soft small", role: "status" });
-  const search = h("input", { type: "search", placeholder: t("filter.text"), "aria-label": t("filter.text"), value: searched, oninput: () => { searched = search.value.trim(); drawRows(); } });
+  const search = h("input", { type: "search", placeholder: t("filter.text"), "aria-label": t("filter.text"), value: searched, oninput: () => { setQuery({ q: (searched = search.value.trim()) }); draw(); } });
   const columns = ["point", "node", "power", "price", "service"].map((name) => h("th", { scope: "col", role: "columnheader" }, t(`operator.${name}`)));
   const table = h("table", { class: "table", role: "table" }, h("thead", { role: "rowgroup" }, h("tr", { role: "row" }, columns)), rows); // explicit roles: on phones, CSS shows the rows as cards, which removes the implicit ones
-  const form = pointForm({ nodes: () => nodes().map(({ id }) => id).filter(mayManage), onCreated: (point) => { storePoint(point); toast(t("operator.created", { name: point.name })); } });
-  const sites = siteList({ down });
+  const retired = dataTable({
+    label: t("points.retired"),
+    columns: [{ label: t("operator.point"), cell: (point) => twoLines(point.name, point.id) }, { label: t("points.is_retired"), cell: (point) => moment(point.retired_ms, now(), zoneOf(point)) }],
+    key: (point) => point.id,
+    href: (point) => address("points", point.id),
+  });
+  const retiredPart = section(t("points.retired"), {}, retired.element);
+  const sites = siteList({ down, chosen: query.site });
+  const companies = companyList();
   setChildren(
     root,
-    pageHeader({ title: t("page.points") }),
+    pageHeader({ title: t("page.points"), actions: [h("a", { class: "button primary", href: address("points", "new") }, icon("plus"), t("operator.new"))] }),
     section(t("operator.points"), { actions: [h("div", { class: "search" }, icon("search"), search)] }, h("div", { class: "scrolls", tabindex: 0, role: "group", "aria-label": t("operator.points") }, table), count),
-    section(t("operator.new"), {}, form.element),
+    retiredPart,
     sites.element,
+    section(t("points.company"), {}, h("p", { class: "soft" }, t("points.company_help")), companies.element),
   );
 
-  function drawRows() {
-    const all = [...points.all()].filter((point) => mayManage(point.node) && matches(point, searched)).sort((a, b) => a.id.localeCompare(b.id, undefined, { numeric: true }));
-    setText(count, all.length === 0 ? t(!points.isLoaded ? "list.loading" : searched === "" ? "operator.empty" : "operator.none") : all.length > ROWS_MOST ? t("operator.most", { shown: ROWS_MOST, all: all.length }) : "");
-    keyed(rows, all.slice(0, ROWS_MOST), ({ id }) => id, newRow, fillRow);
+  function draw() {
+    const wanted = (all) => [...all].filter((point) => mayManage(point.node) && matches(point, searched)).sort(byId);
+    const all = wanted(points.all());
+    setText(count, all.length === 0 ? t(!points.isLoaded ? "list.loading" : searched === "" ? "points.empty" : "operator.none") : all.length > ROWS_MOST ? t("operator.most", { shown: ROWS_MOST, all: all.length }) : "");
+    keyed(rows, all.slice(0, ROWS_MOST), (point) => point.id, newRow, fillRow);
+    const gone = wanted(points.retired());
+    retiredPart.hidden = gone.length === 0;
+    retired.show(gone.slice(0, ROWS_MOST));
   }
 
-  const ends = [onPoints(drawRows), sites.end, followNodes(() => { form.offer(); sites.read(present()); })];
-  drawRows();
+  const ends = [onPoints(draw), sites.end, followNodes(() => { sites.read(present()); companies.read(); })];
+  draw();
   return () => ends.forEach((end) => end());
+}
+
+/** Return `{element, read}`: the name of each node's company. `read()` asks the nodes that weren't asked yet. */
+function companyList() {
+  const names = new Map();
+  const path = (node) => `/v1/company${queryText({ node })}`;
+  const table = dataTable({
+    label: t("points.company"),
+    columns: [
+      { label: t("operator.node"), cell: (node) => node },
+      { label: t("new.name"), cell: (node) => (names.has(node) ? (names.get(node) ?? t("points.no_company")) : "–") },
+      { label: "", cell: (node) => h("button", { type: "button", disabled: !names.has(node), "aria-label": t("points.rename_of", { node }), onclick: () => rename(node) }, t("points.rename")) },
+    ],
+    key: (node) => node,
+  });
+  const draw = () => table.show(nodes().map(({ id }) => id).filter(mayManage));
+
+  async function rename(node) {
+    const name = formField({ id: "company-name", label: t("new.name"), value: names.get(node) ?? "", maxlength: 200 });
+    const save = () => call("PUT", path(node), { body: { name: name.input.value } }).catch((error) => name.refuse(explain(error)) ?? null);
+    if ((await askWithForm(t("points.rename_of", { node }), [name.element, h("p", { class: "soft small" }, t("points.company_file"))], t("points.save"), save)) === null) return;
+    toast(t("points.renamed"));
+    await read([node]);
+  }
+
+  async function read(asked = present().filter((node) => mayManage(node) && !names.has(node))) {
+    await Promise.allSettled(asked.map(async (node) => names.set(node, (await get(path(node))).name)));
+    draw();
+  }
+
+  return { element: table.element, read };
 }

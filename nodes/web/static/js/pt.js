@@ -64,6 +64,7 @@ export const pt = {
   "driver.change": "Motorista: {name}. Trocar",
   "affected.notice.one": "{name} está fora de serviço. Talvez você não consiga usar sua reserva de {when}.",
   "affected.notice.other": "{n} pontos que você reservou estão fora de serviço. O primeiro é {name}, {when}.",
+  "affected.retired": "{name} foi desativado. Sua reserva de {when} foi cancelada, sem custo.",
   "affected.see": "Ver",
 
   "status.AVAILABLE": "Disponível",
@@ -79,6 +80,7 @@ export const pt = {
   "out.offline": "A estação de recarga está sem conexão. Você ainda pode reservar para mais tarde.",
   "out.UNAVAILABLE": "A estação de recarga desativou este conector. Você ainda pode reservar para mais tarde.",
   "out.fault": "Fora de serviço: com defeito (“{fault}”).",
+  "out.retired": "Este ponto foi desativado.",
   "out.others": "Outros pontos",
   "out.choose": "Escolha outro ponto.",
 
@@ -225,6 +227,7 @@ export const pt = {
   "mine.out_of_service": "Você só poderá carregar aqui se o ponto voltar a tempo.",
   "mine.others": "Ver outros pontos",
   "mine.stop_pending": "A estação em {name} ainda não confirmou o encerramento. A recarga pode continuar, e a energia é cobrada. Se ela não parar, encerre-a na estação ou no carro.",
+  "mine.retired": "o ponto foi desativado",
   "mine.unavailable": "o ponto estava fora de serviço",
 
   "charge.cost": "Custo",

@@ -7,6 +7,7 @@ import { money, quantity, zoneName } from "./format.js";
 import { language, t, tOrNull } from "./i18n.js";
 import { icon } from "./icons.js";
 import { isOperator, mayManage } from "./identity.js";
+import { companyOf } from "./point_store.js";
 import { explain } from "./problems.js";
 import { tariffLine } from "./tariff_line.js";
 import { toast } from "./toast.js";
@@ -71,7 +72,7 @@ function details(bill) {
   const format = new Intl.DateTimeFormat(language(), { dateStyle: "medium", timeStyle: "medium", hourCycle: "h23", timeZone });
   const at = (ms) => [format.format(ms), " ", h("small", { class: "soft offset" }, zoneName(ms, timeZone, "shortOffset"))];
   return facts([
-    ["company", bill.id.split(".")[0]],
+    ["company", bill.place.company ?? companyOf(bill.id.split(".")[0])],
     ["issued", at(bill.issued_ms)],
     ["point", [bill.place.name, bill.place.address, bill.point_id].filter(Boolean).join(" · ")],
     ["driver", [bill.driver_id, bill.id_tag && t("unassigned.card", { tag: bill.id_tag })].filter(Boolean).join(" · ")],

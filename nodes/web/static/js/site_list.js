@@ -11,8 +11,9 @@ import { readSites } from "./stations.js";
 const READ_MS = 30_000; // a site may have a year of prices
 let chosenId = null;
 
-/** Return `{element, read, end}`. `read(nodes)` reads the sites of these nodes; `down()` returns the nodes that have crashed. */
-export function siteList({ down }) {
+/** Return `{element, read, end}`. `read(nodes)` reads the sites of these nodes; `down()` returns the nodes that have crashed; `chosen`: the site to show first. */
+export function siteList({ down, chosen: wanted = chosenId }) {
+  chosenId = wanted;
   let nodes = [];
   let sites = [];
   let readMs = 0;

@@ -90,7 +90,7 @@ export function tripView(place) {
     const point = points.get(stop.point_id);
     setText(what.firstChild, point?.name ?? stop.point_id);
     setProp(what.firstChild, "href", `#/point/${stop.point_id}`);
-    setText(what.children[1], point === undefined ? "" : [point.node, power(point.max_power_w), connectorName(point)].join(" · "));
+    setText(what.children[1], point === undefined ? "" : [point.company ?? point.node, power(point.max_power_w), connectorName(point)].join(" · "));
     showWhenKnown(what.children[2], stop.point_id, "", point === undefined ? "" : offerLine(point));
     showWhenKnown(what.lastChild, JSON.stringify(stop), "…", estimateText(estimateOf(stop)));
     tools.children[0].disabled = at === 0;

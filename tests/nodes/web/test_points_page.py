@@ -1,0 +1,64 @@
+"""An operator corrects and retires a point and names the company; a driver of another node sees it."""
+
+import time
+
+import pytest
+
+from tests.nodes.web.browser_user import BrowserUser, press_and_confirm
+from tests.nodes.web.network import Network, ask
+
+pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+
+def create(network: Network, slug: str, **more: object) -> str:
+    """Create a point of server2, and return its URL."""
+    body = {"id": slug, "name": slug.title(), "max_power_w": 7_360, "price_per_kwh_minor": 189, **more}
+    assert ask(f"{network.server2.url}/v1/points", "POST", body).status == 201
+    return f"{network.server2.url}/v1/points/server2.{slug}"
+
+
+def test_a_correction_changes_only_what_was_typed_and_swapped_coordinates_get_a_question(
+    network: Network, user: BrowserUser
+) -> None:
+    url = create(network, "errata", terms={"no_show_s": 90})
+    before, near = ask(url).json, ask(f"{network.server1.url}/v1/points?limit=1").json["items"][0]["location"]
+    page = user.open(network.client_1.url, "/#/operator/points?q=errata")
+    page.get_by_role("link", name="Edit Errata").click()
+    page.get_by_label("Address").fill("<b>Rua Certa</b> 7")
+    page.get_by_label("Latitude").fill(str(near["lon"]))
+    page.get_by_label("Longitude").fill(str(near["lat"]))
+    page.get_by_role("button", name="Save").click()
+    page.get_by_role("button", name="Swap and save").click()
+    page.wait_for_selector(".toast >> text=Errata has been changed")
+    after = ask(url).json
+    assert after["location"] == near | {"address": "<b>Rua Certa</b> 7"}
+    kept = ("max_power_w", "connector", "time_zone", "terms", "price_per_kwh_minor")
+    assert [after[name] for name in kept] == [before[name] for name in kept]
+    assert ask(url, "PATCH", {"retired": True}).status == 200
+
+
+def test_a_driver_sees_the_company_and_is_told_of_a_retirement(network: Network, user: BrowserUser) -> None:
+    url = create(network, "velho")
+    start_ms = round(time.time() * 1000) + 7_200_000
+    body = {"point_id": "server2.velho", "driver_id": "Lia", "start_ms": start_ms, "end_ms": start_ms + 3_600_000}
+    assert ask(f"{network.server2.url}/v1/reservations", "POST", body, Idempotency_Key="velho").status == 201
+    name = ask(f"{network.server2.url}/v1/company").json["name"]
+    driver = user.open(network.client_1.url, "/#/point/server2.velho", driver="Lia")
+    page = user.open(network.client_1.url, "/#/operator/points")
+    page.get_by_role("button", name="Change name of the company at server2").click()
+    page.get_by_label("Name", exact=True).fill("<i>Sol</i>")
+    page.get_by_role("button", name="Save").click()
+    driver.wait_for_selector(".facts dd:text-is('<i>Sol</i>')")
+    assert ask(f"{network.server2.url}/v1/company", "PUT", {"name": name or ""}).status == 200
+    page.get_by_role("link", name="Edit Velho").click()
+    press_and_confirm(page.get_by_role("button", name="Retire"))
+    notice = ".notice:has-text('Velho has been retired')"
+    driver.wait_for_selector(notice)
+    driver.goto(f"{network.client_1.url}/#/")
+    driver.reload()  # a driver who was away is told, too
+    driver.locator(notice).get_by_role("button", name="Close").click()
+    driver.wait_for_selector(notice, state="hidden")
+    assert driver.locator("a[href='#/point/server2.velho']:visible").count() == 0
+    page.get_by_role("button", name="Bring back").click()
+    driver.wait_for_selector(".points a[href='#/point/server2.velho']")
+    assert ask(url, "PATCH", {"retired": True}).status == 200
