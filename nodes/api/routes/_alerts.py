@@ -10,7 +10,7 @@ from pydantic import Field, ValidationError
 
 from nodes.api.documentation import problems, success
 from nodes.api.middleware.caller import caller_of
-from nodes.api.request_handler import RequestHandler
+from nodes.api.request_handler import RequestHandler, read_headers
 from nodes.api.routes._at_node import AskedNode, run_at
 from nodes.api.schemas.fields import Millis, NodeId, response_field
 from nodes.api.schemas.responses import AnswerModel, MissingAnswer
@@ -86,7 +86,7 @@ def alerts_router(handler: RequestHandler) -> APIRouter:
         async def own() -> Answer:
             return _list(await node.alerts.read(), [node.id], [])
 
-        if asked is not None:
+        if asked is not None or read_headers(http).forwarded_by is not None:  # forwarding drops `node`
             return await run_at(handler, http, "listAlerts", asked, own)
         return await handler.run("listAlerts", lambda: _of_network(node, caller_of(http)))
 

@@ -68,6 +68,7 @@ async def test_an_alert_is_signed_repeated_listed_and_counted(tmp_path: Path, re
         assert listed["items"][0]["details"]["point_name"] == "São <b>Bento"
         assert (listed["nodes"], [each["node"] for each in listed["missing"]]) == (["server1", "server2"], ["server3"])
         assert (await second.get("/v1/alerts?node=server2")).body["items"] == []
+        assert (await second.get("/v1/alerts?node=server1")).body == listed | {"nodes": ["server1"], "missing": []}
         assert 'recarga_alerts{kind="fault"} 1.0' in (await first.get("/metrics")).body
         await first.send("PATCH", "/v1/points/server1.centro-01", {"fault": ""})
         _, closed = await receiver.received.get()

@@ -14,7 +14,7 @@ from sim.charger.memory import Authorization
 from sim.charger.station import Model, Station
 from sim.charger.v16 import Dialect16
 from sim.charger.v201 import Dialect201
-from tests.nodes.ocpp.stations import site_with_cards
+from tests.nodes.ocpp.stations import connected, site_with_cards
 from tests.nodes.ocpp.virtual_site import VERSIONS, VirtualSite, play
 from tests.sim.charger.central import End
 
@@ -139,3 +139,14 @@ async def test_cards_are_searched_and_a_known_one_is_kept_on_request(tmp_path: P
         assert await found("id_tag=tag2&id_tag=none&id_tag=new") == ["NEW", "TAG2"]
         assert await found("driver_id=ivo") == ["BLOCKED"]
         assert (await place.ask("PUT", "/v1/cards/blocked", driver_id="tiago"))["status"] == "ACCEPTED"
+
+
+async def test_the_cards_of_a_blocked_driver_are_withdrawn(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("nodes.ocpp._withdrawals._PAUSES_S", (0.0,))
+    async with site_with_cards(tmp_path) as place, connected(place.url) as station:
+        station.answers["GetLocalListVersion"] = {"list_version": 3}
+        await station.boot()
+        await place.ask("POST", "/v1/blocks", driver_id="ana", blocked=True)
+        await station.heard("ClearCache")
+        assert (await station.heard("SendLocalList"))["local_authorization_list"] == [{"id_tag": "TAG1"}]
+        assert (await place.ask("GET", "/v1/cards?id_tag=TAG1"))["items"][0]["driver_blocked"]
