@@ -11,8 +11,9 @@ import orjson
 from pydantic import TypeAdapter
 
 from nodes.actors.node_actor import NodeActor
+from nodes.billing._periods import Period, PeriodKind, compared_periods, cuts_ms
 from nodes.cluster.gossip.view import View
-from nodes.domain._figures import Figures, Period, PeriodKind, added, compared_periods, cuts_ms
+from nodes.domain._figures import Figures, added
 from nodes.errors import NodeBusy, PeerTimeout
 from nodes.ports import Store
 from nodes.requests.principal import Caller

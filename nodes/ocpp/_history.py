@@ -53,6 +53,8 @@ class StationHistory:
         self._rates = RateLimiter(clock, names_max=STATIONS_MAX)
         self._timer: Timer | None = None
         self._is_closed = False
+        self.save_s = _SAVE_S
+        """Between two notes that the node runs. One that cannot crash needs few."""
 
     def add(
         self,
@@ -138,7 +140,7 @@ class StationHistory:
         """Note every minute that the node runs, while it has stations."""
         if self._timer is None and self._registry.stations and not self._is_closed:
             self.save()
-            self._timer = self._clock.call_later_s(_SAVE_S, self._on_timer)
+            self._timer = self._clock.call_later_s(self.save_s, self._on_timer)
 
     def save(self) -> None:
         """Write the repetitions, and that the node has run until now."""

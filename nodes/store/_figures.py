@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 from typing import Any
 
-from sqlalchemy import BigInteger, Connection, Select, bindparam, case
+from sqlalchemy import BigInteger, Connection, bindparam, case
 from sqlmodel import col, func, select
 
 from nodes.domain._figures import Figures, Revenue
@@ -22,8 +22,9 @@ _OVERLAP = case((_ENDED < _UNTIL, _ENDED), else_=_UNTIL) - case((_STARTED > _FRO
 _OCCUPIED = select(func.sum(_COUNT * _OVERLAP), func.max(case((_STARTED < _FROM, _ENDED)))).where(
     _ENDED >= _FROM, _ENDED <= _LAST_END, _STARTED < _UNTIL
 )
-_SUMS: list[Any] = [func.sum(each) for each in (_COUNT, BillRow.energy_wh, BillRow.excl_minor, BillRow.incl_minor)]
-_BILLED: Select[Any] = Select(func.min(_CURRENCY), func.max(_CURRENCY), *_SUMS).where(_ENDED >= _FROM, _ENDED < _UNTIL)
+_SUMS = [func.sum(each) for each in (_COUNT, BillRow.energy_wh, BillRow.excl_minor, BillRow.incl_minor)]
+_COLUMNS: list[Any] = [func.min(_CURRENCY), func.max(_CURRENCY), *_SUMS]
+_BILLED = select(*_COLUMNS).where(_ENDED >= _FROM, _ENDED < _UNTIL)
 
 
 def read_figures(connection: Connection, edges_ms: Sequence[int]) -> list[Figures]:

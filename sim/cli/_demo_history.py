@@ -79,7 +79,8 @@ def write_history(city: City, folder: Path, stations: Sequence[StationPlan] = ()
     """Write each node's database into a folder that has none. Returns the number of charges, which are all over."""
     end_ms = (time.time_ns() // 1_000_000 if now_ms is None else now_ms) - _MINUTE_MS
     wired = {point_id for plan in stations for point_id in plan.point_ids}
-    files, powers_w = {}, {}
+    files: dict[str, Json] = {}
+    powers_w: dict[str, int] = {}
     for node_id, file in city.files.items():
         share = _POINTS_MAX // len(city.files)
         points = [each for at, each in enumerate(file["points"]) if at < share or f"{node_id}.{each['id']}" in wired]
@@ -92,7 +93,7 @@ def write_history(city: City, folder: Path, stations: Sequence[StationPlan] = ()
         for node_id, file in files.items():
             own = [each for each in charges if owner_of(each.point_id) == node_id]
             station = station_of.get(node_id)
-            loop = VirtualLoop(Environment())
+            loop = VirtualLoop(Environment())  # type: ignore[abstract] # the forbidden methods are added dynamically
             loop.run_until_complete(_live_week(loop, node_id, file, Path(name), own, station, end_ms))
             loop.close()
         folder.mkdir(parents=True, exist_ok=True)
@@ -144,6 +145,7 @@ async def _live_week(
     read = read_points_file(path)
     await node.import_tariffs(read.catalog)
     await node.import_points((entry.slug, entry.spec) for entry in read.entries)
+    node.stations.history.save_s = 86_400  # ten thousand writes would take most of the time
     await node.start()
     wired = () if station is None else station[0].point_ids
     acts = [_charge_by_app(node, each) for each in charges if each.point_id not in wired]

@@ -13,7 +13,7 @@ from nodes.api.request_handler import RequestHandler, read_headers
 from nodes.api.schemas.fields import Currency, NodeId, TimeZone, invalid
 from nodes.api.schemas.responses import AnswerModel, MissingAnswer
 from nodes.billing._figures import FiguresQuery, NetworkFigures
-from nodes.domain._figures import PeriodKind
+from nodes.billing._periods import PeriodKind
 from nodes.responses.answer import Answer
 from nodes.responses.problems import MISDIRECTED, problem
 

@@ -71,7 +71,7 @@ async def test_bills_count_at_their_end_and_their_time_where_it_passed(client: C
     assert (len(past["steps"]), past["total"]["occupied_ms"] / HOUR) == (24, 27)
 
 
-async def test_a_point_counts_from_its_creation_and_a_charge_while_it_runs(client: Client) -> None:
+async def test_a_point_counts_from_creation_to_retirement_and_a_charge_while_it_runs(client: Client) -> None:
     assert (await client.get("/v1/figures")).body["current"]["total"]["utilisation"] is None
     created_ms = (await client.create()).body["updated_ms"]
     started = await client.post(
@@ -82,6 +82,11 @@ async def test_a_point_counts_from_its_creation_and_a_charge_while_it_runs(clien
     steps = body["previous"]["steps"] + body["current"]["steps"]
     assert sum(step["offered_ms"] for step in steps) == HOUR
     assert sum(step["occupied_ms"] for step in steps) == until_ms - started.body["started_ms"]
+
+    retired_ms = (await client.send("PATCH", "/v1/points/server1.centro-01", {"retired": True})).body["retired_ms"]
+    body = (await client.get("/v1/figures", params={"period": "month", "now_ms": until_ms - 1})).body
+    steps = body["previous"]["steps"] + body["current"]["steps"]
+    assert sum(step["offered_ms"] for step in steps) == retired_ms - created_ms
 
 
 async def test_wrong_parameters_are_named(client: Client) -> None:

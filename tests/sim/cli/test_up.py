@@ -130,6 +130,20 @@ def free_connectors(url: str) -> list[str]:
     return [connector["point_id"] for connector in connectors if connector["status"] == "Available"]
 
 
+@pytest.mark.parametrize(("option", "has_history"), [("--json", True), ("--no-history", False)])
+def test_only_a_new_folder_gets_a_history(tmp_path: Path, option: str, has_history: bool) -> None:
+    port, counts = free_ports(1), []
+    options = ["--nodes", "1", "--points-per-node", "1", "--port", str(port), "--data", "data", "--json"]
+    for more in (option, "--history"):
+        with command(tmp_path, "up", *options, more) as started:
+            started.wait_for_line("ready")
+            counts.append(len(json.loads(get(f"http://127.0.0.1:{port}/v1/bills")[1])["items"]))
+            started.process.send_signal(signal.SIGINT)
+            said = started.end()
+    assert (counts[0] > 0, counts[1]) == (has_history, counts[0])
+    assert "isn't new" in said.out
+
+
 def test_without_stations_nobody_charges(tmp_path: Path) -> None:
     port = free_ports(1)
     options = ["--nodes", "1", "--points-per-node", "8", "--port", str(port), "--data", "data", "--no-stations"]

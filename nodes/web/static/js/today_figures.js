@@ -84,7 +84,7 @@ function figureCard(period, { name, suffix = "", color, value, text }) {
   const isDay = period === "day";
   const plot = chart({
     label: `${title}: ${t(`today.${period}_chart`)}`,
-    series: [{ label: t(`today.${period}_now`), kind: "bars", color }, { label: t(`today.${period}_before`), kind: "line", color: "soft", dashed: true }],
+    series: [{ label: t(`today.${period}_before`), kind: "line", color: "unknown", fill: true }, { label: t(`today.${period}_now`), kind: "bars", color }],
     formatX: (x) => (isDay ? `${x}h` : String(x)),
     formatTip: (x) => (isDay ? `${x}:00–${x + 1}:00` : t("today.day_number", { day: x })),
     formatY: (y) => text(y).replace(/[.,]00(?!\d)/, ""), // whole amounts without cents leave more room for the bars
@@ -100,7 +100,7 @@ function figureCard(period, { name, suffix = "", color, value, text }) {
       for (const step of steps) inSlot[slotOf(step.from_ms) - slots[0]].push(step);
       return inSlot.map((some) => (some.every((step) => step.offered_ms === 0 && step.revenue.length === 0) ? null : value(some)));
     };
-    plot.show(slots, bySlot(current), bySlot(previous));
+    plot.show(slots, bySlot(previous), bySlot(current));
     const [now, before] = [value([current.total]), value([previous.total])];
     setText(figure, now === null ? "–" : text(now));
     if (previous.total.offered_ms === 0) {
