@@ -32,6 +32,8 @@ def test_a_bill_is_shown_corrected_refunded_and_exported(
     refunded = bills.run("refund", "server2.b3", "2.50", "--reason", "Cabo preso", "--language", "pt").stdout
     assert "Energia 12,5 kWh" in refunded and "R$ -2,50" in refunded and "Reembolso: operator: Cabo preso" in refunded
     assert f"R$ {(corrected['incl_minor'] - 250) / 100:.2f} (" in bills.run("list", "--from", "yesterday").stdout
+    part = session["driver_id"][1:].upper()
+    assert bills.one("list", "--all-servers", "--current", "--name", part)["id"] == "server2.b5"
     assert "no bills at server1, server2" in bills.run("list", "--until", "2020-12").stdout
     assert "02/11/2026 is no day" in bills.run("list", "--from", "02/11/2026", code=2).stderr
 

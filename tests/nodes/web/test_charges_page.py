@@ -9,6 +9,7 @@ import pytest
 
 from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import Process, node, point
+from tests.nodes.web.test_authentication import is_unauthorized, recarga, sign_in
 from tests.nodes.web.test_sites_view import assert_accessible
 from tests.nodes.web.test_tariffs_view import done
 
@@ -66,6 +67,7 @@ def test_an_operator_finds_a_charge_corrects_it_and_exports_the_month(server: Pr
     page.get_by_label("Period").select_option("range")
     page.get_by_label("From", exact=True).fill("2024-02-01")
     page.get_by_label("To", exact=True).fill("2024-02-29")
+    page.wait_for_url(lambda address: "until=2024-02-29" in address)
     with page.expect_request(lambda request: "from_ms=1706756400000&until_ms=1709262000000" in request.url):
         page.reload()
     page.get_by_text("No charges fit these filters.").wait_for()
@@ -79,3 +81,20 @@ def test_a_driver_reaches_all_their_charges(server: Process, user: BrowserUser) 
     page.get_by_role("button", name="older").click()
     page.locator(".past.row").nth(51).wait_for()
     assert_accessible(page)
+
+
+def test_an_operator_with_a_token_exports_the_month(tmp_path: Path, user: BrowserUser) -> None:
+    keys = str(tmp_path / "keys.json")
+    recarga("keys", "new", keys)
+    token = recarga("token", "--keys", keys, "--role", "operator", "--sub", "olga").strip()
+    process = node(tmp_path, "server1", {"farol": "Farol"}, "--auth-keys", keys)
+    try:
+        page = user.open(process.url, "/ui/#/operator/charges", waits_for="dialog[open]", expects=is_unauthorized)
+        sign_in(page, token)
+        with page.expect_download() as download:
+            page.get_by_role("button", name="Export CSV").click()
+        assert Path(download.value.path()).read_text(encoding="utf-8-sig").startswith("id,number,kind,")
+        assert download.value.suggested_filename.startswith("charges_20")
+        page.close()
+    finally:
+        process.stop()

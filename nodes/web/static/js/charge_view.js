@@ -3,12 +3,13 @@
 import { get, query } from "./api.js";
 import { costOf, dateTime, energyOf, lasted, pointName, stateTag } from "./charge_parts.js";
 import { chart } from "./chart.js";
-import { h, setChildren } from "./dom.js";
+import { h, setChildren, setText } from "./dom.js";
 import { power, time, zoneName } from "./format.js";
 import { t } from "./i18n.js";
 import { address, emptyState, factList, figureTile, pageHeader, poll, section, statusNote, tiles } from "./page_parts.js";
 import { points } from "./point_store.js";
 import { billParts, correctionButtons } from "./receipt_view.js";
+import { stopCharge } from "./stop_charge.js";
 import { zoneOf } from "./zones.js";
 
 const REFRESH_MS = 5_000;
@@ -28,7 +29,9 @@ export function chargeView(root, id, listAddress) {
   const [facts, bill] = [h("div", {}), h("div", {})];
   const content = h("div", { class: "charge-results", hidden: true }, tiles(...figures.map(({ element }) => element)), section(t("charges.curve"), {}, card(curve.element, noCurve)), h("div", { class: "charge-columns" }, section(t("charges.details"), {}, card(facts)), bill));
   const missing = h("div", { hidden: true }, emptyState("bolt", t("charges.unknown", { id })));
-  setChildren(root, pageHeader({ title: t("charges.one"), back: [listAddress, t("page.charges")] }), status.element, missing, content);
+  const lead = h("span", {});
+  const stop = h("button", { type: "button", hidden: true, onclick: async () => (await stopCharge(id)) && read() }, t("stop.button"));
+  setChildren(root, pageHeader({ title: t("charges.one"), lead, back: [listAddress, t("page.charges")], actions: [stop] }), status.element, missing, content);
 
   async function find() {
     if (SESSION_ID.test(id)) return (await get(`/v1/charges${query({ session_id: id, totals: false })}`)).items[0];
@@ -55,6 +58,8 @@ export function chargeView(root, id, listAddress) {
     isFinal = !["running", "waiting"].includes(charge.status);
     zone = zoneOf(receipt) ?? zoneOf(points.get(charge.point_id));
     content.hidden = false;
+    stop.hidden = charge.status !== "running";
+    setText(lead, t("charges.of", { driver: charge.driver_id, point: pointName(charge) }));
     const hasCurve = steps.length > 1;
     const peakW = steps.reduce((most, [, watts]) => Math.max(most, watts), 0);
     [energyOf(charge), lasted(charge), hasCurve ? power(peakW) : "–", costOf(charge)].forEach((value, at) => figures[at].show(value));
@@ -90,11 +95,11 @@ export function chargeView(root, id, listAddress) {
   };
 }
 
-/** Return `[time, watts]` in order: the meter's own values, or else the mean from each reading of energy to the next. */
+/** Return `[time, watts]` in order: the meter's own values; before or without them, the mean from each reading of energy to the next. */
 function powers(startMs, readings) {
-  const measured = readings.filter(({ power_w: watts }) => watts !== null);
-  if (measured.length > 1) return measured.map((each) => [each.at_ms, each.power_w]);
   const counted = [{ at_ms: startMs, energy_wh: 0 }, ...readings.filter((each) => each.energy_wh !== null && each.at_ms > startMs)];
   const means = counted.slice(1).map((next, at) => [counted[at].at_ms, Math.max(0, ((next.energy_wh - counted[at].energy_wh) * 3_600_000) / (next.at_ms - counted[at].at_ms))]);
+  const measured = readings.filter((each) => each.power_w !== null).map((each) => [each.at_ms, each.power_w]);
+  if (measured.length > 1) return [...means.filter(([ms]) => ms < measured[0][0]), ...measured];
   return means.length === 0 ? [] : [...means, [counted.at(-1).at_ms, means.at(-1)[1]]];
 }

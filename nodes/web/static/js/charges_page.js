@@ -43,7 +43,7 @@ function listView(root, asked) {
       { name: "until", label: t("charges.until"), type: "date" },
       { name: "driver", label: t("charges.driver"), type: "search", placeholder: t("charges.driver_hint") },
       select("match", [["", t("charges.match_part")], ["whole", t("charges.match_whole")]]),
-      { name: "card", label: t("charges.card"), type: "search" },
+      { name: "card", label: t("charges.card"), placeholder: t("charges.card_hint") },
       select("point", any("point")),
       select("site", any("site")),
       select("zone", [["", OWN_ZONE]]),
@@ -51,11 +51,12 @@ function listView(root, asked) {
     { ...asked, period },
     read,
   );
+  bar.element.classList.add("charge-filters");
   const figures = ["count", "energy", "amount"].map((name) => figureTile(t(`charges.${name}`)));
   const table = dataTable({
     label: t("page.charges"),
     columns: [
-      { label: t("charges.start"), cell: (charge) => twoLines(dateTime(charge.started_ms, zone()), lasted(charge)) },
+      { label: t("charges.end"), cell: (charge) => twoLines(charge.ended_ms === null ? t("charges.now") : dateTime(charge.ended_ms, zone()), lasted(charge)) },
       { label: t("charges.driver"), cell: (charge) => twoLines(charge.driver_id, charge.id_tag ?? "") },
       { label: t("charges.point"), cell: (charge) => twoLines(pointName(charge), charge.point_id) },
       { label: t("charges.energy"), cell: energyOf, numeric: true },
@@ -68,7 +69,7 @@ function listView(root, asked) {
   const older = olderButton(async () => (await list.older()) && draw());
   const status = statusNote();
   const basis = h("p", { class: "soft small" });
-  const results = h("div", { class: "charge-results" }, tiles(...figures.map(({ element }) => element)), basis, table.element, older);
+  const results = h("div", { class: "charge-results charge-list" }, tiles(...figures.map(({ element }) => element)), basis, table.element, older);
   const save = h("button", { type: "button", class: "primary", onclick: download }, icon("download"), t("charges.export"));
   setChildren(root, pageHeader({ title: t("page.charges"), actions: [save] }), bar.element, status.element, results);
 

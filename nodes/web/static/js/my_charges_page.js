@@ -1,7 +1,7 @@
 // All charges of the driver, month by month, with each month's totals.
 
 import { get, query } from "./api.js";
-import { amounts, chargeList, costOf, dateTime, energyOf, lasted, monthOf, monthSpan, pointName, stateTag, sum } from "./charge_parts.js";
+import { amounts, chargeList, costOf, dateTime, energyOf, monthOf, monthSpan, pointName, stateTag, sum } from "./charge_parts.js";
 import { h, keyed, setChildren, setText } from "./dom.js";
 import { capital, energy } from "./format.js";
 import { language, t } from "./i18n.js";
@@ -63,7 +63,7 @@ export function view(root) {
 
 function newRow(charge) {
   const href = charge.bill_id !== null ? `#/receipt/${charge.bill_id}` : charge.status === "running" ? "#/mine" : null;
-  const what = h("span", { class: "what" }, h("strong", {}, pointName(charge)), h("small", {}, `${dateTime(charge.started_ms, zoneOf(points.get(charge.point_id)))} · ${lasted(charge)}`));
+  const what = h("span", { class: "what" }, h("strong", {}, pointName(charge)), h("small", {}, dateTime(charge.started_ms, zoneOf(points.get(charge.point_id)))));
   const cost = h("span", { class: "when" }, h("b", { class: "charge-cost" }, stateTag(charge), costOf(charge)), h("small", {}, energyOf(charge), charge.bill_id !== null && [" · ", h("u", {}, t("receipt.title"))]));
   return h("li", {}, h("a", { class: "past row", href }, what, cost));
 }
