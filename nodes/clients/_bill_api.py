@@ -37,6 +37,7 @@ class _Place(BaseModel):
     name: str
     address: str | None
     station_id: str | None
+    company: str | None = None
 
 
 class Bill(Identified):
@@ -164,7 +165,7 @@ def receipt(bill: Bill, localizer: Localizer) -> str:
     card = "" if bill.id_tag is None else f", {local('card')} {plain(bill.id_tag)}"
     text = [
         f"{local.named('bill_kind', bill.kind)} {plain(bill.id)}, {date_text(bill.issued_ms, local)}",
-        " · ".join(plain(each) for each in (bill.place.name, bill.place.address) if each),
+        " · ".join(plain(each) for each in (bill.place.company, bill.place.name, bill.place.address) if each),
         f"{date_text(bill.started_ms, local)} – {date_text(bill.ended_ms, local)} ({zone})",
         f"{local('driver')} {plain(bill.driver_id)}{card}",
         "",

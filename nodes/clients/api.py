@@ -49,6 +49,7 @@ class PointFilters:
     radius_m: float | None = None
     free_from: int | None = None
     free_until: int | None = None
+    with_retired: bool | None = None
 
     def query(self) -> dict[str, str | int | float | bool | None]:
         """Return the filters as query parameters."""

@@ -137,6 +137,12 @@ class Reservation(ModelOf[Identified, reservation.Reservation, _client_field], T
     """This and the departure: as the driver stated them."""
 
     @property
+    def shown_status(self) -> str:
+        """Its status, or what has happened to its point if that keeps the driver from using it."""
+        is_withdrawn = self.status == "CANCELED" and self.reason == "point-retired"
+        return "POINT_RETIRED" if is_withdrawn else self.point_status or self.status
+
+    @property
     def is_open(self) -> bool:
         """Whether the reservation is still in force."""
         return self.status in RESERVATION_OPEN

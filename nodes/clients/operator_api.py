@@ -55,6 +55,12 @@ class PointChange:
     time_zone: str | None = None
     tariff: str | None = None
     """A tariff's name. Empty: that of the point's site; ``none``: its own price."""
+    location: Mapping[str, float | str | None] = field(default_factory=dict)
+    """Those of ``lat``, ``lon`` and ``address`` that change; None removes one."""
+    max_power_w: int | None = None
+    connector: str | None = None
+    currency: str | None = None
+    retired: bool | None = None
 
     @property
     def is_empty(self) -> bool:
@@ -63,13 +69,17 @@ class PointChange:
 
     def body(self) -> Json:
         """Return the JSON object that the API expects."""
+        later: Json = {
+            name: getattr(self, name) for name in ("tariff", "max_power_w", "connector", "currency", "retired")
+        }
+        later["location"] = dict(self.location) or None
         return {
             "name": self.name,
             "price_per_kwh_minor": self.price_per_kwh_minor,
             "maintenance": self.maintenance,
             "terms": dict(self.terms) or None,
             "time_zone": self.time_zone,
-        } | ({} if self.tariff is None else {"tariff": self.tariff})
+        } | {name: value for name, value in later.items() if value is not None}  # older nodes refuse these even as null
 
 
 class Operator:

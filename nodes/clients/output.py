@@ -308,6 +308,8 @@ def style_of(status: str) -> str:
 
 def shown_status(point: "Point") -> str:
     """Return a point's status; in place of ``INOPERATIVE`` without maintenance, what is wrong with its station."""
+    if point.retired_ms is not None:
+        return "RETIRED"
     if point.status == "INOPERATIVE" and not point.maintenance:
         return "OFFLINE" if point.station_state == "OFFLINE" else "UNAVAILABLE"
     return point.status
@@ -392,6 +394,8 @@ def idle_note(session: "Session", localizer: Localizer, now_ms: int) -> str | No
 def point_sheet(point: "Point", localizer: Localizer, now_ms: int) -> Text:
     """Return a point's full description: address, power, connector, price, status, faults and terms."""
     sheet = Text.assemble((plain(point.name), "bold"), f"\n{plain(point.id)}")
+    if point.company:
+        sheet.append(f"\n{plain(point.company)}")
     where = point.location
     if where.address:
         sheet.append(f"\n{plain(where.address)}")

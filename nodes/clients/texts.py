@@ -51,6 +51,16 @@ TEXTS: dict[str, tuple[str, str]] = {
     "started": ("started", "início"),
     "fault": ("fault", "defeito"),
     "maintenance": ("under maintenance", "em manutenção"),
+    "is.RETIRED": ("retired", "desativado"),
+    "is.POINT_RETIRED": ("cancelled free of charge: point retired", "cancelada sem custo: ponto desativado"),
+    "far": (
+        "No other point is within {km} km. Is the position right?",
+        "Não há outro ponto em um raio de {km} km. A posição está certa?",
+    ),
+    "far_swapped": (
+        "No other point is within {km} km. Are latitude and longitude swapped? Then correct it with --at={at}",
+        "Não há outro ponto em um raio de {km} km. Latitude e longitude estão trocadas? Corrija com --at={at}",
+    ),
     "out.INOPERATIVE": ("out of service for maintenance", "fora de serviço: em manutenção"),
     "out.OUTOFORDER": ("out of service because of a fault", "fora de serviço: com defeito"),
     # readings and signed values
@@ -465,8 +475,8 @@ TEXTS: dict[str, tuple[str, str]] = {
     "bad.from_for": ("--from and --for go together: give both", "--from e --for só valem juntos: informe os dois"),
     "bad.name": ("type a name", "digite um nome"),
     "bad.no_change": (
-        "nothing to change: give --name, --price, --term or --time-zone",
-        "nada a alterar: informe --name, --price, --term ou --time-zone",
+        "nothing to change: give --name, --price, --address or another option (see --help)",
+        "nada a alterar: informe --name, --price, --address ou outra opção (veja --help)",
     ),
     "bad.version": (
         "--if-version: “{typed}” is not a version, such as 2-17",

@@ -38,7 +38,7 @@ from nodes.clients.commands.driver import (
     watch,
 )
 from nodes.clients.commands.network import calendar, nodes, points
-from nodes.clients.commands.operator import change, create, fault, maintenance, show
+from nodes.clients.commands.operator import _company, _retire, change, create, fault, maintenance, show
 from nodes.clients.errors import BadInput
 
 if TYPE_CHECKING:
@@ -96,12 +96,13 @@ for _function in (
     figures,
     nodes,
     events,
+    _company,
 ):
     add_command(app, _function, _function.__name__.lstrip("_"))
 
 _point = typer.Typer(help="Show a point; create and change points as an operator.", no_args_is_help=True)
-for _point_function in (show, create, change, maintenance, fault):
-    add_command(_point, _point_function)
+for _point_function in (show, create, change, maintenance, fault, _retire):
+    add_command(_point, _point_function, _point_function.__name__.lstrip("_"))
 app.add_typer(_point, name="point")
 
 

@@ -434,7 +434,7 @@ async def _change_text(context: CommandContext, item: "ApiObject") -> str:
     if isinstance(item, Point):
         return point_status(item, localizer, at_ms).plain
     if isinstance(item, Reservation):
-        status = localizer.reservation_status(item.point_status or item.status)
+        status = localizer.reservation_status(item.shown_status)
         return f"{status}  {localizer.span(item.start_ms, item.end_ms, at_ms)}"
     assert isinstance(item, Session)
     if not item.is_open:

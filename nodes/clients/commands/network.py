@@ -42,6 +42,7 @@ async def points(
         str | None, typer.Option("--for", metavar="DURATION", help="Duration for --from, such as 30m.")
     ] = None,
     limit: Annotated[int, typer.Option(min=1, max=100_000, help="Maximum number of points.")] = 1_000,
+    with_retired: Annotated[bool, typer.Option("--with-retired", help="List retired points, too.")] = False,
 ) -> None:
     """List the charging points of all nodes."""
     from nodes.clients.api import PointFilters
@@ -49,6 +50,7 @@ async def points(
     filters = PointFilters(
         available=available,
         maintenance=maintenance,
+        with_retired=with_retired or None,
         connector=connector,
         min_power_w=None if min_kw is None else parse_thousandths(min_kw),
         node=owner,

@@ -1,15 +1,16 @@
 """``recarga client point``: commands that show, create and change a point. All but ``show`` need an operator's token."""
 
 import re
+from contextlib import suppress
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from nodes.clients.commands.command import CommandContext, KeyOption
 from nodes.clients.commands.network import check_point_id
-from nodes.clients.errors import BadInput
+from nodes.clients.errors import BadInput, ClientError
 from nodes.clients.input import parse_currency, parse_position, parse_power, parse_price
-from nodes.clients.output import plain, point_sheet
+from nodes.clients.output import json_line, plain, point_sheet
 from nodes.clients.times import parse_duration_s
 from nodes.domain.point import TERMS_RANGES
 
@@ -19,6 +20,8 @@ if TYPE_CHECKING:
 _TERMS = {name.removesuffix("_s"): name for name in TERMS_RANGES}
 """Names of the API's terms, by their names in ``--term``."""
 _VERSION = re.compile(r"\d{1,15}-\d{1,15}", re.ASCII)
+_FAR_KM = 300
+_ANYWHERE_M = 20_100_000
 
 PointArgument = Annotated[str, typer.Argument(metavar="POINT", help="Id of a point, such as server1.centro-01.")]
 TimeZoneOption = Annotated[
@@ -79,6 +82,7 @@ async def create(
     )
     created = await Operator(context.network.client).create_point(new, key=key)
     context.print_object(created, f"{context.localizer('created', point=plain(created.name))}\n{plain(created.id)}")
+    await _warn_if_far(context, created)
 
 
 async def change(
@@ -95,20 +99,64 @@ async def change(
     ] = None,
     key: KeyOption = None,
     time_zone: TimeZoneOption = None,
+    kw: Annotated[str | None, typer.Option(metavar="KW", help="Maximum power.")] = None,
+    currency: Annotated[str | None, typer.Option(metavar="CODE", help="Currency; the price isn't converted.")] = None,
+    connector: Annotated[str | None, typer.Option(help="Connector type, such as IEC_62196_T2 or CHADEMO.")] = None,
+    address: Annotated[str | None, typer.Option(help="Postal address.")] = None,
+    at: Annotated[str | None, typer.Option(metavar="LAT,LON", help="Position in degrees.")] = None,
 ) -> None:
-    """Change a point's name, price, terms or time zone. Existing reservations keep their price."""
+    """Correct a point. Reservations and a running session keep their price, currency and power."""
     from nodes.clients.operator_api import Operator, PointChange
 
     check_point_id(point)
     new_terms = _parse_terms(terms)
-    if name is None and price is None and time_zone is None and not new_terms:
+    if not new_terms and all(each is None for each in (name, price, time_zone, kw, currency, connector, address, at)):
         raise BadInput("bad.no_change")
     if if_version is not None and not _VERSION.fullmatch(if_version):
         raise BadInput("bad.version", typed=if_version[:40])
-    price_minor = None if price is None else parse_price(price, (await context.network.point(point)).currency)
-    changes = PointChange(name, price_minor, terms=new_terms, time_zone=time_zone)
+    location: dict[str, float | str | None] = {} if address is None else {"address": address or None}
+    if at is not None:
+        location["lat"], location["lon"] = parse_position(at)
+    code = None if currency is None else parse_currency(currency)
+    price_minor = None if price is None else parse_price(price, code or (await context.network.point(point)).currency)
+    changes = PointChange(
+        name,
+        price_minor,
+        terms=new_terms,
+        time_zone=time_zone,
+        location=location,
+        max_power_w=None if kw is None else parse_power(kw),
+        connector=connector,
+        currency=code,
+    )
     changed = await Operator(context.network.client).change_point(point, changes, key=key, version=if_version)
     _print_changed(context, changed)
+    if at is not None:
+        await _warn_if_far(context, changed)
+
+
+async def _retire(
+    context: CommandContext,
+    point: PointArgument,
+    is_back: Annotated[bool, typer.Option("--undo", help="Bring a retired point back into service.")] = False,
+    key: KeyOption = None,
+) -> None:
+    """Take a point out of drivers' lists. Cancels its reservations free of charge, stops its session; bills stay."""
+    from nodes.clients.operator_api import Operator, PointChange
+
+    operator, changes = Operator(context.network.client), PointChange(retired=not is_back)
+    _print_changed(context, await operator.change_point(check_point_id(point), changes, key=key))
+
+
+async def _company(
+    context: CommandContext,
+    server: Annotated[str, typer.Argument(metavar="NODE", help="The company's node, such as server1.")],
+    name: Annotated[str | None, typer.Argument(metavar="NAME", help="The new name; '' for none.")] = None,
+) -> None:
+    """Show or change the name under which drivers see a node's company."""
+    method, body = ("GET", None) if name is None else ("PUT", {"name": name})
+    company = (await context.network.client.ask(method, "/v1/company", query={"node": server}, body=body)).data
+    context.print_line(json_line(company) if context.json else plain(company["name"] or company["node"]))
 
 
 async def maintenance(
@@ -139,6 +187,24 @@ async def fault(
         raise BadInput("bad.fault")
     operator = Operator(context.network.client)
     _print_changed(context, await operator.report_fault(check_point_id(point), what or "", key=key))
+
+
+async def _warn_if_far(context: CommandContext, point: "Point") -> None:
+    """Ask whether a position is right that is far from all other points. The point is saved whatever happens here."""
+
+    async def has_other(lat: float, lon: float, radius_m: float) -> bool:
+        query = {"near": f"{lat:.6f},{lon:.6f}", "radius_m": radius_m, "limit": 2}
+        found = (await context.network.client.ask("GET", "/v1/points", query=query)).data["items"]
+        return any(each["id"] != point.id for each in found)
+
+    lat, lon = point.location.lat, point.location.lon
+    if lat is None or lon is None:
+        return
+    with suppress(ClientError):
+        if await has_other(lat, lon, _FAR_KM * 1000) or not await has_other(lat, lon, _ANYWHERE_M):
+            return
+        is_swapped = abs(lon) <= 90 and await has_other(lon, lat, _FAR_KM * 1000)
+        context.warn(context.localizer("far_swapped" if is_swapped else "far", km=_FAR_KM, at=f"{lon},{lat}"))
 
 
 def _print_changed(context: CommandContext, point: "Point") -> None:

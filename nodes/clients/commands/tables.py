@@ -53,7 +53,7 @@ def reservations_table(
     """Return a table of reservations. ``time_zones``: those of points, by id, to show their times if they differ."""
     table = _table(localizer, "reservation", "window", "status", "kwh_price", "driver")
     for reservation in reservations:
-        status = reservation.point_status or reservation.status
+        status = reservation.shown_status
         table.add_row(
             Text(plain(reservation.id)),
             Text(

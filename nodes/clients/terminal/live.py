@@ -119,7 +119,10 @@ class LiveUpdates:
                 await self._read_points()
             else:
                 found = await look_up(self.network.point, sorted(point_ids))
-                self.state.points |= {point.id: point for point in found.items}
+                for point in found.items:
+                    self.state.points[point.id] = point
+                    if point.retired_ms is not None:
+                        del self.state.points[point.id]
                 self._changed(StatePart.POINTS)
             if read_all or now_s >= self._bookings_due_s or any(map(self.state.is_mine, point_ids)):
                 await self._read_bookings()

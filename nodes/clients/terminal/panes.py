@@ -196,7 +196,13 @@ class MinePane(Vertical):
         )
         bookings: list[Session | Reservation] = [*state.sessions.values()]
         bookings += [each for each in state.reservations.values() if state.session_of(each.id) is None]
-        shown = sorted((each for each in bookings if is_unfinished(each) or self.past), key=order_in_lists)
+        withdrawn = {  # their drivers may still count on them
+            each.id
+            for each in state.reservations.values()
+            if each.shown_status == "POINT_RETIRED" and each.end_ms > now_ms
+        }
+        wanted = (each for each in bookings if is_unfinished(each) or self.past or each.id in withdrawn)
+        shown = sorted(wanted, key=order_in_lists)
         rows = {each.id: self._row(each, now_ms) for each in shown}
         table.fill(headers, rows, needed=4)
         driver = localizer("driver") + ": " + plain(state.driver_id or "?")
@@ -248,7 +254,7 @@ class MinePane(Vertical):
         )
 
     def _reservation_row(self, reservation: Reservation, now_ms: int) -> Cells:
-        status = reservation.point_status or reservation.status
+        status = reservation.shown_status
         return (
             self._point_cell(reservation.point_id),
             Text(self._localizer.span(reservation.start_ms, reservation.end_ms, now_ms)),

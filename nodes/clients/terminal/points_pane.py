@@ -134,6 +134,8 @@ class PointsPane(Vertical):
     def _facts(self, point: Point, now_ms: int) -> Text:
         localizer = self._localizer
         text = Text(plain(point.name), "bold")
+        if point.company:
+            text.append(f"\n{plain(point.company)}", "not bold")
         text.append(f"\n{plain(point.id)}", "bright_black")
         if point.location.address:
             text.append(f"\n{plain(point.location.address)}", "not bold")

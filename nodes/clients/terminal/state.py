@@ -20,7 +20,7 @@ _NODE = ("node:", "servidor:")
 
 @dataclass(frozen=True, slots=True)
 class PointFilter:
-    """Filter for the lists of points. Every word must occur in the point's id, name, address or connector."""
+    """Filter for the lists of points. Every word must occur in the point's id, name, address, connector or company."""
 
     words: tuple[str, ...] = ()
     is_free: bool = False
@@ -33,7 +33,7 @@ class PointFilter:
             return False
         if point.max_power_w < self.min_power_w or not point.node.startswith(self.node):
             return False
-        texts = (point.id, point.name, point.location.address, point.connector, point.connector_label)
+        texts = (point.id, point.name, point.location.address, point.connector, point.connector_label, point.company)
         text = _normalized(" ".join(part for part in texts if part))
         return all(word in text for word in self.words)
 

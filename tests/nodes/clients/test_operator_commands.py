@@ -116,3 +116,18 @@ def test_invalid_input_gives_a_one_line_error(
     result = client.run("point", *arguments, code=code)
     assert words in " ".join(result.stderr.split())
     assert "Traceback" not in result.output
+
+
+@pytest.mark.long
+def test_a_point_is_corrected_and_retired_and_its_company_named(client: CommandRunner) -> None:
+    client.one("point", "create", "server1.near", *NEW)
+    client.one("point", "create", "server1.old", *NEW)
+    swapped = client.run("point", "change", "server1.old", "--at=-34.87,-8.05", "--kw", "11", "--address", "Rua 7")
+    assert "--at=-8.05,-34.87" in swapped.stderr
+    assert client.run("company", "server1", "Sol").stdout == "Sol\n"
+    retired = client.run("point", "retire", "server1.old").stdout
+    assert all(word in retired for word in ("retired", "Sol", "Rua 7", "11 kW"))
+    assert "server1.old" not in client.run("points").stdout
+    assert "server1.old" in client.run("points", "--with-retired").stdout
+    assert client.one("point", "retire", "server1.old", "--undo")["status"] == "AVAILABLE"
+    assert client.one("company", "server1", "") == {"node": "server1", "name": None}
