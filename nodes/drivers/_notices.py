@@ -47,19 +47,17 @@ class Notices:
 
     async def receive(self, texts: Sequence[str]) -> list[int]:
         """Keep another node's notices, durably. Returns the places of those that no operator has signed."""
-        known, refused = {each.text for each in self._blocks.notices.values()}, []
+        known, verified, refused = {each.text for each in self._blocks.notices.values()}, [], []
         for place, text in enumerate(texts):
             if text in known:
                 continue
             try:
-                notice = self._read(text)
+                verified.append(self._read(text))
             except (Unauthenticated, ValidationError) as error:
                 reason = error if isinstance(error, Unauthenticated) else "it is malformed"
                 _log.warning("a block or sign-out that another node has passed on is ignored: %s", reason)
                 refused.append(place)
-            else:
-                await self._blocks.take([notice])
-        await self._blocks.take(())  # a known one may not be durable yet
+        await self._blocks.take(verified)
         return refused
 
     async def catch_up(self, view: View, peers: Peers, node_id: str, timeout_ms: int) -> None:

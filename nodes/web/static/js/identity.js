@@ -85,6 +85,7 @@ async function readIdentity(signsIn, known = null) {
       reportsEnergy: found.reports_energy ?? true,
     });
   } catch (error) {
+    if (error.kind === "driver-blocked") return signIn(explain(error));
     if (!(error instanceof Problem) || error.status !== 404) throw error;
     identity.authentication = false; // a node whose version has no authentication
   }
@@ -92,15 +93,15 @@ async function readIdentity(signsIn, known = null) {
 }
 
 /** Show the sign-in dialog until a token is accepted. The page behind it keeps its state. */
-function signIn() {
-  signInDialog ??= promptForToken().finally(() => (signInDialog = null));
+function signIn(why = "") {
+  signInDialog ??= promptForToken(why).finally(() => (signInDialog = null));
   return signInDialog;
 }
 
-function promptForToken() {
+function promptForToken(why) {
   identity.authentication = true;
   return new Promise((resolve) => {
-    const error = h("p", { class: "error", role: "alert" });
+    const error = h("p", { class: "error", role: "alert" }, why);
     const field = h("input", { id: "token", type: "password", autocomplete: "off", spellcheck: "false", required: true, class: "mono" });
     const button = h("button", { class: "primary", type: "submit" }, t("session.enter"));
     const form = h(
@@ -121,6 +122,7 @@ function promptForToken() {
       button.disabled = true;
       try {
         const token = field.value.trim();
+        if (token.includes("#/invite/")) return location.assign(token.slice(token.indexOf("#")));
         if (!/^[\x21-\x7e]+$/.test(token)) throw new Problem(401, {}, null); // not a valid header value, so `fetch` would throw
         // with this header, the server's rate limit counts the request for the token and not for the address
         await call("POST", "/v1/session", { headers: { Authorization: `Bearer ${token}` }, signsIn: false });
@@ -130,7 +132,7 @@ function promptForToken() {
         dialog.remove();
         resolve();
       } catch (problem) {
-        setText(error, problem instanceof Problem ? t("session.refused") : t("session.away"));
+        setText(error, problem.kind === "driver-blocked" ? explain(problem) : problem instanceof Problem ? t("session.refused") : t("session.away"));
         field.focus();
       } finally {
         button.disabled = false;

@@ -134,6 +134,11 @@ async function begin() {
     // no node responds: `onConnection` tries again
   }
 }
-onConnection(({ state }) => state === "live" && !isAuthenticated && begin());
-await begin();
-followEvents();
+// An invitation's page signs in by itself, and the sign-in dialog would cover it. So it has a page load of its own.
+const isInvitation = route()[0] === "invite";
+addEventListener("hashchange", () => (isInvitation || route()[0] === "invite") && location.reload());
+if (!isInvitation) {
+  onConnection(({ state }) => state === "live" && !isAuthenticated && begin());
+  await begin();
+  followEvents();
+}

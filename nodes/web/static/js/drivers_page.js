@@ -1,0 +1,135 @@
+// The operator's page of drivers: their list, and one driver with devices, cards and block.
+
+import { call, get, query as queryText } from "./api.js";
+import { driverCards } from "./card_list.js";
+import { confirm } from "./dialog.js";
+import { h, setChildren } from "./dom.js";
+import { date } from "./drivers_texts.js";
+import { t } from "./i18n.js";
+import { icon } from "./icons.js";
+import { identity } from "./identity.js";
+import { invite } from "./invite_dialog.js";
+import { address, dataTable, emptyState, filterBar, olderButton, pageHeader, poll, section, statusNote, tag, twoLines } from "./page_parts.js";
+import { explain } from "./problems.js";
+import { toast } from "./toast.js";
+
+const PAGE = 50;
+const POLL_MS = 5_000;
+
+export const view = (root, { id, query }) => (id === null ? listView(root, query) : driverView(root, id));
+
+const isUsed = (device) => device.signed_in_ms !== null;
+const nodesOf = (missing) => missing.map(({ node }) => node);
+
+function stateOf({ blocked, devices }) {
+  if (blocked) return tag(t("drivers.blocked"), "bad");
+  if (devices.some(isUsed)) return tag(t("drivers.signed_in"), "good");
+  return devices.length > 0 ? tag(t("drivers.invited"), "warn") : "";
+}
+
+function listView(root, query) {
+  let items = [];
+  let cursor = null;
+  let asked = 0;
+  const note = statusNote();
+  const nobody = h("div", {});
+  const filters = filterBar([{ name: "q", label: t("drivers.search"), type: "search" }], query, () => first());
+  const more = olderButton(() => read(cursor), t("drivers.more"));
+  const table = dataTable({
+    label: t("page.drivers"),
+    columns: [
+      { label: t("drivers.name"), cell: ({ id }) => id },
+      { label: t("drivers.devices"), cell: ({ devices }) => String(devices.filter(isUsed).length), numeric: true },
+      { label: t("page.cards"), cell: ({ cards }) => String(cards), numeric: true },
+      { label: t("drivers.state"), cell: stateOf },
+    ],
+    key: ({ id }) => id,
+    href: ({ id }) => address("drivers", id),
+    empty: nobody,
+  });
+
+  async function read(after) {
+    const mine = ++asked;
+    const q = filters.values().q.slice(0, 100);
+    const page = await get(`/v1/drivers${queryText({ q, cursor: after, limit: PAGE })}`);
+    if (mine !== asked) return; // the filter has changed meanwhile
+    items = [...(after === null ? [] : items), ...page.items];
+    cursor = page.next_cursor;
+    more.hidden = cursor === null;
+    note.missing(nodesOf(page.missing));
+    setChildren(nobody, emptyState("person", t(q === "" ? "drivers.none" : "drivers.no_match")));
+    table.show(items);
+  }
+
+  const first = () => read(null).catch(note.failed);
+  const inviting = h("button", { type: "button", class: "primary", onclick: () => invite().then(first) }, icon("link"), t("drivers.invite"));
+  setChildren(root, pageHeader({ title: t("page.drivers"), actions: [inviting] }), note.element, filters.element, table.element, more);
+  return poll(() => items.length > PAGE || first(), POLL_MS);
+}
+
+function driverView(root, name) {
+  let isBlocked = false;
+  const note = statusNote();
+  const about = h("div", { class: "note", role: "status", hidden: true });
+  const cards = h("div", {});
+  const charges = h("a", { class: "button", href: address("charges", null, { driver: name, period: "all" }) }, icon("list"), t("page.charges"));
+  const blocking = h("button", { type: "button", disabled: true, onclick: switchBlock }, t("drivers.block"));
+  const inviting = h("button", { type: "button", class: "primary", onclick: () => invite(name).then(read) }, icon("link"), t("drivers.invite_device"));
+  const devices = dataTable({
+    label: t("drivers.devices"),
+    columns: [
+      { label: t("drivers.device"), cell: (each) => twoLines(isUsed(each) ? (each.name ?? t("drivers.device")) : t("drivers.open_link"), t(each.invited_by === null ? "drivers.invited_on" : "drivers.invited_by", { date: date(each.invited_ms), name: each.invited_by })) },
+      { label: t("drivers.since"), cell: (each) => (isUsed(each) ? date(each.signed_in_ms) : tag(t("drivers.not_yet"), "warn")) },
+      { label: t("drivers.until"), cell: (each) => date(each.expires_ms) },
+      { label: "", cell: (each) => h("button", { type: "button", onclick: () => signOut(each) }, t(isUsed(each) ? "drivers.sign_out" : "drivers.withdraw")) },
+    ],
+    key: ({ id }) => id,
+    empty: t("drivers.no_devices"),
+  });
+
+  async function read() {
+    try {
+      const page = await get(`/v1/drivers${queryText({ like: name })}`);
+      const driver = page.items.find(({ id }) => id === name);
+      const others = page.items.filter(({ id }) => id !== name).map(({ id }) => [" ", h("a", { href: address("drivers", id) }, id)]);
+      isBlocked = driver?.blocked ?? false;
+      const texts = [isBlocked && t("drivers.is_blocked"), driver === undefined && t("drivers.unknown"), others.length > 0 && t("drivers.others")].filter(Boolean);
+      const content = h("p", {}, texts.join(" "), others);
+      if (!content.isEqualNode(about.lastChild)) setChildren(about, icon("warn"), content);
+      about.hidden = texts.length === 0;
+      about.classList.toggle("bad", isBlocked);
+      blocking.textContent = t(isBlocked ? "drivers.unblock" : "drivers.block");
+      blocking.disabled = false;
+      inviting.disabled = isBlocked;
+      note.missing(nodesOf(page.missing));
+      devices.show(driver?.devices ?? []);
+    } catch (error) {
+      note.failed(error);
+    }
+  }
+
+  /** Ask, send a block or a sign-out, and say which servers don't have it yet. */
+  async function decide(kind, values, method, path, body) {
+    const where = identity.nodes === null ? null : h("p", { class: "soft" }, t("drivers.only_at", { nodes: identity.nodes.join(", ") }));
+    if (!(await confirm(t(`drivers.${kind}_ask`, values), t(`drivers.${kind}`), t("cancel"), where))) return;
+    try {
+      const { pending } = (await call(method, path, { body })).data;
+      toast([t(`drivers.${kind}_done`, values), pending.length > 0 && t("drivers.pending", { nodes: pending.join(", ") })].filter(Boolean).join(" "));
+    } catch (error) {
+      toast(error.kind === "forbidden" ? t("drivers.old_token") : explain(error), "bad");
+    }
+    await read();
+  }
+
+  function switchBlock() {
+    return decide(isBlocked ? "unblock" : "block", { name }, "POST", "/v1/blocks", { driver_id: name, blocked: !isBlocked });
+  }
+
+  const signOut = (device) => decide(isUsed(device) ? "sign_out" : "withdraw", { name, device: device.name ?? t("drivers.device") }, "DELETE", `/v1/devices/${encodeURIComponent(device.id)}`);
+
+  const header = pageHeader({ title: name, back: [address("drivers"), t("page.drivers")], actions: [charges, blocking, inviting] });
+  const open = identity.authentication ? null : h("p", { class: "soft small" }, t("drivers.no_keys"));
+  setChildren(root, header, note.element, about, section(t("drivers.devices"), {}, devices.element, open), cards);
+  const ends = [poll(read, POLL_MS), driverCards(cards, name)];
+  return () => ends.forEach((end) => end());
+}

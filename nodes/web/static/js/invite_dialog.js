@@ -1,0 +1,81 @@
+// Dialogs that invite a driver: the name, and then the link with its QR code.
+
+import { call } from "./api.js";
+import { askWithForm, openDialog } from "./dialog.js";
+import { h, s, setText } from "./dom.js";
+import { settledName } from "./driver_name.js";
+import { date } from "./drivers_texts.js";
+import { formField } from "./form_field.js";
+import { t } from "./i18n.js";
+import { icon } from "./icons.js";
+import { addStyles } from "./lazy_view.js";
+import { explain } from "./problems.js";
+import { toast } from "./toast.js";
+
+await addStyles("drivers.css");
+
+const MARGIN = 4; // modules, as the standard of QR codes demands
+const LOOPBACK = /^(localhost|.*\.localhost|127(\.\d+){3}|\[::1\])$/;
+
+/** Invite a driver; without a `name`, ask for it. Resolves when all dialogs are closed. */
+export async function invite(name = null) {
+  const invitation = name === null ? await askForName() : await create(name, (text) => toast(text, "bad"));
+  if (invitation !== null) await showLink(invitation);
+}
+
+function askForName() {
+  const field = formField({ id: "invited-name", label: t("drivers.name"), maxlength: 100, autofocus: true });
+  return askWithForm(t("drivers.invite"), [field.element, h("p", { class: "soft small" }, t("drivers.name_help"))], t("drivers.make_link"), () => {
+    const typed = field.input.value.trim().replaceAll(/\s+/g, " ");
+    if (typed !== "") return create(typed, field.refuse);
+    field.refuse(t("drivers.name_needed"));
+    return null;
+  });
+}
+
+/** Resolve to a new invitation, or to null after `refuse(why)` or a cancelled question. */
+async function create(typed, refuse) {
+  try {
+    const name = await settledName(typed);
+    if (name === null) return null;
+    return (await call("POST", "/v1/invitations", { body: { driver_id: name, is_new: true, page_url: location.origin + location.pathname } })).data;
+  } catch (error) {
+    refuse(error.kind === "forbidden" ? t("drivers.old_token") : explain(error));
+    return null;
+  }
+}
+
+function showLink({ driver_id: name, url, qr, nodes, expires_ms: expiresMs }) {
+  const link = h("input", { readonly: true, class: "mono", value: url, "aria-label": t("drivers.link"), onfocus: () => link.select() });
+  const copied = h("span", { class: "soft small", role: "status" });
+  async function copy() {
+    link.focus();
+    try {
+      await navigator.clipboard.writeText(url);
+      setText(copied, t("drivers.copied"));
+    } catch {
+      setText(copied, t("drivers.copy_yourself")); // pages without TLS have no clipboard
+    }
+  }
+  const share = navigator.share && h("button", { type: "button", onclick: () => navigator.share({ url }).catch(() => {}) }, t("drivers.share"));
+  const content = h(
+    "div",
+    { class: "stack" },
+    h("h2", { id: "invitation" }, t("drivers.link_for", { name })),
+    qrCode(qr),
+    h("p", {}, t("drivers.link_help", { date: date(expiresMs) }), nodes === null ? null : ` ${t("drivers.only_at", { nodes: nodes.join(", ") })}`),
+    LOOPBACK.test(location.hostname) ? h("div", { class: "note" }, icon("warn"), h("p", {}, t("drivers.loopback", { host: location.hostname }))) : null,
+    link,
+    h("div", { class: "buttons" }, h("button", { type: "button", class: "primary", autofocus: true, onclick: copy }, icon("copy"), t("drivers.copy")), share, h("button", { type: "button", onclick: () => dialog.close() }, t("drivers.done"))),
+    copied,
+  );
+  const dialog = h("dialog", { class: "dialog", "aria-labelledby": "invitation" }, content);
+  return openDialog(dialog);
+}
+
+/** Draw rows of 0 and 1; dark on light in both themes, as cameras expect. */
+function qrCode(rows) {
+  const size = rows.length + 2 * MARGIN;
+  const runs = rows.flatMap((row, y) => [...row.matchAll(/1+/g)].map(({ 0: run, index }) => `M${index + MARGIN} ${y + MARGIN}h${run.length}v1h-${run.length}z`));
+  return s("svg", { class: "qr-code", viewBox: `0 0 ${size} ${size}`, role: "img", "aria-label": t("drivers.qr"), "shape-rendering": "crispEdges" }, s("rect", { width: size, height: size, fill: "#fff" }), s("path", { d: runs.join(""), fill: "#000" }));
+}

@@ -1,0 +1,85 @@
+"""From the first operator's link to a blocked driver, in real browsers."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from tests.nodes.web.browser_user import BrowserUser, press_and_confirm
+from tests.nodes.web.network import Process, node
+from tests.nodes.web.test_authentication import recarga
+
+pytestmark = [pytest.mark.system, pytest.mark.long]
+NAME = "Márcia <b>Sá</b>"
+
+
+def is_refusal(text: str) -> bool:
+    """Whether a console message is the browser's log of a request that needs another sign-in."""
+    return any(f"status of {status} " in text for status in (401, 403, 410))
+
+
+def follow(user: BrowserUser, link: str, **options: Any) -> Any:
+    """Sign in by a link in a new browser."""
+    page = user.open(link, "", waits_for=".invite .primary", expects=is_refusal, **options)
+    page.get_by_role("button", name="Sign in on this device").click()
+    page.wait_for_selector(".light.live")
+    return page
+
+
+def invite(page: Any, name: str, answer: str | None = None) -> str:
+    """Return the link of a new invitation. ``answer``: to the question about a similar name."""
+    page.get_by_role("button", name="Invite a driver").click()
+    page.locator("#invited-name").fill(name)
+    page.get_by_role("button", name="Create the link").click()
+    if answer is not None:
+        page.get_by_role("button", name=answer).click()
+    page.wait_for_selector("dialog .qr-code")
+    link = str(page.get_by_label("The invitation's link").input_value())
+    page.get_by_role("button", name="Done").click()
+    return link
+
+
+@pytest.fixture
+def first_link(tmp_path: Path) -> Iterator[str]:
+    """The operator's, for a node whose key signs for itself only."""
+    keys = ("--keys", str(tmp_path / "keys.json"))
+    recarga("access", str(tmp_path), *keys, "--node", "server1=http://127.0.0.1", "--once")
+    server = node(tmp_path, "server1", {"farol": "Farol"}, "--auth-keys", str(tmp_path / "server1" / "keys.json"))
+    web = Process("web", "--port", "0", "--node", server.url)
+    try:
+        yield recarga("invite", *keys, "--sub", "me", "--url", f"{web.url}/", "--at", "server1").strip()
+    finally:
+        web.stop()
+        server.stop()
+
+
+def test_a_driver_is_invited_blocked_and_signed_out(first_link: str, user: BrowserUser) -> None:
+    url = first_link.partition("#")[0]
+    page = user.open(url, waits_for="dialog[open]", expects=is_refusal)
+    page.goto(first_link)  # into the tab that asks for a token
+    page.get_by_role("button", name="Sign in on this device").click()
+    page.wait_for_selector(".light.live")
+    assert page.url == f"{url}#/operator"
+    page.goto(f"{url}#/operator/drivers")
+    invite(page, NAME)
+    link = invite(page, "marcia <b>sa</b>", f"Use {NAME}")
+
+    user.open(link, "", waits_for=".invite .primary").close()  # a messenger's preview
+    phone = follow(user, link, width=390)
+    phone.wait_for_selector(".points >> text=Farol")
+    assert (NAME in phone.inner_text(".who"), phone.url) == (True, f"{url}#/")
+    user.open(link, "", waits_for="text=has already been used", expects=is_refusal).close()
+
+    page.get_by_role("link", name=NAME).click()
+    page.wait_for_selector("text=Linux, Chrome")
+    axe = pytest.importorskip("axe_playwright_python.sync_playwright", reason="axe is not installed")
+    assert [rule["id"] for rule in axe.Axe().run(page).response["violations"]] == []
+    press_and_confirm(page.get_by_role("button", name="Block", exact=True))
+    phone.wait_for_selector("dialog >> text=This driver is blocked")
+    press_and_confirm(page.get_by_role("button", name="Unblock"))
+    page.wait_for_selector("text=is no longer blocked")
+    phone.reload()
+    phone.wait_for_selector(".light.live")
+    press_and_confirm(page.get_by_role("button", name="Sign out", exact=True))
+    phone.wait_for_selector("dialog >> text=Open the invitation")
