@@ -141,6 +141,7 @@ class StationGateway(StationCalls):
     def start(self) -> None:
         """Give stations the time to connect, and drivers who had started by app the time to plug in."""
         self._states.start()
+        self.history.start()
         self.withdrawals.start()
         self.history.start()
         self._app_tags.replace_app_cards(self._clock.now_ms() + RESERVE_AHEAD_MS)

@@ -25,13 +25,13 @@ def test_a_new_station_is_accepted_and_starts_a_charge(
     name = f"BOX-{width}"
     page = user.open(network.client_1.url, "/#/operator/stations", width=width)
     with charging_station(network.server2.url, name, "--protocol", protocol, "--interval", "1", "--power", "22000"):
-        station = page.locator(".station", has_text=name)
-        station.get_by_role("button", name="Accept").click()
+        page.get_by_role("button", name=f"Accept {name}").click()
         page.get_by_role("button", name="One more connector").click()
         page.get_by_role("dialog").get_by_label("Connector 2").select_option(f"server2.{slug}")
         page.locator("dialog .primary").click()
         page.wait_for_selector(f".toast >> text={name} has been accepted")
-        station.get_by_text(f"{slug.capitalize()} dois").wait_for()
+        page.get_by_role("link", name=name).first.click()
+        station = page.locator(".station-card")
         station.locator("li", has_text=f"{slug.capitalize()} dois").get_by_text("Available").wait_for()
         press_and_confirm(station.get_by_role("button", name=f"{name}, connector 2: unlock"))
         page.wait_for_selector(f".toast >> text={name}: the connector is unlocked.")
@@ -79,7 +79,7 @@ def test_a_refused_message_is_shown_as_text_and_the_station_is_made_lenient(
         connection.send(json.dumps([2, "2", "Authorize", {"idTag": [boot["chargePointVendor"]]}]))
         assert json.loads(connection.recv())[0] == 4
         page = user.open(network.client_1.url, "/#/operator/stations", width=width)
-        station = page.locator(".station", has_text=name)
+        station = page.get_by_role("row").filter(has_text=name)
         station.get_by_text(boot["chargePointVendor"]).wait_for()
         station.get_by_role("button", name="Accept").click()
         page.get_by_role("dialog").get_by_label("Connector 1").select_option(index=1)
@@ -129,8 +129,10 @@ def test_a_station_gets_a_certificate_name_and_is_deleted_after_two_questions(
     point = {"id": "gone", "name": "Cais", "max_power_w": 22_000, "price_per_kwh_minor": 189}
     assert ask(f"{network.server2.url}/v1/points", "POST", point).status == 201
     assert ask(url, "PUT", {"connectors": {"1": "server2.gone"}}).status == 200
-    page = user.open(network.client_1.url, "/#/operator/stations", expects=lambda text: "409" in text)
-    station = page.locator(".station", has_text="GONE")
+    page = user.open(
+        network.client_1.url, "/#/operator/stations/GONE", expects=lambda text: "409" in text or "404" in text
+    )
+    station = page.locator(".station-card")
     with charging_station(network.server2.url, "GONE"):
         station.get_by_text("Online").wait_for()
     station.get_by_role("button", name="Points").click()
@@ -150,8 +152,8 @@ def test_energy_that_fits_no_charge_is_shown_and_dismissed(network: Network, use
     name = f"STRAY-{width}"
     assert ask(f"{network.server2.url}/v1/stations/{name}", "PUT", {"registration": "ACCEPTED"}).status == 200
     charge_without_a_point(network.server2.url, name)
-    page = user.open(network.client_1.url, "/#/operator/stations", width=width)
-    report = page.locator(".station", has_text=name).locator(".unassigned li", has_text="Not billed: 6.50 kWh")
+    page = user.open(network.client_1.url, f"/#/operator/stations/{name}", width=width)
+    report = page.locator(".unassigned li", has_text="Not billed: 6.50 kWh")
     assert "The connector has no point" in report.inner_text()
     press_and_confirm(report.get_by_role("button", name="Dismiss"))
     report.wait_for(state="detached")

@@ -7,8 +7,10 @@ export const CARD_TAG = /^[ -~]{1,36}$/; // of a trimmed text
 const CARDS_MOST = 1_000;
 const DONE = ["Accepted", "Scheduled", "Unlocked"];
 
-const path = ({ id, node }, more = "") => `/v1/stations/${encodeURIComponent(id)}${more}${query({ node })}`;
-const patient = { timeoutMs: COMMAND_MS, headers: { "Recarga-Timeout-Ms": String(COMMAND_MS) } };
+/** Return the API's path of a station, or of a part of it. */
+export const stationPath = ({ id, node }, more = "", values = {}) => `/v1/stations/${encodeURIComponent(id)}${more}${query({ node, ...values })}`;
+/** Options of a request that waits for a station. */
+export const patient = { timeoutMs: COMMAND_MS, headers: { "Recarga-Timeout-Ms": String(COMMAND_MS) } };
 const isOld = ({ protocol }) => protocol === null || protocol === "ocpp1.6";
 
 /** Return the items of all these nodes' lists; nodes that don't respond are missing. Throws if none responds. */
@@ -35,24 +37,24 @@ export async function readSites(nodes) {
 
 /** Accept or reject a station, or change the points of its connectors. */
 export async function changeStation(station, body) {
-  await call("PUT", path(station), { body, ...patient });
+  await call("PUT", stationPath(station), { body, ...patient });
   return null;
 }
 
 /** Delete a station; with `force`, even if it may have energy to report. */
 export async function deleteStation(station, force) {
-  await call("DELETE", path(station) + (force ? "&force=true" : ""), patient);
+  await call("DELETE", stationPath(station) + (force ? "&force=true" : ""), patient);
   return null;
 }
 
 /** Remove a report that fits no charge from a station's list. */
 export async function dismissUnassigned(station, number) {
-  await call("DELETE", path(station, `/unassigned/${number}`));
+  await call("DELETE", stationPath(station, `/unassigned/${number}`));
   return null;
 }
 
 async function command(station, action, payload) {
-  const { data } = await call("POST", path(station, "/commands"), { body: { action, payload }, ...patient });
+  const { data } = await call("POST", stationPath(station, "/commands"), { body: { action, payload }, ...patient });
   if (data.status === "TIMED_OUT") return "";
   const answer = data.response.status ?? data.response.code ?? data.status;
   return data.status === "ANSWERED" && DONE.includes(answer) ? null : answer;

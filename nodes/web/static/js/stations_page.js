@@ -1,23 +1,178 @@
-// Operator's page of charging stations.
+// Operator's page of charging stations: all of them, or one.
 
+import { get, query as queryText } from "./api.js";
 import { down, followNodes, present } from "./cluster.js";
-import { setChildren } from "./dom.js";
+import { h, setChildren, setText } from "./dom.js";
+import { ago } from "./format.js";
 import { t } from "./i18n.js";
+import { icon } from "./icons.js";
 import { mayManage } from "./identity.js";
-import { pageHeader } from "./page_parts.js";
-import { onPoints } from "./point_store.js";
-import { stationList } from "./station_list.js";
-import { readCards } from "./stations.js";
+import { addStyles } from "./lazy_view.js";
+import { address, dataTable, emptyState, filterBar, pageHeader, section, statusNote, twoLines } from "./page_parts.js";
+import { onPoints, points } from "./point_store.js";
+import { explain } from "./problems.js";
+import { now } from "./server_time.js";
+import { stationAddress } from "./station_address.js";
+import { connectorState, stateTag, stationCard } from "./station_card.js";
+import { askForPoints, askToAttach } from "./station_dialogs.js";
+import { refusedCards, stationHistory, stationUptime } from "./station_history.js";
+import { stationConfiguration, stationMessages } from "./station_inside.js";
+import { changeStation, readStations, stationPath } from "./stations.js";
+import "./stations_texts.js";
+import { toast } from "./toast.js";
+
+await addStyles("stations.css");
+
+const MOST = 200;
+const REFUSALS_SHOWN = 3;
+const DAY_MS = 86_400_000;
+const STATES = {
+  online: ({ registration, connected }) => registration === "ACCEPTED" && connected,
+  offline: ({ registration, connected }) => registration === "ACCEPTED" && !connected,
+  PENDING: ({ registration }) => registration === "PENDING",
+  REJECTED: ({ registration }) => registration === "REJECTED",
+};
+
+const managed = () => present().filter(mayManage);
+const folded = (text) => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
+const modelOf = ({ vendor, model }) => [vendor, model].filter(Boolean).join(" ");
+const textOf = (station) => folded([station.id, station.node, station.serial, modelOf(station), ...Object.values(station.connectors).flatMap(({ point_id: id }) => [id, points.get(id)?.name])].join(" "));
 
 /** Show the page; returns a function that ends it. */
-export function view(root) {
-  let cards = null;
-  const stations = stationList({ cards: () => cards ?? [], down });
-  setChildren(root, pageHeader({ title: t("page.stations") }), stations.element);
-  async function read() {
-    cards ??= await readCards(present().filter(mayManage)).catch(() => null);
-    stations.read(present());
+export const view = (root, { id, query }) => (id === null ? listView(root, query) : stationView(root, id, query));
+
+/** Call `read` whenever the nodes have been read, unless it is still at work. Returns a function that ends that. */
+function follow(read) {
+  let isReading = false;
+  async function readAlone() {
+    if (isReading) return;
+    isReading = true;
+    await read().finally(() => (isReading = false));
   }
-  const ends = [onPoints(stations.draw), followNodes(read)];
+  if (present().length > 0) readAlone();
+  return followNodes(readAlone);
+}
+
+function listView(root, query) {
+  let stations = null;
+  const status = statusNote();
+  const refused = refusedCards({ withStation: true });
+  const most = h("p", { class: "soft small", role: "status" });
+  const nothing = h("div", {});
+  const options = [["", t("stations.all")], ...Object.keys(STATES).map((state) => [state, t(`station.${state}`)])];
+  const filters = filterBar([{ name: "q", label: t("station.search"), type: "search" }, { name: "state", label: t("stations.state"), options }], query, draw);
+  const connectors = (station) => Object.values(station.connectors).map((each) => twoLines(each.point_id === null ? t("station.no_point") : (points.get(each.point_id)?.name ?? each.point_id), station.connected && connectorState(each)));
+  const columns = [
+    { label: t("stations.station"), cell: (station) => twoLines(station.id, [modelOf(station), station.node].filter(Boolean).join(" · ")) },
+    { label: t("stations.state"), cell: (station) => twoLines(stateTag(station), !station.connected && station.last_seen_ms !== null && t("station.seen", { ago: ago(now() - station.last_seen_ms) })) },
+    { label: t("station.points"), wide: true, cell: (station) => (Object.keys(station.connectors).length === 0 ? "" : h("div", { class: "station-points" }, connectors(station))) },
+    { label: "", hiddenLabel: t("stations.attention"), wide: true, cell: attention },
+  ];
+  const table = dataTable({ label: t("page.stations"), columns, key: ({ id, node }) => `${node} ${id}`, href: ({ id, node }) => address("stations", id, { node }), empty: nothing });
+  const attach = h("button", { type: "button", class: "primary", onclick: onAttach }, icon("plus"), t("stations.attach"));
+  setChildren(root, pageHeader({ title: t("page.stations"), actions: [attach] }), status.element, refused.element, section(t("station.title"), {}, filters.element, table.element, most));
+
+  function attention({ id, node, registration, warning, unassigned }) {
+    if (registration === "PENDING") return h("button", { type: "button", "aria-label": t("station.accept_ask", { id }), onclick: () => accept(id, node) }, t("station.accept"));
+    const text = unassigned?.length > 0 ? t("stations.unbilled") : warning;
+    return text ? h("small", { class: "station-warning" }, text) : "";
+  }
+
+  async function accept(id, node) {
+    const station = stations.find((each) => each.id === id && each.node === node);
+    try {
+      const wanted = await askForPoints(station);
+      if (wanted === null) return;
+      await changeStation(station, { registration: "ACCEPTED", ...wanted });
+      toast(t("station.accepted", { id }));
+      await read();
+    } catch (error) {
+      toast(explain(error), "bad");
+    }
+  }
+
+  async function onAttach() {
+    const station = await askToAttach(stations ?? (await readStations(managed()).catch(() => [])));
+    if (station !== null) location.hash = address("stations", station.id, { node: station.node });
+  }
+
+  function draw() {
+    if (stations === null) return;
+    const { q, state } = filters.values();
+    const found = stations.filter((station) => (!Object.hasOwn(STATES, state) || STATES[state](station)) && (q === "" || textOf(station).includes(folded(q))));
+    filters.element.hidden = stations.length === 0;
+    setChildren(nothing, emptyState("plug", t(stations.length === 0 ? "stations.empty" : "station.none")));
+    setText(most, found.length > MOST ? t("station.most", { shown: MOST, all: found.length }) : "");
+    table.show(found.slice(0, MOST));
+  }
+
+  async function read() {
+    const nodes = managed();
+    const ask = (path, values) => Promise.allSettled(nodes.map(async (node) => (await get(path + queryText({ node, ...values }))).items.map((item) => ({ node, ...item }))));
+    const [lists, events] = await Promise.all([ask("/v1/stations"), ask("/v1/station-events", { kind: "card", limit: REFUSALS_SHOWN })]);
+    const itemsOf = (results) => results.flatMap(({ value }) => value ?? []);
+    status.missing([...down(), ...nodes.filter((_, at) => lists[at].status === "rejected")]);
+    stations = itemsOf(lists).sort((a, b) => STATES.PENDING(b) - STATES.PENDING(a) || a.id.localeCompare(b.id, undefined, { numeric: true }));
+    refused.show(itemsOf(events).filter(({ last_ms: ms }) => now() - ms < DAY_MS).sort((a, b) => b.last_ms - a.last_ms).slice(0, REFUSALS_SHOWN));
+    draw();
+  }
+
+  const ends = [onPoints(draw), follow(read)];
   return () => ends.forEach((end) => end());
+}
+
+function stationView(root, id, query) {
+  let station = null;
+  let parts = [];
+  let isOver = false;
+  const status = statusNote();
+  const card = stationCard(read);
+  const refused = refusedCards({ withStation: false });
+  const where = stationAddress();
+  const connecting = section(t("stations.connect"), {}, h("div", { class: "card" }, h("div", { class: "body" }, where.element, h("p", { class: "soft small" }))));
+  const top = [pageHeader({ title: id, back: [address("stations"), t("page.stations")] }), status.element];
+  setChildren(root, top);
+
+  /** Return the station, or null. A link may not know its node. */
+  async function find() {
+    const node = station?.node ?? query.node ?? (await readStations(managed())).filter((each) => each.id === id).sort((a, b) => b.connected - a.connected)[0]?.node;
+    try {
+      return node === undefined ? null : await get(stationPath({ id, node }));
+    } catch (error) {
+      if (error.status === 404 || error.status === 422) return null;
+      throw error;
+    }
+  }
+
+  async function read() {
+    try {
+      const [found, before] = [await find(), station];
+      if (isOver) return;
+      station = found;
+      if (found === null) {
+        if (before === null) setChildren(root, top, emptyState("plug", t("stations.unknown", { id })));
+        else location.hash = address("stations");
+        return;
+      }
+      if (before === null) {
+        parts = [stationUptime(found), stationHistory(found, query)];
+        setChildren(root, top, card.element, refused.element, parts.map(({ element }) => element), stationConfiguration(found), stationMessages(found), connecting);
+      }
+      if (found.connected !== before?.connected) root.insertBefore(connecting, found.connected ? null : refused.element); // first while it is needed
+      card.show(found);
+      parts[0].element.hidden = found.last_seen_ms === null;
+      refused.show((found.refused_cards ?? []).slice(0, REFUSALS_SHOWN));
+      setText(where.element.nextSibling, found.has_password ? t("stations.login", { id }) : found.certificate_name ? "" : t("stations.no_login"));
+      await Promise.all([where.show(found.node, id), ...parts.map((part) => part.read())]);
+      status.clear();
+    } catch (error) {
+      status.failed(error);
+    }
+  }
+
+  const ends = [onPoints(() => station !== null && card.show(station)), follow(read)];
+  return () => {
+    isOver = true;
+    ends.forEach((end) => end());
+  };
 }

@@ -1,51 +1,32 @@
-// Operator's list of charging stations: their state, connectors and points, and what can be done with them.
+// One station's state, connectors and unbilled reports, and what can be done with it.
 
 import { confirm } from "./dialog.js";
-import { h, keyed, setChildren, setProp, setText } from "./dom.js";
+import { h, keyed, setProp, setText } from "./dom.js";
 import { ago, energy, moment } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { icon } from "./icons.js";
-import { mayManage } from "./identity.js";
+import { tag } from "./page_parts.js";
 import { points } from "./point_store.js";
 import { explain } from "./problems.js";
 import { now } from "./server_time.js";
 import { askForCard, askForPoints } from "./station_dialogs.js";
-import { changeStation, deleteStation, dismissUnassigned, readStations, restart, start, unlock } from "./stations.js";
+import { changeStation, deleteStation, dismissUnassigned, readCards, restart, start, unlock } from "./stations.js";
 import { toast } from "./toast.js";
 
-const MOST = 200;
 const IDLE = ["Available", "Preparing", "Occupied", "Reserved", null];
 
-/** Return `{element, read}`. `read(nodes)` reads the stations of these nodes; `cards()` returns the known cards, `down()` the nodes that have
- * crashed. */
-export function stationList({ cards, down }) {
-  let nodes = [];
-  let stations = null;
-  let searched = "";
-  const list = h("ul", { class: "nodes stations" });
-  const note = h("p", { class: "soft small", role: "status" }, t("list.loading"));
-  const search = h("input", { type: "search", placeholder: t("station.search"), "aria-label": t("station.search"), oninput: () => { searched = search.value.trim().toLowerCase(); draw(); } });
-  const element = h("section", { "aria-labelledby": "op-stations" }, h("div", { class: "split" }, h("h2", { id: "op-stations" }, t("station.title")), h("div", { class: "search" }, icon("search"), search)), list, note);
+/** Return a station's state as a label. */
+export function stateTag({ registration, connected, last_seen_ms: seenMs }) {
+  if (registration !== "ACCEPTED") return tag(tOrNull(`station.${registration}`) ?? registration, registration === "PENDING" ? "warn" : "");
+  return connected ? tag(t("station.online"), "good") : seenMs === null ? tag(t("stations.never"), "warn") : tag(t("station.offline"), "bad");
+}
 
-  async function read(from = nodes) {
-    nodes = from.filter(mayManage);
-    try {
-      stations = await readStations(nodes);
-      draw();
-    } catch {
-      // no node responds, which the page shows elsewhere
-    }
-  }
+/** Return the state of a connector in words. OCPP 2.0.1 only says that it is occupied while it charges. */
+export const connectorState = ({ point_id: id, status }) => (points.get(id)?.status === "CHARGING" ? t("connector_status.Charging") : (tOrNull(`connector_status.${status}`) ?? status));
 
-  function draw() {
-    if (stations === null) return;
-    const found = stations.filter((station) => textOf(station).includes(searched));
-    search.parentElement.hidden = stations.length < 2;
-    const missing = down().length === 0 ? "" : t("station.missing", { nodes: down().join(", ") });
-    const state = stations.length === 0 ? t("station.empty", { url: `${location.protocol === "https:" ? "wss" : "ws"}://…/ocpp` }) : found.length === 0 ? t("station.none") : found.length > MOST ? t("station.most", { shown: MOST, all: found.length }) : "";
-    setText(note, [state, missing].filter(Boolean).join(" "));
-    keyed(list, found.slice(0, MOST), ({ id, node }) => `${node} ${id}`, newCard, fillCard);
-  }
+/** Return `{element, show(station)}`. `read()` is awaited after each change. */
+export function stationCard(read) {
+  const cards = (station) => readCards([station.node]).catch(() => []);
 
   /** Do something with a station while its buttons are disabled, then read it again. `act` returns why the station has refused, or null;
    * undefined if the user has cancelled. */
@@ -77,7 +58,7 @@ export function stationList({ cards, down }) {
   function newCard() {
     const button = (name, act, kind = "") => h("button", { type: "button", class: kind, onclick: () => act(card.station) }, t(`station.${name}`));
     const accept = async (station) => {
-      const wanted = await askForPoints(station, stations);
+      const wanted = await askForPoints(station);
       if (wanted !== null) run(card, () => changeStation(station, { registration: "ACCEPTED", ...wanted }), t("station.accepted", { id: station.id }));
     };
     const askToRemove = async (station) => (await confirm(t("station.delete_ask", { id: station.id }), t("station.delete"), t("cancel"))) && run(card, () => remove(station), t("station.deleted", { id: station.id }));
@@ -88,7 +69,7 @@ export function stationList({ cards, down }) {
       reject: button("reject", async (station) => (await confirm(t("station.reject_ask", { id: station.id }), t("station.reject"), t("cancel"))) && run(card, () => changeStation(station, { registration: "REJECTED" }), t("station.rejected", { id: station.id }))),
       remove: h("button", { type: "button", class: "small", title: t("station.delete"), "aria-label": t("station.delete"), onclick: () => askToRemove(card.station) }, icon("trash")),
     };
-    const card = h("li", { class: "card node station" }, h("div", { class: "body" }, h("p", { class: "line" }, h("strong", {}), h("span", { class: "tag state" })), h("div", {}, h("p", { class: "reason" }), h("p", { class: "error" }), h("ul", { class: "unassigned" })), h("ul", { class: "connectors" }), h("div", { class: "buttons" }, Object.values(actions))));
+    const card = h("div", { class: "card station-card" }, h("div", { class: "body" }, h("p", { class: "line" }, h("span", {}), h("span", { class: "soft small" })), h("div", {}, h("p", { class: "soft small" }), h("p", { class: "error" }), h("ul", { class: "unassigned" })), h("ul", { class: "connectors" }), h("div", { class: "buttons" }, Object.values(actions))));
     card.actions = actions;
     card.isBusy = false;
     return card;
@@ -98,14 +79,14 @@ export function stationList({ cards, down }) {
     card.station = station;
     const [line, facts, connectors] = card.firstChild.children;
     const isAccepted = station.registration === "ACCEPTED";
-    card.dataset.state = isAccepted ? (station.connected ? "ALIVE" : "AWAY") : station.registration;
-    setText(line.firstChild, station.id);
-    setText(line.lastChild, isAccepted ? t(station.connected ? "station.online" : "station.offline") : (tOrNull(`station.${station.registration}`) ?? station.registration));
+    line.firstChild.replaceWith(stateTag(station));
     const model = [station.vendor, station.model].filter(Boolean).join(" ");
     const seen = station.connected || station.last_seen_ms === null ? null : t("station.seen", { ago: ago(now() - station.last_seen_ms) });
+    setText(line.lastChild, seen ?? "");
+    const firmware = station.firmware && t("stations.firmware", { version: station.firmware });
     const certificate = station.certificate_name && t("station.certificate", { name: station.certificate_name });
     setText(facts.children[1], station.warning ? t("station.warning", { ago: ago(now() - station.warning_ms), text: station.warning }) : "");
-    setText(facts.firstChild, [model, station.protocol?.replace("ocpp", "OCPP "), certificate, station.node, seen].filter(Boolean).join(" · "));
+    setText(facts.firstChild, [model, station.serial, firmware, station.protocol?.replace("ocpp", "OCPP "), certificate, station.node].filter(Boolean).join(" · "));
     keyed(facts.lastChild, station.unassigned ?? [], ({ number }) => number, ({ number }) => newUnassigned(card, number), fillUnassigned);
     keyed(connectors, Object.entries(station.connectors), ([number]) => number, ([number]) => newConnector(card, Number(number)), (row, [, connector]) => fillConnector(row, connector, card));
     const { accept, points: choose, restart: again, reject } = card.actions;
@@ -119,7 +100,7 @@ export function stationList({ cards, down }) {
   function newUnassigned(card, number) {
     const dismiss = async () => (await confirm(t("unassigned.dismiss_ask"), t("unassigned.dismiss"), t("cancel"))) && run(card, () => dismissUnassigned(card.station, number), t("unassigned.dismissed"));
     const report = () => card.station.unassigned.find((each) => each.number === number);
-    const assign = () => run(card, async () => (await import("./bill_dialogs.js")).assign(card.station, report(), cards()));
+    const assign = () => run(card, async () => (await import("./bill_dialogs.js")).assign(card.station, report(), await cards(card.station)));
     return h("li", {}, h("span", {}, h("strong", {}), h("small", { class: "soft" })), h("button", { type: "button", class: "link", onclick: assign }, t("unassigned.assign")), h("button", { type: "button", class: "link", onclick: dismiss }, t("unassigned.dismiss")));
   }
 
@@ -134,8 +115,8 @@ export function stationList({ cards, down }) {
 
   function newConnector(card, number) {
     const begin = async () => {
-      const tag = await askForCard(card.station, number, cards());
-      if (tag !== null) run(card, () => start(card.station, number, tag), t("station.started", { id: card.station.id }));
+      const idTag = await askForCard(card.station, number, await cards(card.station));
+      if (idTag !== null) run(card, () => start(card.station, number, idTag), t("station.started", { id: card.station.id }));
     };
     const release = async () => (await confirm(t("station.unlock_ask", { id: card.station.id, n: number }), t("station.unlock"), t("cancel"))) && run(card, () => unlock(card.station, number), t("station.unlocked", { id: card.station.id }));
     const button = (name, onclick) => h("button", { type: "button", class: "link", onclick, "aria-label": t(`station.${name}_of`, { id: card.station.id, n: number }) }, t(`station.${name}`));
@@ -144,10 +125,10 @@ export function stationList({ cards, down }) {
 
   function fillConnector(row, { point_id: id, status }, card) {
     const [, what, begin, release] = row.children;
-    const isCharging = points.get(id)?.status === "CHARGING"; // OCPP 2.0.1 only says that it is occupied
+    const isCharging = points.get(id)?.status === "CHARGING";
     setText(what.firstChild, id === null ? t("station.no_point") : (points.get(id)?.name ?? id));
     setProp(what.firstChild, "href", id === null ? null : `#/point/${id}`);
-    setText(what.lastChild, isCharging ? t("connector_status.Charging") : (tOrNull(`connector_status.${status}`) ?? status));
+    setText(what.lastChild, connectorState({ point_id: id, status }));
     const { connected, registration } = card.station;
     const isUsable = connected && registration === "ACCEPTED";
     begin.hidden = !isUsable || id === null || isCharging || !IDLE.includes(status);
@@ -156,9 +137,6 @@ export function stationList({ cards, down }) {
     setProp(release, "disabled", card.isBusy);
   }
 
-  return { element, read, draw };
+  const element = newCard();
+  return { element, show: (station) => fillCard(element, station) };
 }
-
-/** Return what a search finds a station by. */
-const textOf = ({ id, node, vendor, model, connectors }) =>
-  [id, node, vendor, model, ...Object.values(connectors).flatMap(({ point_id: point }) => [point, points.get(point)?.name])].filter(Boolean).join(" ").toLowerCase();
