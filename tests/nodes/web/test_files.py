@@ -93,15 +93,15 @@ def test_the_size_of_a_first_visit_is_limited() -> None:
 def test_all_scripts_and_styles_are_joined_or_loaded_later() -> None:
     """A file that the page or a module doesn't name would be missing in browsers."""
     files = {name: asset.body.decode() for name, asset in site().files.items()}
-    loaded, waiting = set(), ["joined.js", "chart.js"]
+    loaded, waiting = set(), ["joined.js"]
     while waiting:
         loaded.add(name := waiting.pop())
-        waiting += set(re.findall(r'"\./(\w+\.js)"', files.get(f"js/{name}", ""))) - loaded
+        waiting += set(re.findall(r'"\./(\w+\.js)"', files[f"js/{name}"])) - loaded
     assert {"receipt_view.js", "tariffs_view.js", "bill_dialogs.js"} <= loaded
     for name in SCRIPTS.keys() - {"main.js"}:
         assert (f"const ${name.removesuffix('.js')} = " in files["js/joined.js"]) != (name in loaded), name
     for path in STATIC.glob("*.css"):
-        is_loaded_later = any(f'addStyles("{path.name}")' in files.get(f"js/{name}", "") for name in loaded)
+        is_loaded_later = any(f'addStyles("{path.name}")' in files[f"js/{name}"] for name in loaded)
         assert (path.read_text() in files["joined.css"]) != is_loaded_later, path.name
 
 

@@ -1,6 +1,7 @@
 // Navigation around the operator's pages. Each page is a module that is loaded when it is first opened.
 
-import { h, setChildren } from "./dom.js";
+import { followAlerts } from "./alerts.js";
+import { h, setChildren, setProp, setText } from "./dom.js";
 import { t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { addStyles, lazyView } from "./lazy_view.js";
@@ -21,17 +22,30 @@ const PAGES = new Map([
   ["servers", { symbol: "server", load: async () => (await import("./servers_page.js")).view }],
 ]);
 
+let openAlerts = 0; // as last read, so that the count stays while pages change
+
 const titleOf = (page) => t(`page.${page || "today"}`);
 
 /** Show the page that `parts` of the address name, or else the first. Returns a function that ends it. */
 export function view(place, { parts: [wanted = "", id], query }) {
   const page = PAGES.has(wanted) ? wanted : "";
   const links = [...PAGES].map(([name, { symbol }]) => h("a", { href: address(name), "aria-current": name === page ? "page" : null }, icon(symbol), titleOf(name)));
+  const count = links[0].appendChild(h("span", { class: "count", role: "img" }));
   const nav = h("nav", { class: "operator-nav", "aria-label": t("page.all") }, links);
   const root = h("div", { class: "page wide" });
   setChildren(place, h("div", { class: "operator-frame" }, nav, root));
   const current = nav.querySelector("[aria-current]");
   nav.scrollLeft = current.offsetLeft - (nav.clientWidth - current.offsetWidth) / 2;
   document.title = `${titleOf(page)} · Recarga`;
-  return lazyView(root, PAGES.get(page).load, { id: (page === wanted && id) || null, query });
+
+  function showCount(n) {
+    openAlerts = n;
+    count.hidden = n === 0;
+    setText(count, String(n));
+    setProp(count, "aria-label", t("page.alerts", { n }));
+  }
+
+  showCount(openAlerts);
+  const ends = [lazyView(root, PAGES.get(page).load, { id: (page === wanted && id) || null, query }), followAlerts(({ length }) => showCount(length))];
+  return () => ends.forEach((end) => end());
 }

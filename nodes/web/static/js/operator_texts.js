@@ -5,6 +5,8 @@ import { addTexts } from "./i18n.js";
 addTexts({
   en: {
     "page.all": "Operator's pages",
+    "page.alerts.one": "{n} alert",
+    "page.alerts.other": "{n} alerts",
     "page.today": "Today",
     "page.charges": "Charges",
     "page.points": "Points and sites",
@@ -236,6 +238,8 @@ addTexts({
   },
   "pt-BR": {
     "page.all": "Páginas da operação",
+    "page.alerts.one": "{n} alerta",
+    "page.alerts.other": "{n} alertas",
     "page.today": "Hoje",
     "page.charges": "Recargas",
     "page.points": "Pontos e locais",
