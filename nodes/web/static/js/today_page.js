@@ -37,9 +37,10 @@ export function view(root) {
   const figures = PERIODS.map(figuresSection);
   const basis = h("p", { class: "soft small today-basis" });
   const results = { running: null, day: null, month: null }; // each a response or an error
-  const date = new Intl.DateTimeFormat(language(), { weekday: "long", day: "numeric", month: "long" }).format(now());
+  const date = h("span", {});
+  const dateFormat = new Intl.DateTimeFormat(language(), { weekday: "long", day: "numeric", month: "long" });
   const parts = [running.element, ...figures.map(({ element }) => element), basis];
-  setChildren(root, pageHeader({ title: t("page.today"), lead: capital(date) }), note.element, start.element, alerts, parts);
+  setChildren(root, pageHeader({ title: t("page.today"), lead: date }), note.element, start.element, alerts, parts);
 
   let month = null;
   let timer = null;
@@ -76,6 +77,7 @@ export function view(root) {
   }
 
   function draw() {
+    setText(date, capital(dateFormat.format(now())));
     const hasPoints = !points.isLoaded || ownPoints().length > 0;
     const isUnused = month !== null && month.missing.length === 0 && [...month.current.steps, ...month.previous.steps].every((step) => step.occupied_ms === 0 && step.revenue.length === 0);
     start.show(isUnused && runningIds().length === 0, hasPoints);
