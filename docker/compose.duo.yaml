@@ -1,8 +1,8 @@
 # Two servers with a client each. A plain `docker compose up -d` in the project's root starts this (.env names it).
 #   server 1 http://localhost:8000/docs    client 1 http://localhost:8001
 #   server 2 http://localhost:8003/docs    client 2 http://localhost:8002
-# To sign in as the operator of server 1 only (docs/deploy.md, "Access"):
-#   docker compose exec keeper recarga token --role operator --node server-1 --sub me
+# For a link that signs you in as an operator (docs/deploy.md, "Access"):
+#   docker compose exec keeper recarga invite --sub me
 services:
   server_1:
     extends: {file: services.yaml, service: node}
@@ -35,6 +35,7 @@ services:
 
   keeper:
     extends: {file: services.yaml, service: keeper}
+    environment: {RECARGA_INVITE_URL: "http://localhost:8001/", RECARGA_INVITE_AT: server-1} # for `recarga invite`
     command:
       - access
       - /access

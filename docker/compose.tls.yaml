@@ -72,7 +72,7 @@ services:
       - --points=server3=/points/server3.yaml
       - --token=prometheus=reader
       - --token=client=driver
-    environment: {SSL_CERT_FILE: /tls/ca/ca.pem}
+    environment: {SSL_CERT_FILE: /tls/ca/ca.pem, RECARGA_INVITE_URL: "https://localhost:9007/ui/"}
     volumes: ["ca-tls:/tls:ro"]
     depends_on: {ca: {condition: service_completed_successfully}}
 

@@ -1,7 +1,7 @@
 # Three servers, a broker and a terminal client (`make up`, `make run-client`).
 #   server1 http://localhost:9007    server2 http://localhost:9002    server3 http://localhost:9003
-#   To sign in as the operator of server1 only (docs/deploy.md, "Access"):
-#     docker compose -p recarga-trio -f docker/compose.trio.yaml exec keeper recarga token --role operator --node server1 --sub me
+#   For a link that signs you in as an operator (docs/deploy.md, "Access"):
+#     docker compose -p recarga-trio -f docker/compose.trio.yaml exec keeper recarga invite --sub me
 #   MQTT localhost:1889, over WebSocket localhost:9006. Points: ../data/<server>.yaml
 services:
   server1:
@@ -51,6 +51,7 @@ services:
 
   keeper:
     extends: {file: services.yaml, service: keeper}
+    environment: {RECARGA_INVITE_URL: "http://localhost:9007/ui/", RECARGA_INVITE_AT: server1} # for `recarga invite`
     command:
       - access
       - /access

@@ -79,7 +79,7 @@ async def all_drivers(node: Node, invitations: Invitations, query: DriverQuery, 
         for item in page["items"]:
             if (first := merged.setdefault(item["id"], item)) is not item:
                 first["blocked"] |= item["blocked"]
-                first["cards"] += item["cards"]
+                first["cards"] = max(first["cards"], item["cards"])  # a card is usually saved at every node
                 first["devices"] += item["devices"]
     items = sorted(merged.values(), key=lambda item: (folded(item["id"]), item["id"]))[: query.limit]
     following = items[-1]["id"] if items and (has_more or len(merged) > query.limit) else None

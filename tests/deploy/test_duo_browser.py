@@ -1,16 +1,18 @@
 """Both web clients of the duo in a real browser, as drivers use them: signed in, each at their own client."""
 
+import re
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
 
-from tests.deploy.engine import Project, run
+from tests.deploy.engine import ROOT, Project, run
 from tests.nodes.web.browser_user import BrowserUser, browser_user, press_and_confirm
 from tests.nodes.web.network import HOUR_MS, ask, point
 from tests.nodes.web.test_authentication import is_unauthorized, sign_in
 from tests.nodes.web.test_driver_views import is_conflict, plan, slot, to_tomorrow, wait_for_class
+from tests.nodes.web.test_invitations import follow, invite
 from tests.nodes.web.test_reconnecting import is_connection_error
 from tests.sim.report.chromium import browser
 
@@ -187,3 +189,15 @@ def test_axe_finds_nothing_on_the_page_of_somebody_signed_in(enter: Enter, path:
     page.wait_for_selector("h1, .points .row")
     found = axe.Axe().run(page).response["violations"]
     assert [(rule["id"], rule["nodes"][0]["html"][:200]) for rule in found] == []
+
+
+def test_the_first_operator_gets_in_as_the_readme_says_and_invites_a_driver(duo: Project, visitor: BrowserUser) -> None:
+    duo.wait_until_healthy()
+    (command,) = re.findall(r"^docker compose exec keeper (.*)$", (ROOT / "README.md").read_text(), re.MULTILINE)
+    page = follow(visitor, duo.execute("keeper", *command.split()).strip())
+    page.goto(f"{CLIENT_1}/#/operator/drivers")
+    phone = follow(visitor, invite(page, "Márcia"))
+    assert "Márcia" in phone.inner_text(".who")
+    (cookie,) = phone.context.cookies()
+    for url in SERVERS.values():
+        assert ask(f"{url}/v1/session", Authorization=f"Bearer {cookie['value']}").json["sub"] == "Márcia"

@@ -25,7 +25,7 @@ class DriverAnswer(AnswerModel):
 
     id: DriverId
     blocked: bool
-    cards: int
+    cards: int = Field(description="how many, at the node that has the most")
     devices: list[DeviceAnswer]
 
 

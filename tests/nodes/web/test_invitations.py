@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser, press_and_confirm
 from tests.nodes.web.network import Process, node
 from tests.nodes.web.test_authentication import recarga
@@ -15,8 +16,8 @@ NAME = "Márcia <b>Sá</b>"
 
 
 def is_refusal(text: str) -> bool:
-    """Whether a console message is the browser's log of a request that needs another sign-in."""
-    return any(f"status of {status} " in text for status in (401, 403, 410))
+    """Whether a console message is the browser's log of a request that needs another sign-in, or found no node."""
+    return "net::ERR_" in text or any(f"status of {status} " in text for status in (401, 403, 410, 503, 504))
 
 
 def follow(user: BrowserUser, link: str, **options: Any) -> Any:
@@ -41,20 +42,22 @@ def invite(page: Any, name: str, answer: str | None = None) -> str:
 
 
 @pytest.fixture
-def first_link(tmp_path: Path) -> Iterator[str]:
-    """The operator's, for a node whose key signs for itself only."""
+def started(tmp_path: Path) -> Iterator[tuple[Process, str]]:
+    """A node whose key signs for itself only, and the first operator's link."""
     keys = ("--keys", str(tmp_path / "keys.json"))
     recarga("access", str(tmp_path), *keys, "--node", "server1=http://127.0.0.1", "--once")
-    server = node(tmp_path, "server1", {"farol": "Farol"}, "--auth-keys", str(tmp_path / "server1" / "keys.json"))
+    own_keys = ("--auth-keys", str(tmp_path / "server1" / "keys.json"))
+    server = node(tmp_path, "server1", {"farol": "Farol"}, *own_keys, port=free_port())
     web = Process("web", "--port", "0", "--node", server.url)
     try:
-        yield recarga("invite", *keys, "--sub", "me", "--url", f"{web.url}/", "--at", "server1").strip()
+        yield server, recarga("invite", *keys, "--sub", "me", "--url", f"{web.url}/", "--at", "server1").strip()
     finally:
         web.stop()
         server.stop()
 
 
-def test_a_driver_is_invited_blocked_and_signed_out(first_link: str, user: BrowserUser) -> None:
+def test_a_driver_is_invited_blocked_and_signed_out(started: tuple[Process, str], user: BrowserUser) -> None:
+    server, first_link = started
     url = first_link.partition("#")[0]
     page = user.open(url, waits_for="dialog[open]", expects=is_refusal)
     page.goto(first_link)  # into the tab that asks for a token
@@ -68,7 +71,9 @@ def test_a_driver_is_invited_blocked_and_signed_out(first_link: str, user: Brows
     user.open(link, "", waits_for=".invite .primary").close()  # a messenger's preview
     phone = follow(user, link, width=390)
     phone.wait_for_selector(".points >> text=Farol")
-    assert (NAME in phone.inner_text(".who"), phone.url) == (True, f"{url}#/")
+    assert (NAME in phone.text_content(".who"), phone.url) == (True, f"{url}#/")
+    server.kill()
+    server.start()
     user.open(link, "", waits_for="text=has already been used", expects=is_refusal).close()
 
     page.get_by_role("link", name=NAME).click()

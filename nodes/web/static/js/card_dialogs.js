@@ -5,6 +5,7 @@ import { get, query } from "./api.js";
 import { findCards, saveCard } from "./cards.js";
 import { askWithForm, confirm } from "./dialog.js";
 import { h, setChildren } from "./dom.js";
+import { settledName } from "./driver_name.js";
 import { formField } from "./form_field.js";
 import { t } from "./i18n.js";
 import { addStyles } from "./lazy_view.js";
@@ -45,7 +46,7 @@ export function cardFields(prefix, given = {}) {
     const [number, name] = [tag.read(), driver.read()];
     if (number.flaw ?? name.flaw) return false;
     try {
-      const driverId = name.value;
+      const driverId = given.driver ?? (await settledName(name.value));
       if (driverId === null) return false;
       const [known] = (await findCards({ tags: [number.value] })).cards;
       const kept = known?.driver_id === driverId ? known : null; // another driver doesn't inherit the card's group

@@ -81,7 +81,7 @@ function driverView(root, name) {
       { label: t("drivers.device"), cell: (each) => twoLines(isUsed(each) ? (each.name ?? t("drivers.device")) : t("drivers.open_link"), t(each.invited_by === null ? "drivers.invited_on" : "drivers.invited_by", { date: date(each.invited_ms), name: each.invited_by })) },
       { label: t("drivers.since"), cell: (each) => (isUsed(each) ? date(each.signed_in_ms) : tag(t("drivers.not_yet"), "warn")) },
       { label: t("drivers.until"), cell: (each) => date(each.expires_ms) },
-      { label: "", cell: (each) => h("button", { type: "button", onclick: () => signOut(each) }, t(isUsed(each) ? "drivers.sign_out" : "drivers.withdraw")) },
+      { label: "", wide: true, cell: (each) => h("button", { type: "button", onclick: () => signOut(each) }, t(isUsed(each) ? "drivers.sign_out" : "drivers.withdraw")) },
     ],
     key: ({ id }) => id,
     empty: t("drivers.no_devices"),

@@ -64,7 +64,7 @@ function showLink({ driver_id: name, url, qr, nodes, expires_ms: expiresMs }) {
     h("h2", { id: "invitation" }, t("drivers.link_for", { name })),
     qrCode(qr),
     h("p", {}, t("drivers.link_help", { date: date(expiresMs) }), nodes === null ? null : ` ${t("drivers.only_at", { nodes: nodes.join(", ") })}`),
-    LOOPBACK.test(location.hostname) ? h("div", { class: "note" }, icon("warn"), h("p", {}, t("drivers.loopback", { host: location.hostname }))) : null,
+    LOOPBACK.test(location.hostname) ? h("div", { class: "note bad" }, icon("warn"), h("p", {}, t("drivers.loopback", { host: location.hostname }))) : null,
     link,
     h("div", { class: "buttons" }, h("button", { type: "button", class: "primary", autofocus: true, onclick: copy }, icon("copy"), t("drivers.copy")), share, h("button", { type: "button", onclick: () => dialog.close() }, t("drivers.done"))),
     copied,

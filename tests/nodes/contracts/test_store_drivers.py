@@ -1,0 +1,48 @@
+"""What every ``Store`` keeps of drivers."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from nodes.domain._drivers import DEVICE_S, DriverNotice, DriverQuery, Invitation
+from nodes.domain.commands import CreatePoint, Reserve
+from nodes.ports import Batch
+from tests.nodes.contracts.author import NOW, SPEC, Author
+from tests.nodes.contracts.playing import played
+from tests.nodes.contracts.store_worlds import StoreWorld, store_world
+
+HOUR = 3_600_000
+
+
+@pytest.fixture(params=["sqlite", "postgres"])
+def world(request: pytest.FixtureRequest, tmp_path: Path) -> StoreWorld:
+    return store_world(request.param, request, tmp_path)
+
+
+@played
+async def test_names_are_listed_once_and_what_has_expired_is_not_loaded(world: StoreWorld) -> None:
+    store, later_ms = world.new(), NOW + DEVICE_S * 1000
+    author = Author(store, store.open(NOW))
+    await author.write(CreatePoint(SPEC), NOW)
+    for hour, name in enumerate(("rui", "Álvaro", "rui", "card:04A1"), 1):
+        await author.write(Reserve(name, NOW + hour * HOUR, NOW + (hour + 1) * HOUR), NOW)
+    assert await store.list_drivers(DriverQuery(9), {"bia", "rui"}) == ["Álvaro", "bia", "rui"]
+    assert await store.list_drivers(DriverQuery(1, after="Álvaro"), {"bia"}) == ["bia"]
+    assert await store.list_drivers(DriverQuery(9, like="ALVARO"), {"alvaro jr"}) == ["Álvaro"]
+
+    unused = Invitation(
+        id="a", role="driver", holder="rui", grants=None, created_ms=NOW, created_by=None,
+        use_by_ms=NOW + HOUR, expires_ms=later_ms + 1,
+    )  # fmt: skip
+    used = replace(unused, id="b", used_ms=NOW, device="iPhone")
+    block = DriverNotice(id="c", subject="driver:1", is_blocked=True, at_ms=NOW, nodes=("server1",), text="signed")
+    batch = Batch()
+    for record in (unused, used, block, replace(block, id="d", subject="device:1")):
+        batch.register(record)
+    await store.append(batch)
+    await store.close()
+    store = world.new()
+    recovered = store.open(later_ms)
+    await store.close()
+    assert (recovered.invitations, recovered.notices) == ({"b": used}, [block])
