@@ -14,6 +14,8 @@ from pathlib import Path
 from nodes.actors.answers import POINT_COMMANDS
 from nodes.cluster._event_reader import read_events
 from nodes.cluster.event_stream import StreamItem
+from nodes.domain._charges import ChargeQuery
+from nodes.domain.bill import BillQuery
 from nodes.domain.ids import is_trip_id, point_of
 from nodes.node import Node
 from nodes.ports import JournalEvent, Message
@@ -98,6 +100,9 @@ class ReceivedLog:
         for kind in BookingKind:  # not by the adapter: FastAPI reads the parameters of lists in a thread
             answer = await node.dispatcher.ask(Request(node.id, ReadBookings(kind, _TRIED_MAX, _STRANGER)))
             self._add(b"response", node.id, _STRANGER, answer.body)
+        charges = ChargeQuery(BillQuery(is_by_end=True, driver_id=_STRANGER, limit=_TRIED_MAX), 0, has_totals=False)
+        answer = await node.catch_errors(node.billing.charges.page(charges, [node.id], None))
+        self._add(b"response", node.id, _STRANGER, answer.body)
 
     def close(self) -> None:
         """Write what is left."""

@@ -102,6 +102,18 @@ async def test_a_list_holds_a_drivers_own_only(net: Network, at: str) -> None:
     assert found["missing"] == []
 
 
+async def test_charges_and_their_totals_are_a_drivers_own(net: Network) -> None:
+    ana = net.caller("driver", "ana-charges", at="server2")
+    session = (await ana.send("POST", "/v1/points/server2.a/start", {"duration_s": 900}, Idempotency_Key="c")).body
+    assert [each["id"] for each in (await ana.get("/v1/charges")).body["items"]] == [session["id"]]
+    eve = net.caller("driver", "eve-charges")
+    for way in ("", "driver_contains=ana", f"session_id={session['id']}", "point_id=server2.a", "running=true"):
+        body = (await eve.get(f"/v1/charges?{way}")).body
+        assert (body["items"], body["totals"], body["missing"]) == ([], [], []), way
+    assert (await eve.get("/v1/charges?driver_id=ana-charges")).problem == "forbidden"
+    assert (await ana.send("POST", f"/v1/sessions/{session['id']}/stop", {})).status == 200
+
+
 @pytest.mark.parametrize("kind", LISTS)
 async def test_a_list_is_a_drivers_or_an_operators(net: Network, kind: str) -> None:
     """An operator names whom; nobody else is told, also not a node for itself, nor with a cursor or a limit of their own make."""
