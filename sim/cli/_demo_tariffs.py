@@ -19,12 +19,15 @@ _TARIFFS = {
     "residents": {"energy": 1.29, **_COMMON},
 }
 _GROUPS = {"residents": ["bruno", "davi"]}
+_COMPANIES = ("Recarga Sol", "Recarga Maré", "Recarga Brisa")
 _IN_TURN = (None, "city", "express")
 """None: the point keeps its price per kWh."""
 
 
 def add_tariffs(city: City) -> None:
-    """Give two of three points a tariff."""
+    """Give two of three points a tariff, and the first companies a name."""
+    for file, company in zip(city.files.values(), _COMPANIES, strict=False):
+        file["company"] = company
     for file in city.files.values():
         file["tariffs"], file["groups"] = _TARIFFS, _GROUPS
         for number, point in enumerate(file["points"]):

@@ -193,7 +193,7 @@ async def _warn_if_far(context: CommandContext, point: "Point") -> None:
     """Ask whether a position is right that is far from all other points. The point is saved whatever happens here."""
 
     async def has_other(lat: float, lon: float, radius_m: float) -> bool:
-        query = {"near": f"{lat:.6f},{lon:.6f}", "radius_m": radius_m, "limit": 2}
+        query: dict[str, str | float] = {"near": f"{lat:.6f},{lon:.6f}", "radius_m": radius_m, "limit": 2}
         found = (await context.network.client.ask("GET", "/v1/points", query=query)).data["items"]
         return any(each["id"] != point.id for each in found)
 
