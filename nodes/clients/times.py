@@ -1,5 +1,6 @@
 """Times and durations as people type them: ``18:00``, ``+20m``, ``now``, RFC 3339; ``30m``, ``1h30m``. All in ms or s."""
 
+import os
 import re
 from datetime import UTC, datetime, time, timedelta, timezone, tzinfo
 from functools import lru_cache
@@ -46,6 +47,12 @@ def find_zone(name: str) -> ZoneInfo | None:
         return ZoneInfo(name)
     except (KeyError, ValueError, OSError):
         return None
+
+
+def _local_zone() -> str | None:
+    """Return the IANA name of this machine's time zone, if it can be found. The file names the zone in any case."""
+    name = os.environ.get("TZ", "").removeprefix(":") or os.path.realpath("/etc/localtime").partition("zoneinfo/")[2]
+    return name if name[:1].isupper() and find_zone(name) is not None else None
 
 
 def midnight_ms(ms: int, days: int = 0, zone: tzinfo | None = None) -> int:

@@ -17,7 +17,7 @@ from nodes.clients.commands.tables import _table
 from nodes.clients.errors import BadInput
 from nodes.clients.input import _parse_amount, parse_price
 from nodes.clients.output import json_line, plain
-from nodes.clients.times import find_zone, midnight_ms
+from nodes.clients.times import _local_zone, find_zone, midnight_ms
 from nodes.domain.ids import is_session_id
 
 if TYPE_CHECKING:
@@ -279,12 +279,6 @@ def _locale(context: CommandContext) -> str:
     names = (os.environ.get(name) for name in ("LC_ALL", "LC_NUMERIC", "LANG"))
     found = re.match(r"[a-z]{2}_[A-Z]{2}", next(filter(None, names), ""))
     return context.settings.language or ("en" if found is None else found[0].replace("_", "-"))
-
-
-def _local_zone() -> str | None:
-    """Return the IANA name of this machine's time zone, if it can be found. The file names the zone in any case."""
-    name = os.environ.get("TZ", "").removeprefix(":") or os.path.realpath("/etc/localtime").partition("zoneinfo/")[2]
-    return name if name[:1].isupper() and find_zone(name) is not None else None
 
 
 bills = _group("Bills: list, show and export them. Operators also correct and refund them, and assign energy.")

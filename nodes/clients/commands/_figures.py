@@ -12,7 +12,7 @@ from nodes.clients.commands.command import CommandContext
 from nodes.clients.commands.tables import _table
 from nodes.clients.errors import BadInput
 from nodes.clients.output import Localizer, json_line, plain
-from nodes.clients.times import find_zone
+from nodes.clients.times import _local_zone, find_zone
 
 if TYPE_CHECKING:
     from nodes.clients._figures import Figures
@@ -33,7 +33,6 @@ async def figures(
 ) -> None:
     """Show revenue, energy and utilisation of a day or month, and of the one before. For operators."""
     from nodes.clients._figures import Comparison
-    from nodes.clients.commands._bills import _local_zone
 
     zone_name = time_zone or _local_zone() or "UTC"
     zone = find_zone(zone_name) or UTC  # the node refuses a name that it doesn't know either
