@@ -4,8 +4,8 @@ import { addCard, saveAndTell } from "./card_dialogs.js";
 import { deleteCard, findCards } from "./cards.js";
 import { confirm } from "./dialog.js";
 import { h, setChildren, setText } from "./dom.js";
-import { day, quantity } from "./format.js";
-import { t } from "./i18n.js";
+import { quantity } from "./format.js";
+import { language, t } from "./i18n.js";
 import { icon } from "./icons.js";
 import { address, dataTable, olderButton, poll, section, statusNote, tag, twoLines } from "./page_parts.js";
 import { explain } from "./problems.js";
@@ -18,7 +18,7 @@ const MOST = 1_000;
 
 function stateOf(card) {
   const isActive = card.status === "ACCEPTED";
-  const until = card.expires_ms === null ? null : t(card.expires_ms < now() ? "card.expired" : "card.until", { day: day(card.expires_ms, now()) });
+  const until = card.expires_ms === null ? null : t(card.expires_ms < now() ? "card.expired" : "card.until", { day: new Date(card.expires_ms).toLocaleDateString(language(), { dateStyle: "medium" }) });
   const notes = [until, card.concurrent && t("card.concurrent"), card.differs && t("card.differs"), card.stations_behind > 0 && t("card.behind", { n: card.stations_behind })];
   const label = isActive && card.driver_blocked ? tag(t("card.driver_blocked"), "bad") : tag(t(`card.is.${card.status}`), isActive ? "good" : "bad");
   return twoLines(label, notes.filter(Boolean).join(" · "));
@@ -36,7 +36,7 @@ export function cardTable(filter) {
   const columns = [
     { label: t("card.column"), cell: (card) => h("span", { class: "mono" }, card.id_tag) },
     !isOfDriver && { label: t("card.driver"), cell: (card) => h("a", { href: address("drivers", card.driver_id) }, card.driver_id) },
-    { label: t("card.state"), cell: stateOf },
+    { label: t("card.state"), wide: true, cell: stateOf },
     { label: "", wide: true, cell: actionsOf },
   ];
   const table = dataTable({ label: t("card.list"), columns: columns.filter(Boolean), key: (card) => card.id_tag, empty });

@@ -27,7 +27,7 @@ export function view(root, { query }) {
       { label: t("card.why"), cell: (event) => tOrNull(`card.why.${event.code}`) ?? t("card.why.other") },
       { label: t("card.station"), cell: (event) => h("a", { href: address("stations", event.station_id, { node: event.node }) }, event.station_id) },
       { label: t("card.when"), cell: (event) => capital(moment(event.last_ms, now())) },
-      { label: "", cell: ({ id_tag: tag, isKnown }) => (isKnown ? "" : h("div", { class: "card-actions" }, h("button", { type: "button", "aria-label": t("card.register_of", { tag }), onclick: () => registerCard(tag).then(read) }, t("card.register")))) },
+      { label: "", wide: true, cell: ({ id_tag: tag, isKnown }) => (isKnown ? "" : h("div", { class: "card-actions" }, h("button", { type: "button", "aria-label": t("card.register_of", { tag }), onclick: () => registerCard(tag).then(read) }, t("card.register")))) },
     ],
   });
   const refusals = section(t("card.refused"), {}, refused.element);
