@@ -183,7 +183,7 @@ class CardAnswer(ModelOf[AnswerModel, Card, response_field]):
     """A card."""
 
 
-class _ListedCard(CardAnswer):
+class ListedCard(CardAnswer):
     """A card in a list."""
 
     stations_behind: int = Field(default=0, description="stations that have yet to drop it from cache and local list")
@@ -193,5 +193,5 @@ class _ListedCard(CardAnswer):
 class CardPage(AnswerModel):
     """Cards, sorted by identifier."""
 
-    items: list[_ListedCard]
+    items: list[ListedCard]
     next_cursor: str | None

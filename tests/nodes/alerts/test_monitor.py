@@ -116,6 +116,7 @@ def test_the_alert_of_a_disk_does_not_flap_at_its_threshold(tmp_path: Path, tota
     play(tmp_path, story)
 
 
+@pytest.mark.long
 def test_a_thousand_stations_share_messages_and_a_restart_repeats_none(tmp_path: Path) -> None:
     async def story(place: VirtualSite) -> None:
         registry, receiver = place.node.stations.registry, _Receiver()
@@ -169,6 +170,7 @@ def test_messages_wait_for_a_receiver_across_a_restart_and_hold_up_no_other(tmp_
     play(tmp_path, story)
 
 
+@pytest.mark.long
 def test_a_message_that_is_always_refused_is_overtaken_and_given_up(tmp_path: Path) -> None:
     async def story(place: VirtualSite) -> None:
         receiver, webhooks = _Receiver(), place.node.alerts.webhooks
@@ -198,6 +200,7 @@ def test_a_receiver_gets_the_pause_that_it_asks_for(tmp_path: Path, outcome: Out
     play(tmp_path, story)
 
 
+@pytest.mark.long
 def test_a_station_that_has_lost_its_profiles_has_an_alert_until_it_obeys(tmp_path: Path) -> None:
     async def story(garage: Garage) -> None:
         first, _ = await _two_cars(garage)

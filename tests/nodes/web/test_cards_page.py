@@ -39,6 +39,12 @@ def test_a_known_card_changes_its_owner_only_after_a_question(network: Network, 
     page.get_by_role("button", name="Give it to Tiago").click()
     page.wait_for_selector(".toast >> text=Tiago can charge with TWICE")
     assert _copies(network, "TWICE") == [("Tiago", "ACCEPTED")] * 2
+    page.get_by_label("Card number").fill("SECOND")
+    page.get_by_role("textbox", name="Driver").fill("tiago")
+    page.get_by_role("button", name="Save card").click()
+    page.get_by_role("dialog").locator(".primary").click()  # the known name
+    page.wait_for_selector(".toast >> text=Tiago can charge with SECOND")
+    assert _copies(network, "SECOND") == [("Tiago", "ACCEPTED")] * 2
 
 
 def test_a_refused_card_is_registered(network: Network, user: BrowserUser) -> None:

@@ -107,7 +107,7 @@ def test_a_card_stays_concurrent_when_it_is_blocked(network: Network, user: Brow
     page.get_by_label("Driver", exact=True).fill("Guests")
     page.get_by_label("Charges at once").select_option("several")
     page.get_by_role("button", name="Save card").click()
-    page.wait_for_selector(".rfid >> text=Guests · several charges at once")
+    page.get_by_role("row", name="FREE VEND Guests Active several charges at once").wait_for()
     page.get_by_role("switch", name="FREE VEND may charge").click()
     page.wait_for_selector(".toast >> text=FREE VEND is blocked")
     cards = ask(f"{network.server2.url}/v1/cards").json["items"]

@@ -78,17 +78,3 @@ export async function readCards(nodes) {
   const found = await everywhere(nodes, (node) => get(`/v1/cards${query({ node, limit: CARDS_MOST })}`));
   return [...new Map(found.map((card) => [card.id_tag, card])).values()].sort((a, b) => a.id_tag.localeCompare(b.id_tag));
 }
-
-/** Add or change a card on all these nodes. */
-export async function saveCard(nodes, { id_tag: tag, driver_id, status, expires_ms, parent, concurrent }) {
-  const body = { driver_id, status, expires_ms, parent, ...(concurrent && { concurrent }) }; // older nodes refuse the member
-  const answers = await Promise.all(nodes.map((node) => call("PUT", `/v1/cards/${encodeURIComponent(tag)}${query({ node })}`, { body })));
-  return answers[0].data;
-}
-
-/** Delete a card on all these nodes that have it. */
-export async function deleteCard(nodes, { id_tag: tag }) {
-  const results = await Promise.allSettled(nodes.map((node) => call("DELETE", `/v1/cards/${encodeURIComponent(tag)}${query({ node })}`)));
-  const failed = results.find(({ status, reason }) => status === "rejected" && reason.kind !== "unknown-card");
-  if (failed !== undefined) throw failed.reason;
-}
