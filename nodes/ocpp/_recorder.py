@@ -199,11 +199,13 @@ class Recorder:
         if status is None or self._connectors.record.registration is not Registration.ACCEPTED:
             return "station-not-accepted"
         card = self._registry.card(id_tag)
-        is_valid = self._cards.check(id_tag, None).status is CardStatus.ACCEPTED
-        if card is None and not is_valid:
+        if card is not None and card.status is not CardStatus.ACCEPTED:
+            return card.status.lower()
+        anywhere = self._cards.check(id_tag, None).status
+        if anywhere is CardStatus.BLOCKED:
+            return "driver-blocked"
+        if anywhere is not CardStatus.ACCEPTED:
             return "app-tag" if is_app_tag(id_tag) else "unknown"
-        if card is not None and not is_valid:
-            return "driver-blocked" if card.status is CardStatus.ACCEPTED else card.status.lower()
         if status == "ConcurrentTx":
             return "charging-elsewhere"
         if point is None:

@@ -45,6 +45,8 @@ def test_each_refused_card_has_its_reason_also_after_a_restart(tmp_path: Path, v
         assert await box.begin(connector=3) == "Invalid"
         assert await other.begin() == "Accepted"
         assert await box.begin(connector=2) == "ConcurrentTx"
+        place.node.stations.registry.is_blocked = lambda driver_id: driver_id == "ana"
+        await box.authorize("ANA1")
         await place.restart()
         assert await refusals(place) == [
             ("04A1", "unknown"),
@@ -54,6 +56,7 @@ def test_each_refused_card_has_its_reason_also_after_a_restart(tmp_path: Path, v
             ("ANA1", "reserved"),
             ("ANA1", "no-point"),
             ("ANA1", "charging-elsewhere"),
+            ("ANA1", "driver-blocked"),
         ]
         first = orjson.loads((await place.operator.with_refused_cards("CP1")).body)["refused_cards"][-1]
         assert (first["text"], first["count"]) == ("Card 04A1 was refused: it is not registered", 2)
