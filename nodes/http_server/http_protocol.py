@@ -216,8 +216,9 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """See ``HttpToolsProtocol``. From now on the connection belongs to the configuration's WebSocket protocol."""
         address, self.address = self.address, None
         assert address is not None
+        protocol: Any = self.config.ws_protocol_class  # it takes more arguments than uvicorn's own
         self.ws_protocol_class = partial(  # type: ignore[assignment] # uvicorn calls it like the class
-            self.config.ws_protocol_class,  # type: ignore[arg-type] # not None, or there would be no upgrade
+            protocol,
             leave=partial(self.connection_counter.remove, address),
             stalled_timeout_s=self.limits.stalled_timeout_s,
         )

@@ -81,8 +81,8 @@ class MessageLog:
                     whole = data.decode(errors="replace")
                     text = shown_fragment(whole, is_secret=call.has_secret)
                     if kind == 2:
-                        action = text.split('"')[3][:50] if text.count('"') >= 4 else None
-                        call = _Call(action, has_secret=text.endswith(HIDDEN))
+                        name = text.split('"')[3][:50] if text.count('"') >= 4 else None
+                        call = _Call(name, has_secret=text.endswith(HIDDEN))
             if kind == 2:
                 calls[is_sent, message_id] = call
             yield {

@@ -73,9 +73,9 @@ function listView(root, query) {
   setChildren(root, pageHeader({ title: t("page.stations"), actions: [attach] }), status.element, refused.element, section(t("station.title"), {}, filters.element, table.element, most));
 
   function attention({ id, node, registration, warning, unassigned }) {
-    if (registration === "PENDING") return h("button", { type: "button", "aria-label": t("station.accept_ask", { id }), onclick: () => accept(id, node) }, t("station.accept"));
+    const button = registration === "PENDING" && h("button", { type: "button", "aria-label": t("station.accept_ask", { id }), onclick: () => accept(id, node) }, t("station.accept"));
     const text = unassigned?.length > 0 ? t("stations.unbilled") : warning;
-    return text ? h("small", { class: "station-warning" }, text) : "";
+    return text || button ? h("div", {}, text ? h("small", { class: "station-warning" }, text) : null, button) : "";
   }
 
   async function accept(id, node) {
