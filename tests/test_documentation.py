@@ -30,7 +30,7 @@ _NOT_IN_THE_CODE = {
     },
     "simulation.md": {"__del__"},
     # composed by the code
-    "client.md": {"early_start", "late_stop", "min_window", "max_window"},
+    "client.md": {"early_start", "late_stop", "min_window", "max_window", "max_reserved"},
     "report.md": {"latency_ms_p99"},
     "security.md": {"recarga_refused_total"},
 }

@@ -14,7 +14,7 @@ import orjson
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.domain._drivers import DriverNotice
-from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveNow, StartReservation
+from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveNow, StartReservation
 from nodes.errors import DriverBlocked, NodeBusy, Unauthenticated
 from nodes.ports import Clock
 from nodes.requests.principal import Principal, Role
@@ -89,7 +89,10 @@ class Blocks:
         action = request.action
         if isinstance(action, _BEGINNINGS):
             self.check_driver(action.driver_id)
-        elif isinstance(action, StartReservation) and (point := self._node_actor.point(request.point_id)) is not None:
+        elif (
+            isinstance(action, (StartReservation, MoveReservation))
+            and (point := self._node_actor.point(request.point_id)) is not None
+        ):
             held = point.reservations.get(action.reservation_id)
             if held is not None and action.driver_id in (None, held.driver_id):  # others don't learn that it exists
                 self.check_driver(held.driver_id)

@@ -5,6 +5,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from itertools import islice
+from typing import Any
 
 from sim._wording import count
 from sim.audit._retirement import retirement_faults
@@ -305,8 +306,9 @@ def _moved(state: PointState, event: Event) -> list[Anomaly]:
     name, held = data["reservation_id"], state.reservations.get(data["reservation_id"])
     if held is None:
         return _anomaly(event, "unknown", f"{name} is moved, but was never reserved", name)
+    changed: dict[str, Any] = {each: data.get(each) for each in _MOVED}
     moved = held._replace(
-        **{each: data.get(each) for each in _MOVED},
+        **changed,
         extended=False,
         open_ended=held.open_ended and False,
         epoch=event.epoch,

@@ -142,6 +142,10 @@ async def test_a_block_ends_tokens_streams_and_bookings_until_it_is_lifted(net: 
     assert await net.statuses(phone) == await net.statuses(token) == [403, 403]
     assert kind_of(await net.accept(code)) == "driver-blocked"
     assert kind_of(await net.operator().reserve("server2.a", 500, driver_id="gil")) == "driver-blocked"
+    longer = {"end_ms": held.body["end_ms"] + 60_000}
+    assert (
+        kind_of(await net.operator().send("PATCH", f"/v1/reservations/{held.body['id']}", longer)) == "driver-blocked"
+    )
     assert (
         kind_of(await net.operator().send("POST", f"/v1/reservations/{held.body['id']}/start", {})) == "driver-blocked"
     )
