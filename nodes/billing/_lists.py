@@ -12,7 +12,7 @@ from nodes.cluster.gossip.view import View
 from nodes.domain._charges import ChargeTotals
 from nodes.domain.bill import Bill, BillQuery, BillTotals
 from nodes.domain.ids import owner_of
-from nodes.errors import NodeBusy, PeerTimeout
+from nodes.errors import NodeBusy, PeerTimeout, RequestError
 from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, CallApi, NodeState, Request
@@ -122,6 +122,8 @@ class BillLists:
                     pages[node_id] = await page_of(node_id)
             except NodeMissing as error:
                 missing[node_id] = error.answer
+            except RequestError as error:  # of this node, which is missing like any other
+                missing[node_id] = error_answer(error)
 
         self._in_flight += 1
         try:
