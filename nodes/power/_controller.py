@@ -44,6 +44,10 @@ _STOPPED_MS = 900_000
 """For how long a car that has stopped is taken to have its energy, unless a reading says more."""
 _SAMPLE_S = 6
 """How often a station is asked for its power after a cut."""
+_BACKLOG_MS = 10_000
+"""Readings that come that soon after a connection, and those that follow them at once, may be old. Their times don't show
+that if the station's clock is ahead."""
+_BURST_GAP_MS, _BURST_MAX_MS = 2_000, 60_000
 _PAST_S = 8 * 86_400
 
 _log = logging.getLogger(__name__)
@@ -116,6 +120,8 @@ class SiteController:
         slot.needs_default = slot.needs_grant = True
         slot.failures, slot.due_ms = 0, None
         slot.usage.interrupt()
+        slot.linked_ms = self._clock.now_ms()
+        slot.backlog_until_ms = slot.linked_ms + _BACKLOG_MS * slot.has_station
         self.wake()
 
     def on_reading(self, slot: Slot, reading: Reading) -> None:
@@ -123,6 +129,9 @@ class SiteController:
         now_ms, allotment = self._clock.now_ms(), slot.allotment
         slot.read_ms = now_ms
         slot.sampled_w = slot.sampled_w if reading.power_w is None else reading.power_w
+        if slot.linked_ms <= now_ms < min(slot.backlog_until_ms, slot.linked_ms + _BURST_MAX_MS):
+            slot.backlog_until_ms = max(slot.backlog_until_ms, now_ms + _BURST_GAP_MS)
+            return
         allowed_w = _safety.count(replace(allotment, disobeys=False), slot.max_w, ()).at(now_ms)
         offered_w = slot.share(now_ms).power_w
         is_certain = len(allotment.grants) <= 1 and not (slot.is_busy or slot.failures or allotment.default_w is None)

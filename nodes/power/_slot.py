@@ -60,6 +60,9 @@ class Slot:
     """When the session last started to charge or was paused."""
     changed_ms: int = 0
     """When its power was last changed."""
+    linked_ms: int = 0
+    backlog_until_ms: int = 0
+    """Until when readings are taken for those of a backlog."""
     read_ms: int = 0
     """When its meter was last read."""
     stopped: tuple[int, int] | None = None

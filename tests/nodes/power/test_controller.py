@@ -198,6 +198,25 @@ def test_two_connectors_with_the_same_transaction_id_get_their_shares(tmp_path: 
     play(tmp_path, story)
 
 
+def test_the_backlog_of_a_station_whose_clock_is_ahead_shows_no_excess(tmp_path: Path) -> None:
+    """Its readings all get the time of their arrival."""
+
+    async def story(garage: Garage) -> None:
+        charger = await garage.add(behind_s=-600)
+        garage.define(limit_w=6_900)
+        await garage.wait(70)
+        await charger.arrive()
+        await garage.wait(200)
+        charger.disconnect()
+        await garage.wait(300)
+        charger.connect()
+        for _ in range(8):
+            await garage.wait(30)
+            assert (garage.drawn_w(), garage.of_points("state")) == ([6_900], ["CHARGING"])
+
+    play(tmp_path, story, points=1)
+
+
 def _forget_profiles(charger: Charger) -> None:
     charger.station.memory.profiles.clear()
     charger.station.charging.refresh()
