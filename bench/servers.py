@@ -38,7 +38,9 @@ class Server:
 
 
 @contextlib.contextmanager
-def running(argv: Sequence[str], port: int, env: Mapping[str, str] | None = None) -> Iterator[Server]:
+def running(
+    argv: Sequence[str], port: int, env: Mapping[str, str] | None = None, ready_s: float = READY_S
+) -> Iterator[Server]:
     """Run a server for the duration of the block, which begins when ``port`` accepts connections. ``env`` is added to the environment.
 
     At the end it gets SIGTERM, and SIGKILL after `STOP_S`. Raises `ServerError`.
@@ -46,7 +48,7 @@ def running(argv: Sequence[str], port: int, env: Mapping[str, str] | None = None
     with tempfile.TemporaryFile() as log:
         process = subprocess.Popen(argv, stdout=log, stderr=log, env={**os.environ, **(env or {})})
         try:
-            _wait_for_port(process, port, log)
+            _wait_for_port(process, port, log, ready_s)
             yield Server(port, process)
         finally:
             stop(process)
@@ -71,15 +73,15 @@ def process_cpu_s(pid: int) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def _wait_for_port(process: subprocess.Popen[bytes], port: int, log: IO[bytes]) -> None:
-    deadline = time.monotonic() + READY_S
+def _wait_for_port(process: subprocess.Popen[bytes], port: int, log: IO[bytes], ready_s: float) -> None:
+    deadline = time.monotonic() + ready_s
     while time.monotonic() < deadline:
         if process.poll() is not None:
             raise ServerError(f"{process.args!r} ended with {process.returncode}:\n{_tail(log)}")
         with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), timeout=1):
             return
         time.sleep(0.02)
-    raise ServerError(f"{process.args!r} did not answer on {port} within {READY_S:g} s:\n{_tail(log)}")
+    raise ServerError(f"{process.args!r} did not answer on {port} within {ready_s:g} s:\n{_tail(log)}")
 
 
 def _tail(log: IO[bytes]) -> str:

@@ -56,7 +56,7 @@ def sum_bills(connection: Connection, query: BillQuery) -> list[BillTotals]:
     ]
 
 
-def by_currency(connection: Connection, sums: Select[Any], currency: Any) -> list[tuple[str, list[int]]]:
+def by_currency(connection: Connection, sums: Select[*tuple[Any, ...]], currency: Any) -> list[tuple[str, list[int]]]:
     """Return the sums of a query for each currency that it has rows of, in order.
 
     Grouping would sort the rows, which takes several times as long as adding them. So the first currency's sums are those
