@@ -6,7 +6,6 @@ import { findCards, saveCard } from "./cards.js";
 import { askWithForm, confirm } from "./dialog.js";
 import { h, setChildren } from "./dom.js";
 import { settledName } from "./driver_name.js";
-import { settledName } from "./driver_name.js";
 import { formField } from "./form_field.js";
 import { t } from "./i18n.js";
 import { addStyles } from "./lazy_view.js";
