@@ -132,7 +132,7 @@ def _add_opening(router: APIRouter, handler: RequestHandler, invitations: Invita
     )
     async def open_invitation(http: HttpRequest, body: OpeningBody) -> Response:
         """With `accept`, the response sets the cookie of `POST /v1/session`. The node that has the invitation must be up."""
-        home, token, left_s = body.code.partition(".")[0], None, 0
+        home, token, left_s = body.code.partition(".")[0], "", 0
 
         async def answer() -> Answer:
             nonlocal token, left_s
@@ -148,13 +148,15 @@ def _add_opening(router: APIRouter, handler: RequestHandler, invitations: Invita
                     return told
                 found = orjson.loads(told.body)
             # Only the node that sets the cookie gets the token in the body, where a page's scripts could read it.
-            if coordinator_of(http) is None and (token := found.pop("token", None)) and handler.authenticator:
+            if coordinator_of(http) is None:
+                token = str(found.pop("token", None) or "")
+            if token and handler.authenticator is not None:
                 expires_ms = handler.authenticator.principal(token).expires_ms or 0
                 left_s = (expires_ms - node.clock.now_ms()) // 1000
             return _ok(found)
 
         response = await handler.run("openInvitation", answer)
-        if token is not None and left_s > 0:
+        if left_s > 0:
             response.headers["Set-Cookie"] = _with_cookie(http, token, left_s).headers["Set-Cookie"]
         response.headers["Cache-Control"] = "no-store"
         return response

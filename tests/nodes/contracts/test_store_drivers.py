@@ -20,6 +20,7 @@ def world(request: pytest.FixtureRequest, tmp_path: Path) -> StoreWorld:
     return store_world(request.param, request, tmp_path)
 
 
+@pytest.mark.long_for("postgres")
 @played
 async def test_names_are_listed_once_and_what_has_expired_is_not_loaded(world: StoreWorld) -> None:
     store, later_ms = world.new(), NOW + DEVICE_S * 1000

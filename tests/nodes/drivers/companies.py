@@ -92,9 +92,14 @@ class Companies:
         return [(await self.caller(token, at).get("/v1/session")).status for at in NODES]
 
 
+def cookie_of(reply: Reply) -> str:
+    headers: Any = reply.headers
+    return str(headers.get("Set-Cookie", ""))
+
+
 def token_of(reply: Reply) -> str:
     assert reply.status == 200, reply.body
-    (cookie,) = SimpleCookie(reply.headers["Set-Cookie"]).values()
+    (cookie,) = SimpleCookie(cookie_of(reply)).values()
     return cookie.value
 
 

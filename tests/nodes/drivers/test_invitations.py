@@ -18,7 +18,7 @@ from nodes.drivers._blocks import driver_subject
 from nodes.drivers._notices import _Statement
 from nodes.requests.principal import Role
 from sim.cli import app
-from tests.nodes.drivers.companies import NODES, OPEN, Companies, companies, kind_of, token_of, until
+from tests.nodes.drivers.companies import NODES, OPEN, Companies, companies, cookie_of, kind_of, token_of, until
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 KEY = "chosen-by-one-device-"
@@ -46,12 +46,12 @@ async def test_an_invited_driver_books_at_every_node_through_every_node(net: Com
     signed_in = await net.accept(code, at="server2", device="Android, Chrome")
     token = token_of(signed_in)
     assert signed_in.body.keys() == {"role", "sub", "expires_ms", "authentication"}, "scripts can't read the token"
-    assert "HttpOnly" in signed_in.headers["Set-Cookie"]
-    assert DEVICE_S - 600 < int(signed_in.headers["Set-Cookie"].partition("Max-Age=")[2]) <= DEVICE_S
+    assert "HttpOnly" in cookie_of(signed_in)
+    assert DEVICE_S - 600 < int(cookie_of(signed_in).partition("Max-Age=")[2]) <= DEVICE_S
+    ana = net.caller(token)
     for minute, at in enumerate(NODES):
-        ana = net.caller(token, at)
         for owner in NODES:
-            reserved = await ana.reserve(f"{owner}.a", 60 + 60 * minute)
+            reserved = await net.caller(token, at).reserve(f"{owner}.a", 60 + 60 * minute)
             assert (reserved.status, reserved.body["driver_id"]) == (201, "ana")
     assert (await ana.trip("server1.a", "server2.a")).status == 201
     assert len((await ana.get("/v1/reservations")).body["items"]) == 6
@@ -63,7 +63,7 @@ async def test_an_invited_driver_books_at_every_node_through_every_node(net: Com
 async def test_a_link_works_once_and_reading_it_does_not_use_it(net: Companies) -> None:
     code = await net.invite("bia")
     preview = await net.caller().send("POST", OPEN, {"code": code})
-    assert (preview.body["sub"], preview.headers.get("Set-Cookie")) == ("bia", None)
+    assert (preview.body["sub"], cookie_of(preview)) == ("bia", "")
     replies = await asyncio.gather(*(net.accept(code, at, key=f"{KEY}{n}") for n, at in enumerate(NODES * 3)))
     assert sorted(each.status for each in replies) == [200, 410, 410, 410, 410, 410]
     winner = next(n for n, each in enumerate(replies) if each.status == 200)
@@ -254,6 +254,7 @@ async def test_the_first_operator_gets_in_by_a_link_and_is_revoked_with_their_dr
             await asyncio.sleep(0.05)
 
 
+@pytest.mark.long
 async def test_commands_for_scripts(net: Companies, tmp_path: Path) -> None:
     (tmp_path / "token").write_text(await recarga("token", "--keys", net.keys, "--role", "operator", "--sub", "ops"))
     at = ("--node", net.nodes["server2"].url, "--token-file", tmp_path / "token")

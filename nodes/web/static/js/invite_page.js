@@ -12,21 +12,10 @@ await addStyles("drivers.css");
 
 const SYSTEMS = [["iPhone"], ["iPad"], ["Android"], ["Windows"], ["Mac OS", "Mac"], ["CrOS", "Chromebook"], ["Linux"]];
 const BROWSERS = [["Edg", "Edge"], ["SamsungBrowser", "Samsung Internet"], ["Firefox"], ["FxiOS", "Firefox"], ["CriOS", "Chrome"], ["Chrome"], ["Safari"]];
-const KEY = "recarga.invitation";
+const KEY = crypto.getRandomValues(new Uint32Array(6)).join("-"); // with it, this page may ask again after a lost response
 
 /** Return the device's name for the operator's list, such as "Android, Chrome". */
 const deviceName = () => [SYSTEMS, BROWSERS].map((names) => names.find(([word]) => navigator.userAgent.includes(word))?.at(-1)).filter(Boolean).join(", ") || null;
-
-/** Return the key with which this tab may ask again after a lost response, also after a reload. */
-function attemptKey() {
-  const fresh = crypto.getRandomValues(new Uint32Array(6)).join("-");
-  try {
-    if (sessionStorage.getItem(KEY) === null) sessionStorage.setItem(KEY, fresh);
-    return sessionStorage.getItem(KEY);
-  } catch {
-    return fresh; // the browser stores nothing
-  }
-}
 
 /** Load the page anew, without the link's secret in the address or the history. */
 function enter(role) {
@@ -35,7 +24,7 @@ function enter(role) {
 }
 
 export function view(root, { id }) {
-  const body = { code: (id ?? "").replace(/[^\w-]+$/, ""), key: attemptKey() }; // without the sentence's full stop
+  const body = { code: (id ?? "").replace(/[^\w-]+$/, ""), key: KEY }; // without the sentence's full stop
   const open = async (more) => (await call("POST", "/v1/invitations/open", { body: { ...body, ...more }, signsIn: false })).data;
   const why = (problem) => (problem.status === 422 ? t("problem.invitation-invalid") : explain(problem));
   const heading = h("h1", { tabindex: -1 }, t("invite.title"));
