@@ -1,24 +1,20 @@
 """Accessibility, narrow screens, languages and themes of the web client."""
 
+from pathlib import Path
 from typing import Any
 
 import pytest
 
+from tests.nodes.charging_station import charge_without_a_point
 from tests.nodes.web.browser_user import BrowserUser, wait_until, wait_until_stable
-from tests.nodes.web.network import Network
+from tests.nodes.web.network import Network, ask, node
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
 BACKGROUND = "getComputedStyle(document.body.parentElement).backgroundColor"
-VIEWS = (
-    "",
-    "point/server2.lagoa",
-    "trip",
-    "mine",
-    "operator/points",
-    "operator/points/new",
-    "operator/points/server2.lagoa",
-    "operator/servers",
+VIEWS = ("", "point/server2.lagoa", "trip", "mine", "operator/servers")
+LOADING = (
+    "document.querySelector('.skeleton, .loading-view') || /(Loading|Carregando)[^\\n]*…/.test(document.body.innerText)"
 )
 
 
@@ -27,7 +23,7 @@ def views(page: Any, url: str) -> Any:
     for view in VIEWS:
         page.goto(f"{url}/#/{view}")
         page.wait_for_selector("h1, .points .row")
-        wait_until(page, "document.querySelectorAll('.skeleton, .loading-view').length === 0")
+        wait_until(page, f"!({LOADING})")
         yield view
 
 
@@ -39,6 +35,49 @@ def test_axe_finds_no_violations(network: Network, user: BrowserUser, scheme: st
     for view in views(page, network.client_1.url):
         found = axe.Axe().run(page).response["violations"]
         assert [(rule["id"], rule["nodes"][0]["html"][:200]) for rule in found] == [], view
+
+
+def company_day(url: str) -> list[str]:
+    """Give a node a finished and a running charge, a card, a station and an alert. Return the addresses that show them."""
+
+    def send(method: str, path: str, **body: Any) -> Any:
+        reply = ask(f"{url}/v1/{path}", method, body, Idempotency_Key=path)
+        assert reply.status < 300, reply.body
+        return reply.json
+
+    ended = send("POST", "points/server1.farol/start", driver_id="Ana", duration_s=3600)["id"]
+    send("POST", f"sessions/{ended}/stop", driver_id="Ana")
+    send("POST", "points/server1.porto/start", driver_id="Rui", duration_s=3600)
+    send("PUT", "cards/04AA", driver_id="Ana")
+    send("PUT", "stations/BOX", registration="ACCEPTED")
+    charge_without_a_point(url, "BOX")
+    details = {"charges": ended, "points": "server1.farol", "stations": "BOX", "drivers": "Ana"}
+    pages = [*details, "points/new", "cards", "tariffs", "servers", *(f"{name}/{one}" for name, one in details.items())]
+    return ["operator", *(f"operator/{name}" for name in pages), "charges", f"receipt/{ended}"]
+
+
+@pytest.mark.parametrize(("scheme", "language", "width"), [("light", "en-US", 1280), ("dark", "pt-BR", 320)])
+def test_every_page_of_the_operator_is_accessible_and_fits_its_window(
+    tmp_path: Path, user: BrowserUser, scheme: str, language: str, width: int
+) -> None:
+    axe = pytest.importorskip("axe_playwright_python.sync_playwright", reason="axe is not installed")
+    server = node(tmp_path, "server1", {"farol": "Farol", "porto": "Porto"})
+    try:
+        addresses = company_day(server.url)
+        page = user.open(server.url, "/ui/#/operator", scheme=scheme, language=language, width=width)
+        page.wait_for_selector(".operator-nav .count")
+        links = page.locator(".operator-nav a").evaluate_all("(links) => links.map(({ hash }) => hash.slice(2))")
+        assert set(links) <= set(addresses)
+        for address in addresses:
+            page.goto(f"{server.url}/ui/#/{address}")
+            wait_until_stable(page, "document.querySelectorAll('main *').length")
+            wait_until(page, f"document.querySelector('h1') !== null && !({LOADING})")
+            found = axe.Axe().run(page).response["violations"]
+            assert [(rule["id"], rule["nodes"][0]["html"][:200]) for rule in found] == [], address
+            assert page.evaluate("document.documentElement.scrollWidth") <= width, address
+        page.close()
+    finally:
+        server.stop()
 
 
 @pytest.mark.parametrize("language", ["pt-BR", "en-US"])

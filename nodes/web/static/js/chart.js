@@ -6,7 +6,7 @@ import { addStyles } from "./lazy_view.js";
 import "./page_parts.js";
 
 const FONT_PX = 12;
-const WHOLE_STEPS = [1, 2, 3, 6, 7, 12, 24, 50, 100, 1000];
+const WHOLE_STEPS = [1, 2, 3, 6, 12, 24, 50, 100, 1000];
 const TABLE_ROWS = 100;
 let loading = null;
 
@@ -52,7 +52,7 @@ export function chart({ label, series, formatX = String, formatY = String, forma
       width: picture.clientWidth,
       height,
       ms: 1,
-      padding: [10, 14, 0, 0],
+      padding: [10, 20, 0, 0],
       legend: { show: false },
       cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
       scales: { x: { time: isTime, range: (_, least, most) => [least - margin(), most + margin()] }, y: { range: (_, least, most) => [Math.min(0, least ?? 0), most > 0 ? most * 1.08 : 1] } },
