@@ -59,8 +59,6 @@ class Layout:
     """Whether the store keeps it."""
     is_nullable: bool = False
     """Whether its default, a structured value, is stored as null."""
-    is_sparse: bool = False
-    """Whether JSON leaves it out while it is 0, so that digests of older versions still match."""
     is_flat: bool = False
     """Whether the fields of its value, itself a record, are columns of their own."""
     after: str | None = None
@@ -69,6 +67,8 @@ class Layout:
     """Its column's name, where that is another."""
     since: int = 1
     """The schema version that added it. Older nodes don't send a later field, and fingerprints omit it while it is None."""
+    is_sparse: bool = False
+    """Whether JSON leaves it out while it is 0, so that digests of older versions still match."""
 
 
 FLAT = Layout(is_flat=True)
