@@ -146,8 +146,8 @@ def _end_ms(session: Session, until_ms: int | None) -> int:
         end_ms = max(until_ms or session.metered_ms or 0, read_ms or 0)
     elif read_ms is None or session.station_id is None:
         end_ms = session.ended_ms
-    else:  # the station's stop is the curve's last point, and may be before or after the end at the node
-        end_ms = max(session.ended_ms, read_ms) if session.is_open else read_ms
+    else:  # its stop, or without one its last reading: the end at the node is by another clock
+        end_ms = read_ms
     return max(session.started_ms, end_ms)
 
 

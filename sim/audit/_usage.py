@@ -47,9 +47,7 @@ class Stage(NamedTuple):
         last_ms = self.points[-1][0] if self.points else None
         if row.ended_ms is None or (row.reason == "not-reserved" and row.stop_reason is None):
             return max(self.event.at_ms, last_ms or 0)
-        if row.stop_reason is not None:
-            return last_ms or row.ended_ms
-        return row.ended_ms if row.station_id is None else max(row.ended_ms, last_ms or 0)
+        return row.ended_ms if row.station_id is None else last_ms or row.ended_ms
 
     def _curve(self, end_ms: int) -> Curve:
         row, points = self.row, list(self.points)

@@ -230,8 +230,14 @@ def test_a_current_is_estimated_from_the_energy() -> None:
 def test_after_a_stop_by_app_only_energy_and_its_time_cost_money() -> None:
     charge = full_at_30()
     charge.do(Stop(charge.session.id), 50)
-    assert charge.session.cost_minor == 530
     assert charge.end(300, 6_000) == 530
+
+
+def test_without_a_stop_time_is_billed_until_the_last_reading_because_the_clock_may_be_behind() -> None:
+    charge = full_at_30()
+    charge.read((50, 6_000), now=110)
+    charge.do(Stop(charge.session.id), 111)
+    assert (charge.idle, charge.session.cost_minor) == ([(30, 50)], 530)
 
 
 def test_a_station_that_had_stopped_before_the_node_did_is_billed_until_its_stop() -> None:
