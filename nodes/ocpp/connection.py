@@ -199,19 +199,6 @@ class Connection:
         self, action: str, payload: Json, timeout_s: float, message_id: str | None, is_lenient: bool
     ) -> Json:
         try:
-            response = await self._call(action, payload, timeout_s, message_id, is_lenient)
-        except (CallFailed, TimeoutError, Disconnected) as error:
-            if self._tap is not None:
-                self._tap.on_call_ended(action, payload, error)
-            raise
-        if self._tap is not None:
-            self._tap.on_call_ended(action, payload, response)
-        return response
-
-    async def _call(
-        self, action: str, payload: Json, timeout_s: float, message_id: str | None, is_lenient: bool
-    ) -> Json:
-        try:
             async with asyncio.timeout(_TURN_TIMEOUTS * timeout_s):
                 await self._turn.acquire()
         except TimeoutError:

@@ -1,9 +1,10 @@
-"""What an operator's day needs: retired points and the company's name."""
+"""What an operator's day needs: retired points, invitations, alerts, stations' history and the search for charges."""
 
 import unicodedata
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Boolean, Column, Integer, text
+from sqlalchemy.schema import SchemaItem
 
 from nodes.store.migrations._types import JSON_TEXT, STRING
 
@@ -28,7 +29,7 @@ def _add_points(op: Operations) -> None:
 
 def _add_station_history(op: Operations) -> None:
     """Existing stations get no history: their uptime counts from now."""
-    contents = {
+    contents: dict[str, list[SchemaItem]] = {
         "station_event": [
             *(Column(name, STRING, nullable=False) for name in ("station_id", "kind", "code")),
             *(Column(name, BigInteger, nullable=False) for name in ("at_ms", "last_ms", "count")),
