@@ -193,7 +193,7 @@ def test_a_receipt_has_the_signed_values_and_stray_energy_is_billed(server: Proc
 
     done(f"{url}/v1/stations/STRAY", "PUT", {"registration": "ACCEPTED"})
     charge_without_a_point(url, "STRAY")
-    page.goto(f"{url}/ui/#/operator/stations")
+    page.goto(f"{url}/ui/#/operator/stations/STRAY")
     page.get_by_role("button", name="Cobrar").click()
     dialog = page.get_by_role("dialog")
     dialog.get_by_label("Motorista", exact=True).fill("Eva")
