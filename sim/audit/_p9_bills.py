@@ -164,7 +164,7 @@ class _Node:
         is_billable = session.status not in ("ACTIVE", "INVALID")
         self._check_count(session, bills, int(is_billable), is_optional=is_waiting or not is_ours)
         self._check_wait(session)
-        over = [stage for stage in stages if stage.row.status != "ACTIVE"]
+        over = [stage.until_last_reading() for stage in stages if stage.row.status != "ACTIVE"]
         for bill in bills if is_billable else ():
             # One that was replaced, or is about to be, was right before a later report.
             is_final = bill.id not in self._credited and not is_waiting

@@ -42,6 +42,10 @@ class Stage(NamedTuple):
         reserved = None if self.reserved_ms is None else (min(self.reserved_ms, start_ms), start_ms, False)
         return Usage(start_ms, end_ms, curve, idle, paused, reserved, currents)
 
+    def until_last_reading(self) -> "Stage":
+        """Return it as a bill sees it: a charge that may still run doesn't pay for the wait."""
+        return self._replace(event=self.event._replace(at_ms=self.row.metered_ms or 0))
+
     def _end_ms(self) -> int:
         row = self.row
         last_ms = self.points[-1][0] if self.points else None
