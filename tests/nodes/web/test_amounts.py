@@ -125,7 +125,8 @@ def test_the_form_for_a_point_shows_all_errors_and_sends_nothing_until_they_are_
     assert made["time_zone"] == "America/Recife"
     assert (made["location"]["lat"], made["location"]["lon"]) == (-12.9, -38.5)
     page.get_by_role("link", name="Novo ponto").click()
-    assert page.locator("#new-price").input_value() == "1,89"
+    kept = {name: page.locator(f"#new-{name}").input_value() for name in ("name", "lat", "kw", "price", "currency")}
+    assert kept == {"name": "", "lat": ""} | {name: right[name] for name in ("kw", "price", "currency")}
     page.goto(f"{network.client_1.url}/#/")
     page.wait_for_selector(".row:has-text('Iaque') >> text=1,250")
 

@@ -14,13 +14,13 @@ def test_points_are_created_and_changed_on_another_node(network: Network, user: 
     page.wait_for_selector("#new-node option:nth-child(2)", state="attached")
     page.get_by_label("Name", exact=True).fill("Praça da Sé 1")
     page.locator("#new-node").select_option("server2")
-    page.get_by_label("Latitude").fill("-12.9733")
-    page.get_by_label("Longitude").fill("-38.5096")
+    page.get_by_label("Latitude").fill("-12.9733, -38.5096")
     page.get_by_label("Price per kWh", exact=True).fill("2.35")
     page.get_by_role("button", name="Create point").click()
     page.wait_for_selector(".toast >> text=Praça da Sé 1 has been created")
     path = f"{network.server2.url}/v1/points/server2.praca-da-se-1"
     assert ask(path).json["price_per_kwh_minor"] == 235
+    assert ask(path).json["location"] == {"lat": -12.9733, "lon": -38.5096, "address": None}
     price = page.get_by_label("Price per kWh of Praça da Sé 1")
     price.fill("1.80")
     price.press("Tab")

@@ -15,6 +15,7 @@ import { progress } from "./progress.js";
 
 const ID = /^[a-z0-9]([a-z0-9-]{0,62}[a-z0-9])?$/;
 const CURRENCY = /^[A-Z]{3}$/;
+const POSITION = /^\s*([-−]?\d+\.\d+)\s*,\s*([-−]?\d+\.\d+)\s*$/; // as maps copy it
 const TERM_UNITS_S = { no_show_s: 60, early_start_s: 60, late_stop_s: 60, cancel_until_s: 60, min_window_s: 60, max_window_s: 60, horizon_s: 86_400, max_reservations: 1, max_reserved_s: 60 };
 const EMPTY = { name: "", node: "", id: "", address: "", lat: "", lon: "", zone: Intl.DateTimeFormat().resolvedOptions().timeZone, kw: "22", connector: "IEC_62196_T2", price: null, currency: "BRL" };
 const newDraft = { ...EMPTY };
@@ -39,7 +40,7 @@ export function pointForm({ nodes = () => [], point = null, onSaved }) {
       id: field("id", { check: (text) => (ID.test(text) ? { value: text } : { flaw: t("new.id_rule") }), required: true, maxlength: 64, ...code }),
     }),
     address: field("address", { check: (text) => ({ value: text.trim() || null }), maxlength: 300 }),
-    lat: field("lat", degrees(90)),
+    lat: field("lat", { ...degrees(90), onchange: splitPosition }),
     lon: field("lon", degrees(180)),
     zone: field("zone", { options: zones }),
     kw: field("kw", { check: (text) => (isChanged("kw") ? readPower(text) : {}), required: true, ...amount }),
@@ -68,6 +69,13 @@ export function pointForm({ nodes = () => [], point = null, onSaved }) {
 
   function currency() {
     return draft.currency.trim().toUpperCase();
+  }
+
+  function splitPosition() {
+    const [, lat, lon] = POSITION.exec(draft.lat) ?? [];
+    if (lat === undefined) return;
+    fields.lat.fill((draft.lat = lat));
+    fields.lon.fill((draft.lon = lon));
   }
 
   function changed(name, value) {
@@ -149,8 +157,9 @@ export function pointForm({ nodes = () => [], point = null, onSaved }) {
   return { element, offer };
 }
 
+/** Clear what names and locates a point. The next one most likely has the same server, hardware and price. */
 function forgetDraft() {
-  Object.assign(newDraft, EMPTY, { node: newDraft.node });
+  Object.assign(newDraft, { name: "", id: "", address: "", lat: "", lon: "" });
   isIdTyped = false;
 }
 
