@@ -88,3 +88,10 @@ def test_the_list_says_why_a_card_was_refused(network: Network, user: BrowserUse
     page.get_by_text("Card <B>04A1 was refused").wait_for()
     page.get_by_role("button", name="Register <B>04A1").click()
     page.get_by_role("dialog").wait_for()
+    page.get_by_role("dialog").get_by_label("Driver", exact=True).fill("Gate keeper")
+    page.locator("dialog .primary").click()
+    refused.get_by_text("Registered", exact=True).wait_for()
+    page.reload()
+    refused.get_by_text("Registered", exact=True).wait_for()
+    for node in ("server1", "server2"):  # other tests share the network
+        ask(f"{network.server1.url}/v1/cards/%3CB%3E04A1?node={node}", "DELETE")

@@ -1,12 +1,13 @@
 // Events of stations in words, and a station's history and uptime.
 
 import { get } from "./api.js";
+import { findCards } from "./cards.js";
 import { h, setChildren } from "./dom.js";
 import { decimal, brief, moment } from "./format.js";
 import { t, tOrNull } from "./i18n.js";
 import { address, dataTable, figureTile, filterBar, olderButton, section, tag, tiles, twoLines } from "./page_parts.js";
 import { now } from "./server_time.js";
-import { stationPath } from "./stations.js";
+import { CARD_TAG, stationPath } from "./stations.js";
 
 const KINDS = { card: "warn", fault: "bad", connection: "", boot: "", command: "warn", message: "warn", security: "busy", firmware: "busy" };
 const PERIODS = ["day", "week", "month"];
@@ -26,14 +27,22 @@ function what(event) {
 /** Return `{element, show(events)}`: refused cards and the reasons, hidden while there are none. Each event has its `node`. */
 export function refusedCards({ withStation }) {
   const registered = new Set();
+  const asked = new Set();
   let shown = [];
+  async function findRegistered() {
+    const tags = shown.filter(({ code, id_tag: card }) => code === "unknown" && CARD_TAG.test(card ?? "") && !asked.has(card)).map(({ id_tag: card }) => card);
+    if (tags.length === 0) return;
+    tags.forEach((card) => asked.add(card));
+    (await findCards({ tags })).cards.forEach(({ id_tag: card, differs }) => differs || registered.add(card));
+    table.show(shown);
+  }
   async function register(card) {
     if (await (await import("./card_dialogs.js")).registerCard(card)) registered.add(card);
     show(shown);
   }
   const remedy = ({ code, id_tag: card }) => {
     if (card === null) return "";
-    if (registered.has(card)) return tag(t("stations.registered"), "good");
+    if (code === "unknown" && registered.has(card)) return tag(t("stations.registered"), "good");
     if (code === "unknown") return h("button", { type: "button", "aria-label": `${t("stations.register")} ${card}`, onclick: () => register(card) }, t("stations.register"));
     return ["blocked", "expired", "invalid", "driver-blocked"].includes(code) ? h("a", { href: address("cards", null, { q: card }) }, t("stations.open_card")) : "";
   };
@@ -52,6 +61,7 @@ export function refusedCards({ withStation }) {
     shown = events;
     element.hidden = events.length === 0;
     table.show(events);
+    findRegistered().catch(() => {}); // "Register" stays, and asks before it changes a known card
   }
   return { element, show };
 }
