@@ -84,3 +84,13 @@ def test_a_new_network_gets_first_steps_then_figures_and_charges_that_can_be_sto
     assert (session["status"], session["stop_pending"], session["energy_wh"]) == ("COMPLETED", True, 2_000)
     page.goto(f"{url}/ui/#/operator")
     page.get_by_text("Nobody is charging at the moment.").wait_for()
+
+
+def test_a_new_network_shows_no_map_on_a_phone_until_a_point_has_a_position(url: str, user: BrowserUser) -> None:
+    point = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 150, "connector": "IEC_62196_T2"}
+    assert ask(f"{url}/v1/points", "POST", point).status == 201
+    page = user.open(url, "/ui/#/", width=390)
+    page.wait_for_selector(".points .row")
+    page.wait_for_selector(".map", state="hidden")
+    assert ask(f"{url}/v1/points/server1.a", "PATCH", {"location": {"lat": -12.97, "lon": -38.51}}).status == 200
+    page.locator(".marks > g").first.wait_for()

@@ -28,6 +28,7 @@ export function mapPage() {
     const all = [...points.all()];
     const wanted = all.filter(isWanted);
     const visible = view === "trip" ? all : wanted.some(({ id }) => id === selected) || selected === null ? wanted : [...wanted, ...all.filter(({ id }) => id === selected)];
+    element.classList.toggle("no-positions", all.length > 0 && all.every(({ location }) => location.lat === null));
     map.show(visible, points.isLoaded);
     drawRoute();
     if (view !== "") return;
