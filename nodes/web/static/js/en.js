@@ -234,7 +234,7 @@ export const en = {
   "charge.price": "Price",
   "charge.left": "Time left",
   "charge.power": "Average power",
-  "charge.since": "Started at {when}. The charger has not sent a meter reading yet.",
+  "charge.since": "Started at {when}. No meter reading yet. Is your car plugged in?",
   "charge.metered": "Last meter reading: {ago}",
   "charge.since_by": "Started at {when}. Station {station} will report the energy.",
   "charge.metered_by": "Measured by station {station}, {ago}",

@@ -234,7 +234,7 @@ export const pt = {
   "charge.price": "Preço",
   "charge.left": "Tempo restante",
   "charge.power": "Potência média",
-  "charge.since": "Iniciada às {when}. O carregador ainda não enviou nenhuma leitura do medidor.",
+  "charge.since": "Iniciada às {when}. Ainda sem leitura do medidor. O carro está conectado?",
   "charge.metered": "Última leitura do medidor: {ago}",
   "charge.since_by": "Início: {when}. A estação {station} vai informar a energia.",
   "charge.metered_by": "Medido pela estação {station}, {ago}",

@@ -155,7 +155,8 @@ function firstSteps() {
   const steps = [["point", address("points", "new")], ["station", address("stations")], ["driver", address("drivers")]].map(([name, href], at) =>
     h("li", { class: "card" }, h("div", { class: "body" }, h("span", { class: "today-step", "aria-hidden": "true" }, String(at + 1)), h("p", {}, t(`today.first_${name}_why`)), h("a", { class: "button", href }, t(`today.first_${name}`)))),
   );
-  const element = section(t("today.first"), {}, h("ol", { class: "today-figures today-steps" }, steps));
+  const company = h("p", { class: "soft today-basis" }, h("a", { href: address("points") }, t("today.first_company")), " ", t("today.first_company_why"));
+  const element = section(t("today.first"), {}, h("ol", { class: "today-figures today-steps" }, steps), company);
   return {
     element,
     show(isShown, hasPoints) {
