@@ -1,7 +1,6 @@
 """From charging profiles to current: what the firmware offers, and when the vehicle follows."""
 
 from collections.abc import Callable
-from itertools import count
 
 from nodes.ports import Clock
 from sim.charger.connector import Connector
@@ -27,7 +26,6 @@ class Supply:
         self._timers = timers
         self._quirks = quirks
         self._on_change = on_change
-        self._serials = count()
 
     def offer(self, connector: Connector, transaction: Transaction, limited: Charging) -> None:
         """Offer what the profiles allow now. The vehicle starts at that power, and follows changes after its reaction time."""
@@ -54,7 +52,8 @@ class Supply:
         if transaction.signal is None or connector.reaction_s == 0:
             connector.usable_w, connector.conduct = signal
         elif signal != transaction.signal:
-            name, due_ms = ("follow", next(self._serials)), now_ms + round(1000 * connector.reaction_s)
+            due_ms = now_ms + round(1000 * connector.reaction_s)
+            name = "follow", connector.id, due_ms  # of two signals in one instant, the later one replaces the other
             self._timers.at_ms(name, due_ms, lambda: self._follow(connector, transaction, signal))
         transaction.signal = signal
 
