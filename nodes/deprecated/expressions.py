@@ -27,7 +27,7 @@ def json_items(record: Any, variable: str) -> dict[str, str]:
     return {
         member.name: _json_expression(member, f"{variable}.{member.name}")
         for member in members(record)
-        if member.layout.is_public
+        if member.layout.is_public and not member.layout.is_sparse
     }
 
 
