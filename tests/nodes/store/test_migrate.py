@@ -277,6 +277,7 @@ async def check_whole(folder: Path) -> int:
     return schema
 
 
+@pytest.mark.long
 async def test_a_node_killed_while_it_migrates_leaves_all_or_nothing(old: Path, tmp_path: Path) -> None:
     """Whatever statement was the last: half a migration would be neither the one nor the other program's database."""
     store = store_in(old)

@@ -102,6 +102,7 @@ ABOUT_A_POINT: dict[type, st.SearchStrategy[object]] = {
 }
 ABOUT_SOMETHING_ON_IT: dict[type, st.SearchStrategy[object]] = {
     c.Cancel: st.builds(c.Cancel, RESERVATIONS, st.none() | DRIVERS),
+    c.MoveReservation: st.builds(c.MoveReservation, RESERVATIONS, st.none() | MS, MS, st.none() | DRIVERS),
     c.CommitStop: st.builds(c.CommitStop, RESERVATIONS, TRIPS),
     c.StartReservation: st.builds(c.StartReservation, RESERVATIONS, st.none() | DRIVERS, st.none() | WH),
     c.Meter: st.builds(c.Meter, SESSIONS, WH, st.none() | DRIVERS, st.sampled_from((None, "idle", "paused"))),

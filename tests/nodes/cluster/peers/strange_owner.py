@@ -26,7 +26,7 @@ class StrangeOwner:
         try:
             while not writer.is_closing():
                 head = (await reader.readuntil(b"\r\n\r\n")).decode()
-                if head.startswith("GET /v1/attested"):  # rollback detection, at the start of a node
+                if head.startswith(("GET /v1/attested", "GET /v1/driver-notices")):  # what a node asks at its start
                     await _NOTHING_KNOWN(writer)
                     continue
                 self.seen.append(head)
