@@ -89,7 +89,8 @@ class Stage(NamedTuple):
     def _times_of(self, state: str, end_ms: int) -> list[Interval]:
         track = next(each for each in _TRACKS if state in each)
         steps = [*(step for step in self.states if step[1] in track), (end_ms, "")]
-        return merged((from_ms, until_ms) for (from_ms, found), (until_ms, _) in pairwise(steps) if found == state)
+        times = ((from_ms, until_ms) for (from_ms, found), (until_ms, _) in pairwise(steps) if found == state)
+        return merged((max(from_ms, self.row.started_ms), min(until_ms, end_ms)) for from_ms, until_ms in times)
 
     def _quiet(self, curve: Curve, claimed: Sequence[Interval]) -> list[Interval]:
         """Return the times, as far as they are within the session and its meter doesn't contradict them."""
