@@ -130,6 +130,10 @@ async def test_no_booking_is_lost_to_kills_cut_networks_and_upgrades(trio: Proje
     ledger, over = Ledger(), asyncio.Event()
     points = [f"{name}.{line.split()[2]}" for name in SERVERS for line in _entries(name)[:6]]
     async with session() as http:
+        operator = Server(http, SERVERS["server1"], trio.token("operator", "auditor"))
+        for point in points:  # six drivers book more than the examples let them hold
+            unlimited = {"terms": {"max_reservations": 0, "max_reserved_s": 0}}
+            assert (await operator.send("PATCH", f"/v1/points/{point}", unlimited)).status == 200
         tokens = [trio.token("driver", f"driver-{number}") for number in range(6)]
         drivers = [
             Driver(f"driver-{number}", [Server(http, port, token) for port in SERVERS.values()], points, ledger,
@@ -154,7 +158,6 @@ async def test_no_booking_is_lost_to_kills_cut_networks_and_upgrades(trio: Proje
         finally:
             working.cancel()
         await trio.wait_for_health()
-        operator = Server(http, SERVERS["server1"], trio.token("operator", "auditor"))
         print(f"\n{len(ledger.booked)} booked, {ledger.refused} refused, {ledger.asked_again} asked again")
         assert ledger.asked_again, "no request was under way at any fault"
         assert ledger.overlaps() == []
