@@ -93,9 +93,11 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             await node.actor.flushed()
             return answer
 
+        # The owner first: this node may not have heard of a new tariff yet.
+        of_owner = await run_at(handler, http, "getQuote", owner_of(identifier), of_own, is_public=True)
         known = None if owner_of(identifier) == node.id else node.point_index.foreign(identifier)
-        if known is None or known.get("tariff_id") is not None:
-            return await run_at(handler, http, "getQuote", owner_of(identifier), of_own, is_public=True)
+        if of_owner.status_code == 200 or known is None or known.get("tariff_id") is not None:
+            return of_owner
 
         async def of_simple_price() -> Answer:  # needs no owner, which may be of a version without quotes
             offered = Offer(known["price_per_kwh_minor"], known["currency"])
