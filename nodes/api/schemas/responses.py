@@ -211,7 +211,7 @@ class JournalItem(AnswerModel):
     ver: int
     epoch: int
     type: str = Field(examples=["reservation.reserved"])
-    point_id: PointId
+    point_id: str = Field(description="the point, or the trip", examples=["server1.centro-01"])
     point_seq: int
     at_ms: Millis
 
