@@ -44,11 +44,12 @@ async def run_at(
     body: dict[str, Any] | None = None,
     *,
     is_public: bool = False,
+    timeout_ms: int | None = _FORWARDED_MS,
 ) -> Response:
     """Answer here, or have the node answer that is asked for.
 
     ``body`` is the request's. It must be given if that may have no query: ``DirectCalls`` has consumed it then.
-    ``is_public``: a token for other nodes gets an answer, too.
+    ``is_public``: a token for other nodes gets an answer, too. ``timeout_ms``: for another node; None: as for any request.
     """
     node = handler.node
     if asked is None or asked == node.id:
@@ -61,5 +62,5 @@ async def run_at(
     if body is None and http.method in ("PUT", "POST"):
         body = orjson.loads(await http.body())
     call = CallApi(http.method, f"{path}?{query}" if query else path, body)
-    request = Request(asked, call, timeout_ms=_FORWARDED_MS, caller=caller_of(http))
+    request = Request(asked, call, timeout_ms=timeout_ms, caller=caller_of(http))
     return await handler.run(operation, lambda: node.handle(request, forwarded_by=read_headers(http).forwarded_by))

@@ -94,7 +94,9 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             return answer
 
         # The owner first: this node may not have heard of a new tariff yet.
-        of_owner = await run_at(handler, http, "getQuote", owner_of(identifier), of_own, is_public=True)
+        of_owner = await run_at(
+            handler, http, "getQuote", owner_of(identifier), of_own, is_public=True, timeout_ms=None
+        )
         known = None if owner_of(identifier) == node.id else node.point_index.foreign(identifier)
         if of_owner.status_code == 200 or known is None or known.get("tariff_id") is not None:
             return of_owner
