@@ -24,7 +24,7 @@ from nodes.domain.pricing._tariff import (
     Tax,
 )
 from nodes.domain.pricing._unreachable import unreachable
-from nodes.domain.tariff import CURRENCY_PATTERN, minor_digits
+from nodes.domain.tariff import CURRENCY_PATTERN, NO_CURRENCY, minor_digits
 
 MAX_ELEMENTS = 500  # five days of prices by the quarter of an hour; each period is tested against all
 BOUNDS = {
@@ -143,7 +143,7 @@ def _currency(field: Field, wanted: str | None) -> str:
         return wanted
     if not isinstance(field.value, str) or not re.fullmatch(CURRENCY_PATTERN, field.value.upper()):
         field.expected("a currency's code of ISO 4217, such as EUR or BRL")
-        return "XXX"
+        return NO_CURRENCY
     if wanted not in (None, field.value.upper()):
         field.refuse(f"expected {wanted}, found {field.value}: currencies can't be mixed")
     return field.value.upper()
