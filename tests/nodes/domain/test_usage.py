@@ -230,6 +230,7 @@ def test_a_current_is_estimated_from_the_energy() -> None:
 def test_after_a_stop_by_app_only_energy_and_its_time_cost_money() -> None:
     charge = full_at_30()
     charge.do(Stop(charge.session.id), 50)
+    assert charge.session.cost_minor == 430  # until its last reading, while the stop is awaited
     assert charge.end(300, 6_000) == 530
 
 
