@@ -63,6 +63,12 @@ def resource_usage(pid: int | None) -> dict[str, Any] | None:
     return {"cpu_s": round(cpu_s, 2), "rss_peak_bytes": peak_kb * 1024}
 
 
+def ending_with_parent(signal_name: str) -> list[str]:
+    """Return the prefix of a command whose process gets that signal when its parent ends; empty without ``setpriv``."""
+    setpriv = shutil.which("setpriv")
+    return [] if setpriv is None else [setpriv, "--pdeathsig", signal_name]
+
+
 _START_S = 60.0
 """Long enough for the largest node on a busy machine."""
 _STOP_S = 30.0
@@ -187,12 +193,17 @@ class BrokerKind(StrEnum):
 
 _CONNECT_RETRY_S = 0.02
 _DEBIAN_FOLDER = "/usr/sbin"
-"""Debian installs Mosquitto here, which is not on every user's ``PATH``."""
+"""Debian installs servers here, which is not on every user's ``PATH``."""
 
 
 def find_mosquitto() -> str | None:
     """Return the path of the Mosquitto program, or None if it is not installed."""
-    return shutil.which("mosquitto", path=os.pathsep.join((os.environ.get("PATH", os.defpath), _DEBIAN_FOLDER)))
+    return find_server("mosquitto")
+
+
+def find_server(name: str) -> str | None:
+    """Return the path of a server's program, or None if it is not installed."""
+    return shutil.which(name, path=os.pathsep.join((os.environ.get("PATH", os.defpath), _DEBIAN_FOLDER)))
 
 
 class Mosquitto(Child):
@@ -206,17 +217,20 @@ class Mosquitto(Child):
     def _command(self) -> list[str]:
         lines = (f"listener {self._port} {self._host}", "allow_anonymous true", "set_tcp_nodelay true", "user root")
         self._config.write_text("".join(f"{line}\n" for line in lines))
-        command = [self._program, "-c", str(self._config)]
         # Unlike nodes, Mosquitto does not notice when its parent ends, so the kernel sends it a signal then.
-        setpriv = shutil.which("setpriv")
-        return command if setpriv is None else [setpriv, "--pdeathsig", "TERM", *command]
+        return [*ending_with_parent("TERM"), self._program, "-c", str(self._config)]
 
     async def _wait_until_ready(self, process: asyncio.subprocess.Process) -> bool:
-        while process.returncode is None:
-            with suppress(OSError):
-                _, writer = await asyncio.open_connection(self._host, self._port)
-                writer.close()
-                await writer.wait_closed()
-                return True
-            await asyncio.sleep(_CONNECT_RETRY_S)
-        return False
+        return await wait_until_listening(process, self._host, self._port)
+
+
+async def wait_until_listening(process: asyncio.subprocess.Process, host: str, port: int) -> bool:
+    """Wait until a port takes connections. Return False if the process ends before."""
+    while process.returncode is None:
+        with suppress(OSError):
+            _, writer = await asyncio.open_connection(host, port)
+            writer.close()
+            await writer.wait_closed()
+            return True
+        await asyncio.sleep(_CONNECT_RETRY_S)
+    return False
