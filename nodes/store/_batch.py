@@ -145,7 +145,7 @@ _SAVE = {model.record: _save(model.record, model) for model in Row.__subclasses_
 """The statement that writes a record, by its class."""
 _ADD_EVENT = _insert(JournalRow.__table__, ("ver", "node", "epoch", "point_id", "point_seq", "type", "at_ms", "data"))
 _SET_POINT_VERSION = _update(PointRow.__table__, "epoch", "seq", "updated_ms")
-_INDEXED = {"id", "point_id", "driver_id", "status", "started_ms", "station_id", "transaction_id", "stop_reason"}
+_INDEXED = {"stop_reason", *(column.name for index in SessionRow.__table__.indexes for column in index.columns)}
 _METERED = {name: place for place, name in enumerate(row_format(Session).columns) if name not in _INDEXED}
 _METER_SESSION = _update(SessionRow.__table__, *_METERED)
 """Writes a session that was only read: that changes no indexed column, and SQLite rewrites the index of each that is assigned."""

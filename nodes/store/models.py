@@ -104,6 +104,10 @@ class CompanyRow(Row, table=True):
     file_name: str | None = Field(default=None, sa_type=_STRING)
 
 
+HOLDS_WINDOW = text("status in ('ACTIVE', 'PENDING', 'RESERVED')")
+"""Reservations in force. Written out, as ``OF_SETTINGS`` is."""
+
+
 class ReservationRow(Row, table=True):
     """A reservation, also when it is over. The window in force is ``[start_ms, released_ms or end_ms)``."""
 
@@ -113,6 +117,8 @@ class ReservationRow(Row, table=True):
         # With the status, so that ended ones are skipped without reading their rows. Each index costs 10 us per write.
         Index("reservation_driver", "driver_id", "created_ms", "id", "status"),
         Index("reservation_trip", "trip_id", sqlite_where=column("trip_id").is_not(None)),
+        # For a start. By time and not by point, so that the new reservations of a commit change one page of it.
+        Index("reservation_in_force", "created_ms", sqlite_where=HOLDS_WINDOW),
     )
 
     id: str = Field(sa_type=_STRING, primary_key=True)
@@ -155,6 +161,7 @@ class SessionRow(Row, table=True):
         Index("session_transaction", "station_id", "transaction_id", sqlite_where=_AT_STATION),
         Index("session_open", "point_id", sqlite_where=_AT_STATION & column("stop_reason").is_(None)),
         Index("session_not_completed", "id", sqlite_where=NOT_COMPLETED),
+        Index("session_ended", "ended_ms"),
     )
 
     id: str = Field(sa_type=_STRING, primary_key=True)

@@ -28,6 +28,7 @@ from nodes.responses.answer import Answer, CachedResponse
 from nodes.store._rows import row_reader
 from nodes.store.codec import decode_event
 from nodes.store.models import (
+    HOLDS_WINDOW,
     OF_SETTINGS,
     AlertRow,
     AllotmentRow,
@@ -65,7 +66,7 @@ def load_points(connection: Connection, epoch: int, now_ms: int = 0) -> dict[str
     ended last if its closing reading may still come.
     """
     points = {row.id: _point_from(row) for row in connection.execute(select(PointRow).order_by(PointRow.id))}
-    held = select(ReservationRow).where(col(ReservationRow.status).in_(_IN_FORCE))
+    held = select(ReservationRow).filter(HOLDS_WINDOW)
     for row in connection.execute(held.order_by(ReservationRow.point_id, col(ReservationRow.start_ms))):
         points[row.point_id].reservations[row.id] = reservation_from(row)
     for point in points.values():
@@ -83,7 +84,8 @@ def load_points(connection: Connection, epoch: int, now_ms: int = 0) -> dict[str
 
 def _load_sessions(connection: Connection, points: dict[str, Point], now_ms: int) -> None:
     """Give each point its active session, the one that ended last, and those whose end its station has yet to report."""
-    for row in connection.execute(select(SessionRow).where(SessionRow.status == _ACTIVE)):
+    has_no_end = col(SessionRow.ended_ms).is_(None)  # for the index
+    for row in connection.execute(select(SessionRow).where(has_no_end, SessionRow.status == _ACTIVE)):
         points[row.point_id].session = session_from(row)
 
     in_order = select(SessionRow).order_by(col(SessionRow.seq))

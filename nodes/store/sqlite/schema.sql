@@ -278,6 +278,8 @@ CREATE TABLE reservation (
 
 CREATE INDEX reservation_driver ON reservation (driver_id, created_ms, id, status);
 
+CREATE INDEX reservation_in_force ON reservation (created_ms) WHERE status in ('ACTIVE', 'PENDING', 'RESERVED');
+
 CREATE INDEX reservation_trip ON reservation (trip_id) WHERE trip_id IS NOT NULL;
 
 CREATE TABLE session (
@@ -320,6 +322,8 @@ CREATE TABLE session (
 );
 
 CREATE INDEX session_driver ON session (driver_id, started_ms, id, status);
+
+CREATE INDEX session_ended ON session (ended_ms);
 
 CREATE INDEX session_not_completed ON session (id) WHERE status <> 'COMPLETED';
 

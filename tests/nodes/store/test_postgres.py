@@ -223,7 +223,10 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
         store_at(url, "server2").open(NOW)
 
 
-AS_SCHEMA_9 = """
+AS_SCHEMA_10 = """
+    drop index reservation_in_force, session_ended;
+    update node set schema_version = 10;"""
+AS_SCHEMA_9 = f"""{AS_SCHEMA_10}
     drop table invitation, driver_notice;
     drop table alert, webhook_message, card_withdrawal;
     alter table station drop withdrawal;
@@ -267,7 +270,9 @@ AS_SCHEMA_4 = f"""{AS_SCHEMA_5}
 
 
 @pytest.mark.parametrize(
-    "as_older", [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6, AS_SCHEMA_7, AS_SCHEMA_8, AS_SCHEMA_9], ids=list("456789")
+    "as_older",
+    [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6, AS_SCHEMA_7, AS_SCHEMA_8, AS_SCHEMA_9, AS_SCHEMA_10],
+    ids=[str(version) for version in range(4, 11)],
 )
 async def test_stations_and_cards_of_older_schemas_stay_as_they_are(
     postgres_server: Postgres, url: URL, as_older: str
