@@ -1,4 +1,18 @@
-"""P9, continued: every bill is computed again, each charge has one in force, and none changes once it is issued."""
+"""P9, continued: every bill is computed again, each charge has one in force, and none changes once it is issued.
+
+- ``bill-differs``: net or gross differs by a cent, or driver, tariff or currency is wrong.
+- ``bill-energy``: bills minus credits aren't the session's energy, after operators' corrections.
+- ``periods-differ``, ``lines-differ``: a bill's periods cost something else, or its lines or taxes don't add up.
+- ``bill-missing``, ``bill-twice``, ``bill-unexplained``: an ended session or a priced reservation hasn't exactly one
+  bill in force, and none is pending; or something else has one. Remote runs don't require other clients' bills.
+- ``bill-gap``: a node's numbers aren't 1, 2, 3, …
+- ``credit-differs``: a credit doesn't mirror an earlier bill, or that bill's replacement doesn't follow it.
+- ``idle-untrue``: a station's vehicle pays an idle fee for time in which its battery wasn't full.
+
+``bills.jsonl`` is needed to find a bill that isn't what a client was shown (``bill-changed``, ``bill-lost``), a
+correction that is unasked, doubled or lost (``correction-differs``), and an acknowledged version of a tariff that is
+missing or not used (``tariff-lost``, ``tariff-outdated``).
+"""
 
 from collections import defaultdict
 from collections.abc import Iterator

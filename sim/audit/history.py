@@ -1,4 +1,13 @@
-"""Reads a run's history: pairs invocations with completions, and collects the views and metadata in it."""
+"""Reads a run's history: pairs invocations with completions, and collects the views and metadata in it.
+
+The order of lines is real time: a request's line is written before it is sent, a response's after it arrived. A request
+that the network duplicated (``copy``) counts like an unknown outcome. Requests about trips name no point: ``trip`` has
+the stops and the coordinator as ``value``, ``cancel_trip`` the trip's id, and responses have the id as ``trip``.
+
+With workers, each line names its ``worker``, and the line ``workers`` has each clock's offset and uncertainty. A clock
+is read 16 times before the run and 16 times after it, so the uncertainty covers its drift. A response is earlier than a
+request only if it is so by more than its worker's uncertainty plus the largest one.
+"""
 
 from bisect import bisect_right
 from collections.abc import Callable

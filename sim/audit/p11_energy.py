@@ -1,4 +1,28 @@
-"""P11: every watt-hour that a station counted is billed exactly once, to the right driver; and sessions end with their charges."""
+"""P11: every watt-hour that a station counted is billed exactly once, to the right driver; and sessions end with their charges.
+
+It is checked once stations and nodes could talk for up to an hour without faults; in real time, for ``delivery_s``.
+
+- ``undelivered``: a station still has messages about transactions that its node doesn't accept.
+- ``not-billed``, ``billed-less``, ``billed-more``: the billed energy isn't the difference of the meter's register.
+- ``second-session``, ``billed-twice``: a transaction has more than one session.
+- ``never-charged``: a session bills energy that no station has counted.
+- ``wrong-driver``: the session isn't the driver's whose card or app began the transaction.
+- ``closed-bill-changed``: energy, cost or driver of a session change after it has got its ``stop_reason``.
+- ``stopped-unasked``: the node has stopped a charge whose session was active.
+
+Three more need a virtual run. Their minutes count only while station and node can talk over one connection.
+
+- ``point-blocked``: a session is still active when its connector has been reported free for 3 minutes.
+- ``stop-not-repeated``: a session has ended at the node, or the node has asked to stop it, and then energy flows for 10
+  minutes without a request to stop.
+- ``no-warning``: a station sends invalid JSON or rejects ``ReserveNow``, and the node shows no new warning.
+
+A stop that is never sent (``no-stop``, ``forgets-charge``) is billed from the start to the last reading; with
+``start-from-zero``, from the first reading. If a reading without a transaction followed, the whole energy is right,
+too. A stop that is sent once (``hangs-up``) is billed in full if a process received it and ran for 5 more minutes;
+otherwise either is right. Meters that count from zero begin above 25 kWh, which leaves out the case that nodes bill too
+high.
+"""
 
 from collections import defaultdict
 

@@ -1,6 +1,21 @@
 """P13: no circuit is overloaded.
 
 The truth is what the meters of stations and vehicles counted, and the site's definition. Nothing that a node believes is read.
+
+A connector is *unmanaged* until a profile that its station accepted has been in force. Then it *obeys* while it offers
+no more than these profiles allow, and *disobeys* otherwise.
+
+- ``overload``: the connectors that obey or are unmanaged exceed a limit, and one that obeys has more than its reserved
+  share.
+- ``overload-lasts``: the same with those that disobey, for more than 300 s in which the node can talk to all stations
+  of the site. Up to 10 % and 1 A of a station's excess are deducted, as they can't be told from a high voltage.
+- ``power-withheld``: a car has been offered nothing for 15 minutes, although no other car is, the limits have room, and
+  all stations are connected and obey.
+
+The last two need a virtual run, and a site whose points are all stations'. Where stations that don't obey exceed a
+limit alone, the node can only cut the others to their reserved shares: P13 passes, and its note has the longest such
+overload. Where a limit changes, a station whose clock is wrong by more than 50 s counts as disobeying, and a site is
+checked only until its node's clock is wrong by 10 s.
 """
 
 from bisect import bisect_left, bisect_right

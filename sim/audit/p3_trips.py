@@ -2,6 +2,8 @@
 
 The coordinator's row is the decision: the reservations in it if the trip was confirmed, else none. Every stop on every
 node and every response is compared with it.
+
+Only the decision ends a prepared stop (``unilateral-end``).
 """
 
 from collections import defaultdict

@@ -1,4 +1,10 @@
-"""P4: requests with the same idempotency key have one effect and one response, at any node and also after a crash."""
+"""P4: requests with the same idempotency key have one effect and one response, at any node and also after a crash.
+
+The stored response is the one that was returned. A key makes at most one reservation, with the point, driver and end
+that were asked for, also if the response was lost; a refused request makes none. A reservation has one session, and
+neither changes after its end, except that one reading within a day completes the bill of a session that ended without
+one.
+"""
 
 from collections import defaultdict
 from collections.abc import Mapping

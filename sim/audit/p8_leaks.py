@@ -1,6 +1,14 @@
 """P8: nothing leaks: no-shows free their points, sessions end with their windows, and no stop stays in doubt.
 
 A node may be down when something is due; it must be done soon after the last fault.
+
+- A no-show's window is released before anything else is granted at its point. Only a driver who could have charged is a
+  no-show.
+- No no-show is left at a node that was running when it was due. Two events show that: one within 5 minutes, and one
+  after more than 10. Nodes with wrong clocks are exempt.
+- From 90 s after the last fault, no no-show, session or stop in doubt is overdue.
+- From 60 s after it, five requests get at least one decision (``never-answered``, ``never-resolved``). "Busy",
+  "unreachable" and no response aren't decisions.
 """
 
 from collections import defaultdict

@@ -1,5 +1,9 @@
 """P9: cost is exact, billed energy is what the meters reported, and it exceeds power times time and the battery's capacity
 by the tolerance at most.
+
+Cost is rounded half up, also while charging, and an ``INVALID`` session costs 0. Readings never fall, unless the last
+one was implausible. Nothing within the tolerance counts as implausible; stations are exempt, because their meters
+decide. Price and power are those announced, and acknowledged costs add up to those in the table.
 """
 
 from collections.abc import Iterator

@@ -78,7 +78,8 @@ class SitePower:
 
     site: str
     limit_w: int | None
-    """What the grid connection left for the chargers, at most; None: it has no limit."""
+    """What the grid connection left for the chargers, at most; None: it has no limit. A limit in A counts with three
+    phases."""
     peak_w: int
     """The highest power at any instant."""
     peak_15min_w: int
@@ -96,18 +97,22 @@ class SitePower:
     classes: list[ClassEnergy]
     scheduler: str | None
     lowest_limit_w: int | None
+    """What it left them at least."""
     excess_w: int
     """By how much the power was above the limit of its time, at most."""
     peak_at_ms: int | None
+    """When ``peak_w`` was first reached."""
     peak_15min_from_ms: int | None
     chargers: int
     installed_w: int
+    """The power of all chargers together."""
     simultaneity: float | None
     """``peak_w`` divided by ``installed_w``."""
     longest_queue: int
     """The most vehicles that waited for a charger at once."""
     currency: str
     demand_charge_minor: int | None
+    """``demand_charge_per_kw`` times ``peak_15min_w``, once for the run; None: the site has none."""
     optimum: OptimalSchedule | None = None
     """None: the site has no limit, or no vehicle wanted energy."""
     optimum_share: float | None = None

@@ -32,6 +32,7 @@ class NodeFigures:
     """Mean over its points."""
     no_shows: int = 0
     database_bytes: int = 0
+    """Size of its database."""
     demand: Demand = field(default_factory=Demand)
     """Demand for its points, through any node."""
     idle_share: float = 0.0

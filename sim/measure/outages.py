@@ -14,7 +14,12 @@ _FAILURE, _PLANNED = "fault", "maintenance"
 
 @dataclass(frozen=True, slots=True)
 class Outages:
-    """The outages of all points in a run."""
+    """The outages of all points in a run.
+
+    They are those of ``mtbf_h``, ``out_of_service`` and ``virtual.operator_acts_per_hour``, from the operator's
+    accepted requests; not the faults that ``network.stations`` report by OCPP. A driver whose session a failure ends
+    counts as charged.
+    """
 
     count: int = 0
     failures: int = 0

@@ -72,6 +72,9 @@ class Demand:
     """Requested windows of a point by outcome; the five outcomes add up to ``offered``.
 
     A ``reserve`` requests one window, a trip one per stop.
+
+    A stop with alternatives counts for the point that was reserved, else for the first that it names. A ``near`` stop
+    counts only if it was reserved.
     """
 
     offered: int = 0
@@ -130,11 +133,13 @@ class PointFigures:
     max_power_w: int | None
     """None, like ``connector``, if vehicles requested it but no node has it."""
     connector: str | None
+    """Type of its connector."""
     demand: Demand
     reservations: int
     """Reservations made, walk-ins included."""
     sessions: int
     energy_wh: int
+    """Energy of its sessions."""
     revenue_minor: dict[str, int]
     """By currency, in its minor unit; empty if the point has no price."""
     busy_share: float
@@ -142,6 +147,7 @@ class PointFigures:
     charging_share: float
     """Share in which a vehicle took energy."""
     no_shows: int = 0
+    """Reservations that nobody used."""
     idle_share: float = 0.0
     """Share in which a vehicle had its energy and was still plugged in."""
     refused_by_terms: int = 0
@@ -243,8 +249,11 @@ class Occupancy:
     """Points over the scenario's time."""
 
     civil_start_ms: int
+    """The scenario's time at which the first step begins."""
     civil_end_ms: int
+    """The scenario's time at which the rows end."""
     step_ms: int
+    """Length of a step."""
     points: int
     """Number of all points; ``rows`` has the busiest."""
     rows: list[OccupancyRow]

@@ -197,13 +197,16 @@ class GeneratorHealth:
     reasons: list[str]
     """The reason, if it is invalid."""
     late_ms_p99: float | None
+    """99th percentile of how late requests were sent."""
     late_ms_max: float | None
+    """The most that a request was late."""
     late_ms_p99_max: float | None
     """The limit."""
     unfinished: int | None
     """Vehicles that had not started or not finished when the run ended."""
     begun_share: float | None = None
-    """Share of the requests to reserve that were refused because their window had begun on arrival."""
+    """Share of the requests to reserve that were refused because their window had begun over 60 s before they arrived.
+    Requests under way during a fault are left out."""
     begun_share_max: float | None = None
     """The limit."""
     connection_waits: int = 0

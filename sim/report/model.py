@@ -1,4 +1,4 @@
-"""The report's model: the content of ``report.json`` (``docs/report.md``), from which page, tables and summary derive."""
+"""The report's model: the content of ``report.json``, from which page, tables and summary derive."""
 
 from datetime import datetime
 from typing import Any
@@ -38,25 +38,37 @@ class Run(BaseModel):
 
     name: str
     description: str
+    """The scenario's description."""
     seed: int
+    """Seed of all random draws."""
     mode: str
+    """How it was played, such as ``virtual`` or ``local``."""
     scenario_hash: str
+    """Hash of the resolved scenario."""
     trace_hash: str | None
     """Virtual runs: the trace hash, equal for equal scenarios."""
     run_id: str
+    """Part of its idempotency keys, and in remote runs of its drivers' names."""
     started: datetime
+    """When it began, by the wall clock."""
     command: str
+    """The command that started it."""
     versions: dict[str, str]
+    """Versions of the software that played it."""
     duration_s: float
     """In the history's time: real time, or virtual time."""
     scale: float
     """Seconds of the scenario's time per second of the history's."""
     civil_start: datetime
+    """The scenario's time at the beginning, in its time zone."""
     civil_end: datetime
-    """The scenario's time, in its time zone."""
+    """The same at the end."""
     vehicles: int
+    """Number of vehicles."""
     points: int
+    """Number of points."""
     nodes: int
+    """Number of nodes."""
     through_api: bool = False
     """Virtual runs: whether requests went through the nodes' HTTP API."""
     planted: str | None = None
@@ -113,15 +125,19 @@ class Report(BaseModel):
     model_config = ConfigDict(frozen=True)
 
     schema_version: int
+    """Rises when a member is removed or changes its meaning; not for new members."""
     run: Run
     verdict: str
     """``PASS``, ``FAIL`` or ``INVALID``."""
     explanation: str
+    """The verdict's reasons."""
     promises: dict[str, Promise]
+    """The audit's result, for ``P1`` to ``P13``."""
     generator: GeneratorHealth
     slo: list[LimitVerdict]
     """Limits of the scenario."""
     operations: dict[str, OperationCounts]
+    """Outcomes by kind of request."""
     latency_ms: dict[str, dict[str, LatencyPair]]
     """By kind of request, then by outcome; ``all`` is all outcomes together."""
     heatmap: Heatmap | None
@@ -129,6 +145,7 @@ class Report(BaseModel):
     ways: list[WaySpread]
     """Latency breakdown by kind of request."""
     slowest: list[SlowRequest]
+    """The ten slowest requests."""
     timeline: Timeline
     concentration: Concentration
     fairness: Fairness
@@ -140,12 +157,17 @@ class Report(BaseModel):
     """How fast views agreed with their owners at the end, if measured."""
     queues: Queues
     resources: list[ProcessUse]
-    """Local runs on Linux: CPU time and memory of each process."""
+    """CPU time of each process: in local runs on Linux, with its memory, and in virtual runs with a CPU profile."""
     fates: list[ClassOutcomes]
+    """Outcomes of vehicles by class."""
     points: list[PointFigures]
+    """Demand and use of each point."""
     nodes: list[NodeFigures]
+    """The same sums for each node."""
     faults: list[Fault]
+    """Each fault, and what requests and views met meanwhile."""
     occupancy: Occupancy
+    """When the 120 busiest points were reserved and used."""
     scenario: str
     """The resolved scenario, as YAML."""
     service: Service | None = None
@@ -159,7 +181,7 @@ class Report(BaseModel):
     stations: StationLoad | None = None
     """What charging stations saw of their central system; None: there were none."""
     power: list[SitePower] = []
-    """Power and energy of each site."""
+    """Power and energy of each site, over the whole run; also the tables ``sites`` and ``site_classes``."""
     economics: list[SiteEconomics] = []
     """A year of each site that has the key ``economics``."""
     notes: list[Note] = []

@@ -9,6 +9,8 @@ runs. The next turn takes all that waits, so these requests meet in the mailboxe
 
 Node code runs at the beginning of its turn, in no time; responses and batches leave at the turn's end. That delay is added
 to the latency of the network or the disk, so an idle node needs no further event.
+
+The reader thread runs one query at a time. Its time counts for the loop too, because of the interpreter lock.
 """
 
 import asyncio

@@ -20,7 +20,7 @@ from sim.worlds.virtual.station_connections import StationConnection, StationCon
 
 _LOOK_S = 30.0
 _FREE_CHECKS = 6
-"""Three minutes, after which a connector without a car must be free at the node (docs/audit.md)."""
+"""Three minutes, after which a connector without a car must be free at the node (``sim.audit.p11_energy``)."""
 _UNASKED_CHECKS = 20
 """Ten minutes, within which a node must ask again to stop a charge."""
 _WARNING_CHECKS = 4

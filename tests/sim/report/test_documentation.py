@@ -1,4 +1,4 @@
-"""``docs/report.md`` against the report."""
+"""``docs/report.md`` and the descriptions in ``docs/report.schema.json`` against the report."""
 
 from pathlib import Path
 
@@ -8,6 +8,7 @@ from sim.measure.columns import Outcome
 from tests.sim.report.conftest import Reported
 
 PAGE = Path(__file__).parents[3] / "docs" / "report.md"
+RECORDS = ("Run", "PointFigures", "NodeFigures", "Fault", "ClassOutcomes", "GeneratorHealth", "Timeline", "Occupancy")
 
 
 def test_every_member_of_the_report_is_documented(reported: Reported) -> None:
@@ -21,4 +22,8 @@ def test_every_member_of_the_report_is_documented(reported: Reported) -> None:
     for name in ("generator", "timeline", "occupancy"):
         members |= set(report[name])
     members -= {"name"}
+    schema = orjson.loads(PAGE.with_name("report.schema.json").read_bytes())
+    for record in (schema, *(schema["$defs"][name] for name in (*RECORDS, "Demand"))):
+        # a member that refers to a record has that record's description
+        members -= {name for name, member in record["properties"].items() if {"description", "$ref"} & set(member)}
     assert {member for member in members if member not in text} == set()
