@@ -2,6 +2,9 @@
 
 Only the owners know them, so every node is asked, within a time limit. The result names the nodes that did not
 respond.
+
+Pages are newest first, by the owners' clocks, and the cursor is a position in that order. So later pages omit items that were
+created meanwhile, and newer items of a node that was missing from an earlier page.
 """
 
 import asyncio

@@ -1,7 +1,7 @@
 """Energy from the register of a station's meter, which begins at any value and may be reset, misread, or reported late.
 
 Samples give the energy while a charge runs (``with_register``). Its start and stop decide the bill (``with_stop``), because
-some firmware counts samples on another scale. ``docs/billing.md`` has the rules as a table.
+some firmware counts samples on another scale. ``docs/readings.md`` has the rules as a table.
 """
 
 from dataclasses import replace

@@ -3,6 +3,10 @@
 Such a session ends at its last reading, which frees the point, and stays open: a late report still completes its bill. So a
 wrong conclusion costs no energy. It is drawn slowly all the same, because states overtake a backlog, and some stations
 report ``Available`` for a moment while they charge.
+
+The signs are a connector that becomes ``Available``, ``Reserved``, ``Preparing``, ``Finishing`` or ``Unavailable``, and a boot
+after which it isn't reported as charging. The node then asks: for the connector's state in OCPP 1.6, by
+``GetTransactionStatus`` in 2.0.1. A start by app gets ``station-not-ready`` meanwhile.
 """
 
 from dataclasses import dataclass

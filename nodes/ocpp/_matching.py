@@ -1,6 +1,39 @@
 """Decides which charge a station's report belongs to, from its id, connector, card, time and register.
 
-``docs/billing.md`` has the rules. Nothing is written here.
+Nothing is written here. A *report* is a start, a sample or a stop, and *names* the charge that has its transaction id. A charge
+is *open* until its station has reported the end, and *closed* afterwards. In each list the first rule that applies decides. A
+report that no rule fits is unassigned.
+
+A start of OCPP 1.6:
+
+1. It equals an earlier one in connector, card, register and time: it repeats that start.
+2. A charge with energy runs at the connector, with the same card and start register, which isn't 0: it is that charge's.
+3. It begins a new charge, with an id that no other charge of the station has.
+
+An event of OCPP 2.0.1 begins a new charge if its id is unknown. Some stations use an id again, so ``Started`` also does if it
+is later than the named charge and has a higher register or counts from 0 again, or if that charge is closed and the event
+begins at its last register or above. The earlier charge then ends at its last reading.
+
+A sample or stop that names an open charge:
+
+1. In 1.6, a sample comes from another connector, and its register fits the charge there: it is that charge's.
+2. In 1.6, a stop has the card of another connector's charge, and its register doesn't fit the named one: its id is unusable.
+3. The named charge gets the energy up to the start of the connector's next one. The rest is a sample without a usable id.
+
+A sample or stop that names a closed charge:
+
+1. It is from before the charge's end, or has the same register: it is a repetition.
+2. In 1.6, a stop ends the running charge that it fits (``_ended_under_old_id``).
+3. A stop is ignored if the running charge has another id or start, because that charge reports the energy itself.
+4. It is a sample without a usable id.
+
+A report without a usable id:
+
+1. A sample belongs to the charge that runs at its connector, if that began before it. In the first 15 minutes of a connection
+   the station may be sending its backlog; then samples without any id don't count for charges from before the connection.
+2. In 1.6, a stop belongs to the one charge that fits it best (``missing_ids``).
+3. In 1.6, the id may be one that the node gave, and the report comes after the connector's last bill. Then the start was lost,
+   and the charge is billed from its first sample.
 """
 
 import hashlib

@@ -2,6 +2,14 @@
 
 Each connector has two, with fixed ids at stack level 0, which every station supports: a ``TxDefaultProfile``, and a
 ``TxProfile`` for the running transaction. Neither expires, because a station without a profile offers full power.
+
+A schedule is ``Absolute`` and begins a day ago, or earlier if the station's timestamps are days behind. A grant that falls has a
+second period, which is moved if they are more than a minute behind. If the station doesn't say which unit it takes, both are
+tried. Default and grant are sent again after a boot or a new connection.
+
+The site's controller decides when: cuts at once, unless they free power for nobody; raises only by 1 A or more, and a minute
+after the last change. It repeats a call that fails after 5 s, 20 s, 1, 5 and then every 15 minutes, the last two only while a
+car is at the site. Other profiles are cleared again at a point that keeps disobeying.
 """
 
 import asyncio

@@ -1,6 +1,9 @@
 """Stops the transactions of sessions that have ended at their points, and repeats that until the station has stopped.
 
 What has to be stopped follows from the points' sessions, so it outlasts a restart of the node.
+
+If a charge's samples have another id than the station was given, the stops alternate between both. A stop isn't repeated once
+the station shows that it has no such transaction, or begins the next one, unless more energy is reported.
 """
 
 from collections.abc import Callable

@@ -1,4 +1,10 @@
-"""Finds the charge of a start or stop of OCPP 1.6 whose transaction id says nothing: it is missing, made up or mangled."""
+"""Finds the charge of a start or stop of OCPP 1.6 whose transaction id says nothing: it is missing, made up or mangled.
+
+Stations send -1 or 0 if they never heard the id. Such a stop is compared with all open charges of the station, refused ones
+included, and the first difference in ``_Evidence`` decides. It ends no charge if two fit equally well (``_best``), if it repeats
+a closed charge's stop or may do so (``_repeated``, ``_may_be_repeated``), or if too little speaks for it (``_suffices``): it is
+older than the charge, or at a station with several connectors only its card fits, or it says ``DeAuthorized`` of an accepted one.
+"""
 
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple

@@ -1,4 +1,10 @@
-"""Makes a payload that violates its schema fit it, where its meaning is clear. Much firmware deviates in small ways."""
+"""Makes a payload that violates its schema fit it, where its meaning is clear. Much firmware deviates in small ways.
+
+Harmless deviations (``Repaired.is_harmless``) are accepted from every station. Those that need a guess are accepted from lenient
+ones: a number as text or the reverse, an unknown word, a word or member in another case, an unreadable time or optional member,
+a sample's unit under the other version's name, and a transaction id that is too long. A card's identifier is never cut: one
+of over 36 characters is an unknown card. Responses to commands may deviate harmlessly; those of a lenient station aren't checked.
+"""
 
 import hashlib
 from contextlib import suppress

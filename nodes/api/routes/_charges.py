@@ -62,7 +62,7 @@ def charges_router(handler: RequestHandler) -> APIRouter:
         `until_ms` concern the end; a running charge counts as now. Drivers get only their own.
 
         A charge without a bill is `running`, `waiting` for its last reading, `invalid`, or `unbilled`: it was over before
-        nodes issued bills.
+        nodes issued bills. It counts as a site's if its point is in that site now.
         """
         bills, caller = filtered(handler, http, asked, is_by_end=True), caller_of(http)
         query = ChargeQuery(bills, node.clock.now_ms(), asked.running, asked.totals)

@@ -80,6 +80,8 @@ def network_router(handler: RequestHandler) -> APIRouter:
     async def remove(http: HttpRequest, node_id: Annotated[NodeId, Path(alias="id")]) -> Response:
         """Removes its points from all lists, and its retained messages from the broker (`cleared` says whether that
         succeeded). The other nodes are informed. A node that comes back is added again.
+
+        Unless they were cleared, a new node may list the removed one as `UNKNOWN`, until it is removed there too.
         """
         check_token_for(http, node_id)
         return await handler.run("removeNode", lambda: remove_node(node, node_id))

@@ -125,7 +125,8 @@ def points_router(handler: RequestHandler) -> APIRouter:
         Reservations and a running session keep their price, currency and power.
 
         `retired` takes the point out of all lists and puts it under maintenance. Its reservations are cancelled free of
-        charge, and a running session is stopped and billed (`point-retired`). Its sessions and bills stay.
+        charge, and a running session is stopped and billed (`point-retired`). Its sessions and bills stay. Older nodes show
+        it as under maintenance.
         """
         return await handler.ask(http, "changePoint", identifier, body.action())
 

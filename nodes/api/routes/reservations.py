@@ -97,6 +97,10 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
     async def move_reservation(reservation_id: ReservationPath, body: MoveBody, http: HttpRequest) -> Response:
         """In one step: after a refusal the reservation is as it was. Time can be given up until `cancel_until_ms`, and added
         until the reservation is over. A new start gets the present tariff. While the car charges, only the end can change.
+
+        If the tariff prices reservations or no-shows, a start that has passed stays. A stated departure moves with the start.
+        A trip's confirmed stop moves alone, even over another stop's time, and the trip keeps showing the planned window.
+        Older nodes answer 405.
         """
         point_id, action = point_of(reservation_id), body.action(reservation_id, driver_of(http, body.driver_id))
         response = await handler.ask(http, "moveReservation", point_id, action)

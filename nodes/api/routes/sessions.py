@@ -79,6 +79,9 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
     async def state_needs(session_id: SessionPath, body: NeedsBody, http: HttpRequest) -> Response:
         """Of an active session, also one that a card began. In a site, the scheduler plans with them; they promise nothing,
         and don't end the session. Only the driver and operators can read them.
+
+        It replaces both values. A session begins with those of its start, else of its reservation; a repeated start changes
+        neither.
         """
         return await ask(http, "stateNeeds", StateNeeds(session_id, *body.needs(), driver_of(http, body.driver_id)))
 

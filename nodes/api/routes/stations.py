@@ -119,6 +119,10 @@ def stations_router(handler: RequestHandler) -> APIRouter:
     ) -> Response:
         """Returns it as it was. Its sessions stay, and its points are free for another station. A connected station has 30 s to
         show that it responds. If it connects again, it is a new station (`PENDING`).
+
+        `reports-outstanding`: the end of one of its sessions is missing. Or it has points and was ever connected, and is
+        offline, isn't accepted, doesn't respond, has a connector in use, or has connected or reported a transaction in the
+        last 10 s.
         """
         return await run(http, "deleteStation", asked, lambda: operator.delete(station_id, is_forced=force))
 
@@ -148,7 +152,7 @@ def stations_router(handler: RequestHandler) -> APIRouter:
     ) -> Response:
         """Any call of a central system, such as `Reset`, `UnlockConnector` or `GetConfiguration`, with its payload as the
         station's OCPP version writes it. Responds when the station has, within 30 s of the sending. Before, the command
-        waits up to 90 s for the responses to earlier ones.
+        waits up to 90 s for the responses to earlier ones. A node that passes the request on waits 60 s.
         """
         return await run(http, "commandStation", asked, lambda: operator.command(station_id, body.action, body.payload))
 
