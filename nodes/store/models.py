@@ -162,6 +162,7 @@ class SessionRow(Row, table=True):
         Index("session_open", "point_id", sqlite_where=_AT_STATION & column("stop_reason").is_(None)),
         Index("session_not_completed", "id", sqlite_where=NOT_COMPLETED),
         Index("session_ended", "ended_ms"),
+        Index("session_point", "point_id", "started_ms", "id"),
     )
 
     id: str = Field(sa_type=_STRING, primary_key=True)

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from sqlalchemy import Connection, Row
+from sqlalchemy import Connection, Row, literal_column
 from sqlmodel import col, func, or_, select, tuple_
 
 from nodes.domain._alerts import Alert, WebhookMessage
@@ -90,13 +90,16 @@ def _load_sessions(connection: Connection, points: dict[str, Point], now_ms: int
 
     in_order = select(SessionRow).order_by(col(SessionRow.seq))
     is_recent = col(SessionRow.ended_ms) >= now_ms - CLOSING_READING_MS
-    last = select(SessionRow.point_id, func.max(SessionRow.ended_ms)).where(is_recent).group_by(SessionRow.point_id)
-    is_last = tuple_(col(SessionRow.point_id), col(SessionRow.ended_ms)).in_(last)
+    # As an expression, or SQLite would read all sessions by the index of points.
+    point_id = col(SessionRow.point_id).concat(literal_column("''"))
+    last = select(point_id, func.max(SessionRow.ended_ms)).where(is_recent).group_by(point_id)
+    is_last = tuple_(point_id, col(SessionRow.ended_ms)).in_(last)
     for row in connection.execute(in_order.where(is_recent, is_last)):
         points[row.point_id].ended_session = session_from(row)
 
     is_open = col(SessionRow.station_id).is_not(None) & col(SessionRow.stop_reason).is_(None)
-    for row in connection.execute(in_order.where(is_open, SessionRow.status != _ACTIVE)):
+    by_point = select(SessionRow).order_by(SessionRow.point_id, col(SessionRow.seq))  # leads SQLite to ``session_open``
+    for row in connection.execute(by_point.where(is_open, SessionRow.status != _ACTIVE)):
         point, session = points[row.point_id], session_from(row)
         if point.ended_session is not None and point.ended_session.id == session.id:
             session = point.ended_session  # one record of each
@@ -205,14 +208,14 @@ class _Source:
     active: tuple[str, ...] = ()
     """The statuses that count as in force."""
     marks: tuple[str, str] = ("", "")
-    """Suffixes between which the ids of a point's bookings lie."""
+    """Suffixes between which the ids of a point's bookings lie. Sessions have an index instead."""
 
 
 _SOURCES = {
     BookingKind.RESERVATIONS: _Source(
         ReservationRow, ReservationRow.created_ms, reservation_from, _IN_FORCE, ("r", "s")
     ),
-    BookingKind.SESSIONS: _Source(SessionRow, SessionRow.started_ms, session_from, (_ACTIVE,), ("s", "t")),
+    BookingKind.SESSIONS: _Source(SessionRow, SessionRow.started_ms, session_from, (_ACTIVE,)),
     BookingKind.TRIPS: _Source(TripRow, TripRow.created_ms, trip_from),
 }
 
@@ -224,7 +227,9 @@ def list_bookings(connection: Connection, query: ReadBookings) -> list[DriverBoo
     page = select(model).order_by(made_ms.desc(), col(model.id).desc()).limit(query.limit)
     if query.driver_id is not None:
         page = page.where(model.driver_id == query.driver_id)
-    if query.point_id is not None:
+    if query.point_id is not None and model is SessionRow:
+        page = page.where(SessionRow.point_id == query.point_id)
+    elif query.point_id is not None:
         first, last = (f"{query.point_id}.{mark}" for mark in source.marks)
         page = page.where(model.id >= first, model.id < last)
     if query.is_active is not None and source.active:

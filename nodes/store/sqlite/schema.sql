@@ -329,6 +329,8 @@ CREATE INDEX session_not_completed ON session (id) WHERE status <> 'COMPLETED';
 
 CREATE INDEX session_open ON session (point_id) WHERE station_id IS NOT NULL AND stop_reason IS NULL;
 
+CREATE INDEX session_point ON session (point_id, started_ms, id);
+
 CREATE INDEX session_transaction ON session (station_id, transaction_id) WHERE station_id IS NOT NULL;
 
 CREATE TABLE signed_value (
