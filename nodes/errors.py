@@ -150,6 +150,10 @@ class StoreHeld(StoreError):
 class StoreCorrupt(StoreError):
     """The file is damaged or no database."""
 
+    def __init__(self, path: str, detail: str) -> None:
+        super().__init__(path, f"{detail}; 'recarga check' lists the damage")
+        self.detail = detail
+
 
 class StoreReadOnly(StoreError):
     """The file or its folder cannot be written."""

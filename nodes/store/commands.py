@@ -1,8 +1,9 @@
-"""``recarga backup`` and ``recarga restore``."""
+"""``recarga backup``, ``recarga restore`` and ``recarga check``."""
 
 import os
 import sys
 from contextlib import nullcontext
+from dataclasses import asdict
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
@@ -64,6 +65,39 @@ def restore(
             ver=done.ver,
             kept=kept,
         )
+
+
+def check(
+    file: Annotated[Path | None, typer.Argument(help="A backup; without it, the database of --id.")] = None,
+    node_id: Annotated[str | None, typer.Option("--id", envvar="RECARGA_ID", help="The node's id.")] = None,
+    data: Data = Path("data"),
+    database_url: Annotated[
+        str | None, typer.Option(envvar="RECARGA_DATABASE_URL", help="PostgreSQL instead of SQLite, as for a node.")
+    ] = None,
+    json: Json = False,
+) -> None:
+    """Check a node's database or a backup completely, also while the node runs.
+
+    Exit code 0: it is sound; 1: it is damaged; 2: it could not be checked.
+    """
+    from nodes.store._check import check_database
+    from nodes.store.postgres.url import parse_database_url
+
+    with errors(json):
+        if file is not None:
+            checked = check_database(file, None)
+        elif node_id is None:
+            raise ConfigError("expected the file of a backup, or --id")
+        else:
+            own = data / f"{checked_node_id(node_id, '--id')}.db"
+            checked = check_database(parse_database_url(database_url) if database_url else own, node_id)
+    verdict = f"sound ({checked.node}, up to ver {checked.ver})"
+    if checked.findings:
+        verdict = "damaged; keep a copy of it, and restore a backup (docs/deploy.md)"
+    details = [*checked.findings, *(f"not checked: {each}" for each in checked.left_out)]
+    say(json, "\n  ".join([f"{checked.database}: {verdict}", *details]), event="check", **asdict(checked))
+    if checked.findings:
+        raise typer.Exit(1)
 
 
 def _check_log(copy: Path) -> None:

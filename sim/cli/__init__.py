@@ -80,6 +80,10 @@ _COMMANDS = {
         "nodes.store.commands:restore",
         "Replace the database of a stopped node by a copy. The previous one is kept beside it.",
     ),
+    "check": (
+        "nodes.store.commands:check",
+        "Check a node's database or a backup completely, also while the node runs.",
+    ),
     "keys": ("nodes.auth.commands:keys", "The keys that tokens are signed with."),
     "token": ("nodes.auth.commands:token", "Print a new token."),
     "invite": (

@@ -1,7 +1,7 @@
 """The SQLite medium: file, pragmas, integrity check and error codes."""
 
 import sqlite3
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +19,8 @@ DURABLE = (
     "PRAGMA busy_timeout = 5000",  # ms; people may open the file with other tools
     "PRAGMA cache_size = -16384",  # KiB; the working set of a busy node
     "PRAGMA wal_autocheckpoint = 2000",  # pages; the writer process makes its own checkpoints
+    "PRAGMA journal_size_limit = 20000000",  # bytes; what the log shrinks to after a long reader has made it grow
+    "PRAGMA cell_size_check = ON",  # check the structure of each page when it is read
 )
 """Pragmas of a node's connections."""
 
@@ -32,6 +34,8 @@ FLEETING = (
 
 _VERSION_MIN = (3, 33, 0)
 """The first version with ``UPDATE FROM``."""
+_CHECKED_BYTES_MAX = 8_000_000
+"""A start checks all pages of a file up to this size, which takes a few hundredths of a second."""
 
 
 class SqliteFile:
@@ -48,6 +52,8 @@ class SqliteFile:
         self._settings = settings
         self._writer = writer
         self._lock = ProcessLock(path.with_suffix(".lock"))
+        self._damage_mark = path.with_suffix(".damaged")
+        """Exists from when a running node meets a damaged page until a start has checked all pages."""
         self._engine: Engine | None = None
         self._connection: Connection | None = None
 
@@ -68,10 +74,12 @@ class SqliteFile:
         return self._connection
 
     def check(self, connection: Connection) -> set[str]:
-        """See ``Medium.check``."""
-        findings = [str(row[0]) for row in connection.exec_driver_sql("PRAGMA quick_check(3)")]
-        if findings != ["ok"]:
-            raise StoreCorrupt(self.name, f"the database is damaged: {'; '.join(findings)}")
+        """See ``Medium.check``. Of a large file, only the pages that are read are checked, unless it is known as damaged."""
+        if self._path.stat().st_size <= _CHECKED_BYTES_MAX or self._damage_mark.exists():
+            findings = [str(row[0]) for row in connection.exec_driver_sql("PRAGMA quick_check(3)")]
+            if findings != ["ok"]:
+                raise StoreCorrupt(self.name, f"the database is damaged: {'; '.join(findings)}")
+            self._damage_mark.unlink(missing_ok=True)
         return set(inspect(connection).get_table_names())
 
     def make_room(self, connection: Connection) -> None:
@@ -99,6 +107,9 @@ class SqliteFile:
         if code is None:
             return StoreFailed(self.name, f"{type(cause).__name__}: {text}")
         kind = _MEANINGS.get(code & 0xFF, StoreFailed)
+        if kind is StoreCorrupt and self._engine is not None:
+            with suppress(OSError):  # the node stops anyway
+                self._damage_mark.touch()
         return kind(self.name, f"{_WORDS.get(kind, 'reading or writing failed')} ({text})")
 
     def check_health(self) -> None:

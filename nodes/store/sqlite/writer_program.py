@@ -11,6 +11,7 @@ import signal
 import socket
 import sqlite3
 import sys
+import time
 from collections.abc import Sequence
 from contextlib import suppress
 from threading import Thread
@@ -21,6 +22,8 @@ LENGTH_BYTES = 8
 _PR_SET_PDEATHSIG = 1
 _CHECKPOINT_ROWS = 2_000
 """Changed rows between two checkpoints: about 6 MB of log under load."""
+_CHECKPOINT_S = 60.0
+"""Time between two checkpoints of a quiet node. Only after one does a log shrink that a long reader has made grow."""
 
 
 def main(file_descriptor: int, path: str, *settings: str) -> None:
@@ -66,13 +69,14 @@ class Checkpoints:
         self._thread: Thread | None = None
         self._last_step_at = 0
         """The writer's ``total_changes`` at the last step."""
+        self._began_s = time.monotonic()
 
     def after_commit(self) -> None:
         """Begin or finish a checkpoint if it is due. If the thread takes too long, wait for it, to bound the log."""
         is_due = self._writer.total_changes - self._last_step_at >= _CHECKPOINT_ROWS
         if self._thread is None:
-            if is_due:
-                self._last_step_at = self._writer.total_changes
+            if is_due or time.monotonic() - self._began_s >= _CHECKPOINT_S:
+                self._last_step_at, self._began_s = self._writer.total_changes, time.monotonic()
                 self._thread = Thread(target=self._copy)
                 self._thread.start()
         elif is_due or not self._thread.is_alive():
