@@ -48,6 +48,8 @@ class BillIssuer:
         """Bills since the node's start, without credits."""
         self.due = {each.id: each for each in node_actor.recovered_due_bills}
         """By session."""
+        self.failed: set[str] = set()
+        """The sessions whose billing raised an error."""
         self._node_actor = node_actor
         self._journal = node_actor.journal
         self._store = store
@@ -184,7 +186,9 @@ class BillIssuer:
         except Exception:  # noqa: BLE001 - one session must not keep all others from their bills
             _log.exception("session %s could not be billed; it is tried again at the node's next start", due.id)
             self.due.pop(due.id, None)
+            self.failed.add(due.id)
             return
+        self.failed.discard(due.id)
         if self.due.get(due.id) is not due:
             return  # another report has come meanwhile
         del self.due[due.id]

@@ -30,7 +30,9 @@ from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
 from nodes.store import _bills, _charges, _drivers, _station_queries, _tariff_queries, queries
 from nodes.store._batch import BatchWriter, rows_of
+from nodes.store._export_position import ExportPosition
 from nodes.store._figures import read_figures
+from nodes.store._size import size_bytes
 from nodes.store.export import ExportedTable, export_lines
 from nodes.store.medium import Medium
 from nodes.store.models import (
@@ -215,11 +217,17 @@ class Database:
         """See ``Store.read_journal``."""
         return self._read(lambda connection: queries.journal_after(connection, after_ver, limit))
 
-    def export(self, wanted: ExportedTable, now_ms: int) -> Generator[bytes, None, None]:
+    def size_bytes(self) -> int:
+        """Return what the database takes on disk."""
+        return self._read(size_bytes)
+
+    def export(
+        self, wanted: ExportedTable, now_ms: int, position: ExportPosition | None = None
+    ) -> Generator[bytes, None, None]:
         """Yield lines of JSON (``nodes.store.export``)."""
         try:
             with self.medium.reading() as connection:
-                yield from export_lines(connection, wanted, now_ms)
+                yield from export_lines(connection, wanted, now_ms, position)
         except self.medium.errors as error:
             raise self.medium.error(error) from error
 

@@ -1,19 +1,24 @@
 """Export of a database as JSON lines, from one transaction and so of one moment.
 
 The first line names that moment, every other line is a row, and the last one holds the number of rows: without it
-the stream is incomplete.
+the stream is incomplete. An export that was interrupted resumes, in a new transaction, from its ``ExportPosition``.
 """
 
 from collections.abc import Generator, Iterator, Sequence
 from enum import StrEnum
+from typing import Any
 
 import orjson
 from sqlalchemy import Connection, tuple_
 from sqlmodel import select
 
+from nodes.store._export_position import ExportPosition
 from nodes.store.models import NodeRow, Row
 
 _ROWS_AT_ONCE = 500
+_JOURNAL = "journal"
+_Key = tuple[int | str, ...]
+_Row = dict[str, Any]
 
 
 class ExportedTable(StrEnum):
@@ -32,41 +37,67 @@ class ExportedTable(StrEnum):
     IDEMPOTENCY_KEY = "idempotency_key"
 
 
-def export_lines(connection: Connection, wanted: ExportedTable, now_ms: int) -> Generator[bytes, None, None]:
-    """Yield lines, some hundred at a time."""
-    names = sorted(Row.metadata.tables) if wanted is ExportedTable.ALL else [wanted.value]
+def export_lines(
+    connection: Connection, wanted: ExportedTable, now_ms: int, position: ExportPosition | None = None
+) -> Generator[bytes, None, None]:
+    """Yield lines, some hundred at a time; the first time already with rows, if there are any.
+
+    The journal comes last and ends where it did at the beginning. It is by far the longest table and its rows don't
+    change, so an export that resumes there is still of one moment.
+    """
+    position = position or ExportPosition()
+    is_resumed = bool(position.key)
+    names = sorted(Row.metadata.tables, key=lambda name: (name == _JOURNAL, name))
+    names = names if wanted is ExportedTable.ALL else [wanted.value]
     with connection.begin():
-        node, count = connection.execute(select(NodeRow)).one(), 0
+        node = connection.execute(select(NodeRow)).one()
         head = {
+            "export": wanted.value,
             "schema_version": node.schema_version,
             "node": node.id,
             "epoch": node.epoch,
             "ver": node.ver,
             "at_ms": now_ms,
         }
-        yield _lines([{"export": wanted.value, **head}])
+        if is_resumed:
+            names = names[names.index(position.table) :]
+            position.is_consistent &= position.table == _JOURNAL or node.ver == position.ver
+        else:
+            position.export, position.node, position.ver = wanted.value, node.id, node.ver
+        # Where the journal goes on, unless old events have been removed since.
+        expected_ver = int(position.key[0]) if position.table == _JOURNAL else None
+        before = _lines([head])
         for name in names:
-            for rows in _pages(connection, name):
-                count += len(rows)
-                yield _lines([{"table": name, "row": row} for row in rows])
-        yield _lines([{"end": wanted.value, "rows": count}])
+            for rows, key in _pages(connection, name, position.key if name == position.table else (), position.ver):
+                position.table, position.key, position.rows = name, key, position.rows + len(rows)
+                if expected_ver is not None:
+                    expected_ver += len(rows)
+                    position.is_consistent &= key == (expected_ver,)
+                yield before + _lines([{"table": name, "row": row} for row in rows])
+                before = b""
+        end: dict[str, object] = {"end": wanted.value, "rows": position.rows}
+        if is_resumed:
+            end["consistent"] = position.is_consistent and expected_ver in (None, position.ver)
+        position.is_complete = True
+        yield before + _lines([end])
 
 
-def _pages(connection: Connection, name: str) -> Iterator[list[dict[str, object]]]:
-    """Yield a table's rows in order of its key, page by page, so that memory use is bounded."""
+def _pages(connection: Connection, name: str, after: _Key, last_ver: int) -> Iterator[tuple[list[_Row], _Key]]:
+    """Yield a table's rows in order of its key, page by page so that memory use is bounded, each with its last key."""
     source = Row.metadata.tables[name]
     key = list(source.primary_key.columns)
     names = [str(column.name) for column in source.columns]  # SQLAlchemy's own type of text can't be a key in JSON
     query = source.select().order_by(*key).limit(_ROWS_AT_ONCE)
-    after = None
+    if name == _JOURNAL:
+        query = query.where(source.c.ver <= last_ver)
     while True:
-        page = query if after is None else query.where(tuple_(*key) > after)
+        page = query.where(tuple_(*key) > after) if after else query
         rows = [dict(zip(names, row, strict=True)) for row in connection.execute(page)]
         if rows:
-            yield rows
+            after = tuple(rows[-1][column.name] for column in key)
+            yield rows, after
         if len(rows) < _ROWS_AT_ONCE:
             return
-        after = tuple(rows[-1][column.name] for column in key)
 
 
 def _lines(objects: Sequence[dict[str, object]]) -> bytes:

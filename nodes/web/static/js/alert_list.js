@@ -22,9 +22,10 @@ function hrefOf({ kind, subject, node, details }) {
 
 function fillRow(row, alert) {
   const { kind, subject, details } = alert;
-  const key = `alert.${kind === "station_offline" && details.last_seen_ms === null ? "never_seen" : kind}`;
+  const key = `alert.${kind === "station_offline" && details.last_seen_ms === null ? "never_seen" : kind === "disk_filling" && subject !== alert.node ? "archive_filling" : kind}`;
   const values = {
     subject,
+    node: alert.node,
     name: details.point_name,
     fault: details.fault?.replace(/^station: /, ""),
     energy: details.energy_wh ? energy(details.energy_wh) : t("alert.a_charge"),

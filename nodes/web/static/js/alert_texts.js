@@ -22,6 +22,8 @@ addTexts({
     "alert.power_limit_ignored.advice": "Check the station's smart charging settings.",
     "alert.disk_filling": "The disk of {subject} is almost full",
     "alert.disk_filling.advice": "{free} MB left. The server stops when it is full.",
+    "alert.archive_filling": "The disk of the archive of {node} is almost full",
+    "alert.archive_filling.advice": "{free} MB left. When it is full, old history stays in the database.",
   },
   "pt-BR": {
     "alert.title": "Precisa de atenção",
@@ -42,5 +44,7 @@ addTexts({
     "alert.power_limit_ignored.advice": "Confira as configurações de recarga inteligente da estação.",
     "alert.disk_filling": "O disco de {subject} está quase cheio",
     "alert.disk_filling.advice": "Restam {free} MB. O servidor para quando o disco enche.",
+    "alert.archive_filling": "O disco do arquivo histórico de {node} está quase cheio",
+    "alert.archive_filling.advice": "Restam {free} MB. Quando ele enche, o histórico antigo fica no banco de dados.",
   },
 });
