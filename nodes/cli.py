@@ -223,6 +223,14 @@ def node(
     ] = Limits().alert_offline_s,
     web_tiles: _WebTiles = None,
     web_tiles_credit: _WebTilesCredit = None,
+    standby: Annotated[
+        bool,
+        typer.Option(
+            "--standby",
+            envvar="RECARGA_STANDBY",
+            help="With PostgreSQL: be one of several processes of this node, of which one serves (docs/standby.md).",
+        ),
+    ] = False,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     from nodes.http_server.root_path import parse_root_path
@@ -237,6 +245,9 @@ def node(
         count = len(started.actor.points())
         text = f"{started.id} is ready: {started.url}/docs (epoch {started.actor.epoch}, {count:,} {'point' if count == 1 else 'points'})"
         say(json, text, event="ready", node=started.id, url=started.url, epoch=started.actor.epoch, points=count)
+
+    def waiting(address: str) -> None:
+        say(json, f"{node_id} is a standby: {address}/readyz", event="standby", node=node_id, url=address)
 
     _set_up_logging(log_level, log_format, node=node_id)
     with errors(json):
@@ -268,13 +279,14 @@ def node(
             root_path=parse_root_path(root_path),
             logs_requests=log_format is LogFormat.JSON,
             traces=traces,
+            standby=standby,
             station_ca=station_ca,
             station_port=station_port,
             webhooks=tuple(webhook or ()),
             webhook_secret_file=webhook_secret_file,
             webhook_secret=os.environ.get("RECARGA_WEBHOOK_SECRET") or None,
         )
-        code = _run(serve(settings, ready), stop_with_parent=stop_with_parent)
+        code = _run(serve(settings, ready, waiting), stop_with_parent=stop_with_parent)
         say(json, f"{node_id} has stopped", event="stopped", node=node_id, code=code)
         raise typer.Exit(code)
 

@@ -132,6 +132,7 @@ class _State(Collector):
     def collect(self) -> Iterable[Metric]:
         node, node_actor, journal = self._node, self._node.actor, self._node.actor.journal
         yield _gauge("recarga_epoch", "Epoch of the running process; each start raises it", node_actor.epoch)
+        yield _gauge("recarga_standby", "1 in a process that waits to take over, 0 in the one that serves", 0)
         for (name, text), seconds in zip(CPU_METRICS.items(), cpu_times(), strict=True):
             yield _counter(name, text, seconds)
         yield _gauge("recarga_requests_in_flight", "Requests in flight", node_actor.in_flight)

@@ -14,6 +14,7 @@ from nodes.actors.strategies import MakeTransactions
 from nodes.alerts._conditions import Conditions
 from nodes.alerts._monitor import AlertMonitor
 from nodes.billing._billing import Billing
+from nodes.cluster._lease import Lease, LeasedBus, LeasedPeers
 from nodes.cluster.event_stream import EventStream
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.publisher import GossipPublisher
@@ -97,6 +98,7 @@ class Node:
         transactions: MakeTransactions | None = None,
         random_bytes: Callable[[int], bytes] = secrets.token_bytes,
         has_threads: bool = False,
+        lease: Lease | None = None,
     ) -> None:
         """Open the store and recover. Raises ``StoreError``; then nothing is left open.
 
@@ -104,10 +106,14 @@ class Node:
         requests to other nodes; they reach this one at ``url``. ``buggify`` injects faults, in simulations only.
         ``transactions`` carry out reservations instead of those of the configured strategy. ``random_bytes`` is the source of
         secrets; only simulations replace it. ``has_threads``: whether a site's scheduler may run in a thread.
+        ``lease``: that of a process with standbys, started. The node answers and sends only while it is valid, and releases it.
         """
         node_id, limits = config.node_id, config.limits
         faults = None if buggify is never else buggify  # a live node does not even call it
         events = NodeEvents()
+        if lease is not None:
+            peers = LeasedPeers(peers, lease)
+        self._lease = lease
         self.config = config
         self.url = url
         self.clock = clock
@@ -132,7 +138,7 @@ class Node:
         self.tariffs = TariffCatalog(self.actor, store, clock, self.sites)
 
         # Other nodes
-        self.fencing = FencingState(node_id, events.fenced)
+        self.fencing = FencingState(node_id, events.fenced, lease)
         self.view = View(
             node_id,
             config.cluster,
@@ -141,8 +147,9 @@ class Node:
             on_sign=events.view_outdated,
             on_claim=events.history_doubted,
         )
+        outlet = bus if bus is None or lease is None else LeasedBus(bus, lease)
         self.publisher = (
-            None if bus is None else GossipPublisher(self.actor, config.cluster, url, clock, bus, limits, faults)
+            None if outlet is None else GossipPublisher(self.actor, config.cluster, url, clock, outlet, limits, faults)
         )
         points_summary = PointsSummary(self.actor, self.publisher)
         self.membership = Membership(
@@ -155,6 +162,7 @@ class Node:
             state_of_points=points_summary.read,
             on_change=events.member_changed,
             on_removed=events.removed,
+            on_replaced=lambda peer_id: self.peers.retry_now(peer_id),  # noqa: PLW0108 - they are created below
         )
         fenced_peers = self.membership.peers
         self.peers = CircuitBreakerPeers(fenced_peers, clock, limits)
@@ -185,7 +193,7 @@ class Node:
         self.drivers = Blocks(self.actor, self.view, clock, self.dispatcher.ask)
         self.dispatcher.check_driver = self.drivers.check_request
         self.stations = StationGateway(
-            self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes
+            self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes, lease
         )
         self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
         self.drivers.observers.append(self.stations.withdrawals.review)
@@ -270,7 +278,23 @@ class Node:
         self.membership.prober.start()
 
     async def stop(self) -> None:
-        """Stop in order: stations, requests, the journal, event streams, probes, the broker, connections, the store."""
+        """Stop in order: stations, requests, the journal, event streams, probes, the broker, connections, the store.
+
+        A standby that waits takes over as soon as the journal is flushed. Then nobody is told that the node leaves.
+        """
+        lease = self._lease
+        if lease is not None and (lease.lock.has_standby or not lease.is_valid):
+            finishing = asyncio.get_running_loop().create_task(self._finish_work())
+            await asyncio.wait([finishing], timeout=self.config.limits.handover_s)
+            await lease.release()  # as safe as a kill, whatever is still in flight
+            await finishing
+        else:
+            await self._finish_work()
+        await self._disconnect(says_farewell=lease is None or lease.is_valid)
+        if lease is not None:
+            await lease.release()
+
+    async def _finish_work(self) -> None:
         self.alerts.stop()
         self.power.stop()
         self.stations.history.save()
@@ -284,15 +308,17 @@ class Node:
             await self.actor.drain()
         except RecargaError as error:
             _log.error("the store failed while the node was stopping: %s", error)
+
+    async def _disconnect(self, *, says_farewell: bool) -> None:
         self.event_stream.close()
         await self.rollback_detector.stop()
         await self.anti_entropy.stop()
         await self.membership.prober.stop()
-        is_fenced = self.fencing.refusal is not None
-        if not is_fenced:
+        says_farewell = says_farewell and self.fencing.refusal is None
+        if says_farewell:
             await self.membership.prober.send_farewell()
         if self.publisher is not None and self.bus is not None:
-            await self.publisher.stop(says_farewell=not is_fenced)
+            await self.publisher.stop(says_farewell=says_farewell)
             await self.bus.stop()
         await self.peers.close()
         await self.store.close()
@@ -345,6 +371,10 @@ class Node:
             self.peers.retry_now(node.node_id)
 
     def _on_store_failed(self, error: StoreError) -> None:
+        if self._lease is not None:
+            if self._lease.is_released:  # the successor has ended this process's sessions
+                return
+            self._lease.revoke()
         _log.critical("the store failed, the node stops: %s", error)
         if not self.failed.done():
             self.failed.set_result(error)

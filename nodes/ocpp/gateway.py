@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from nodes.actors.node_actor import NodeActor
+from nodes.cluster._lease import Lease
 from nodes.domain._station_events import EventKind
 from nodes.domain.events import (
     SessionAttached,
@@ -65,9 +66,10 @@ class StationGateway(StationCalls):
         ask: Ask,
         check_history: Callable[[], None],
         random_bytes: Callable[[int], bytes] = secrets.token_bytes,
+        lease: Lease | None = None,
     ) -> None:
         """``ask`` sends commands to points. ``check_history`` raises a ``RequestError`` if the node's data is outdated.
-        ``random_bytes`` returns that many bytes that nobody can guess.
+        ``random_bytes`` returns that many bytes that nobody can guess. Nothing is sent while a ``lease`` isn't valid.
         """
         super().__init__(clock, node_actor.epoch)
         self.registry = StationRegistry(
@@ -78,6 +80,7 @@ class StationGateway(StationCalls):
         self._store = store
         self._ask = ask
         self._check_history = check_history
+        self._lease = lease
         self._app_tags = AppTags(self.registry, node_actor, clock)
         self.instructions = Instructions(self, self.registry, self.actor, node_actor, clock, ask, self._app_tags)
         self._forgotten = ForgottenCharges(self, clock)
@@ -178,7 +181,9 @@ class StationGateway(StationCalls):
         actor = self.actor(station_id)
         dialect: Dialect = Dialect16() if version is Version.V1_6 else Dialect201(version)
         actor.certificate_name = certificate_name
-        connection = actor.connect(dialect, link, self.new_id)
+        connection = actor.connect(
+            dialect, link if self._lease is None else _LeasedLink(link, self._lease), self.new_id
+        )
         now_ms = actor.cards.connected_ms = self._clock.now_ms()
         is_back = station.last_seen_ms is not None and station.last_seen_ms < self.history.started_ms
         self.history.add(station_id, EventKind.CONNECTION, "connected-after-start" if is_back else "connected")
@@ -357,6 +362,23 @@ class StationGateway(StationCalls):
             self._check_history()
         except RequestError as error:
             raise TryLater(str(error)) from error
+
+
+class _LeasedLink:
+    """A ``Link`` that is closed instead of sending without the lease, so that the station finds the process that serves."""
+
+    def __init__(self, link: Link, lease: Lease) -> None:
+        self._link = link
+        self._lease = lease
+
+    def send(self, text: str) -> None:
+        if self._lease.is_valid:
+            self._link.send(text)
+        else:
+            self._link.close(1013, "try again later")
+
+    def close(self, code: int, reason: str) -> None:
+        self._link.close(code, reason)
 
 
 def _hang_up(actor: StationActor) -> None:

@@ -13,6 +13,7 @@ from nodes.api.middleware import request_log
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.key_file import FixedKeys, KeyFile, KeySource
 from nodes.auth.permissions import LegacyApi
+from nodes.cluster._lease import Lease
 from nodes.cluster.gossip.mqtt import BrokerAddress, MqttBus
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.config import NodeConfig
@@ -74,6 +75,8 @@ class Settings:
     """Instead of that file."""
     web_tiles: Tiles | None = OPENSTREETMAP
     """The server of the map's streets; None: no streets."""
+    standby: bool = False
+    """Whether this is one of several processes of the node, of which one serves."""
 
     @property
     def has_keys(self) -> bool:
@@ -82,17 +85,21 @@ class Settings:
 
 
 def assemble(
-    settings: Settings, address: BrokerAddress | None, port: int, traces: "Traces | None"
+    settings: Settings,
+    address: BrokerAddress | None,
+    port: int,
+    traces: "Traces | None",
+    store: SqlStore | None = None,
+    lease: Lease | None = None,
 ) -> tuple[Node, Authenticator | None]:
-    """Return the node, not started, and its authenticator. Raises ``RecargaError``."""
+    """Return the node, not started, and its authenticator. A standby brings its ``store``. Raises ``RecargaError``."""
     rng = random.Random()  # noqa: S311 - jitter
     config = replace(settings.config, hears_addresses=not settings.has_keys)
-    clock = LiveClock(None if settings.civil_time is None else LaboratoryTime(settings.civil_time))
+    clock = _clock_of(settings)
     authenticator = _authenticator(settings, clock)
-    url = settings.url or url_of(settings.host, port, is_tls=settings.tls is not None)
-    holder = f"pid {os.getpid()}, node {config.node_id} at {url}"
+    url, holder = _url_of(settings, port), _holder_of(settings, port)
     place = settings.data if settings.database is None else settings.database
-    store = SqlStore(place, config.node_id, answer_retention_s=config.limits.answer_retention_s, holder=holder)
+    store = store or SqlStore(place, config.node_id, answer_retention_s=config.limits.answer_retention_s, holder=holder)
     bus = None if address is None else MqttBus(address, _client_id(config.node_id), clock, rng, config.limits)
     own_token = None if authenticator is None else authenticator.own_token
     carry = [request_log.carry] if settings.logs_requests else []
@@ -105,9 +112,31 @@ def assemble(
         carry=carry,
         configured=settings.peers.values(),
     )
-    node = Node(config, clock, store, bus, peers if traces is None else traces.peers(peers), url=url, has_threads=True)
+    node = Node(
+        config,
+        clock,
+        store,
+        bus,
+        peers if traces is None else traces.peers(peers),
+        url=url,
+        has_threads=True,
+        lease=lease,
+    )
     store.watch(node.actor.journal.fail)
     return node, authenticator
+
+
+def _clock_of(settings: Settings) -> LiveClock:
+    return LiveClock(None if settings.civil_time is None else LaboratoryTime(settings.civil_time))
+
+
+def _url_of(settings: Settings, port: int) -> str:
+    return settings.url or url_of(settings.host, port, is_tls=settings.tls is not None)
+
+
+def _holder_of(settings: Settings, port: int) -> str:
+    """Return how this process describes itself to others that find the database taken."""
+    return f"pid {os.getpid()}, node {settings.config.node_id} at {_url_of(settings, port)}"
 
 
 def _client_id(node_id: str) -> str:

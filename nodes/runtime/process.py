@@ -10,6 +10,7 @@ import ssl
 from collections.abc import AsyncGenerator, Callable, Generator, Sequence
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from starlette.types import ASGIApp
 
@@ -18,17 +19,22 @@ from nodes.api.app import create_app
 from nodes.api.middleware.request_log import RequestLog
 from nodes.auth.authenticator import Authenticator
 from nodes.cluster.peers.http_peers import without_login
+from nodes.documents import DocumentError
 from nodes.drivers._notices import Notices
 from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
 from nodes.http_server.tls_listener import mutual_tls_context
-from nodes.http_server.uvicorn_server import HttpServer, listen, uvicorn_config
+from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
 from nodes.node import Node
 from nodes.ocpp.endpoint import StationEndpoint
 from nodes.points import PointsFile, read_points_file
-from nodes.runtime.assembly import Settings, assemble, broker_address, traces_of
+from nodes.runtime.assembly import Settings, _holder_of, assemble, broker_address, traces_of
 from nodes.util.process import allow_open_files, check_exposure, stop_signals
 from nodes.util.tasks import end
+
+if TYPE_CHECKING:
+    from nodes.runtime._standby import Standby
+    from nodes.runtime.traces import Traces
 
 _log = logging.getLogger(__name__)
 
@@ -60,89 +66,183 @@ _GC_THRESHOLDS = (3_000, 400, 100)
 in flight alone; the older ones seldom, because the many cached responses are never garbage."""
 _OTHER_FILES = 1_024
 """Open files beside clients' connections: those to other nodes, to the broker and to the database."""
+_FOLLOWER_ASKS_S = 0.1
+"""How long a standby that has taken over waits for its peers, if its database is known to be current."""
+_UPTIME_SAVE_S = 5.0
+"""With standbys: how much of a killed process's last run may count as downtime."""
 
 
-async def serve(settings: Settings, ready: Callable[[Node], None]) -> int:
-    """Run a node until SIGTERM or SIGINT (returns 0) or until its store fails (returns 1).
+class _StoppedWaiting(Exception):
+    """A standby was told to stop before it took over."""
+
+
+async def serve(
+    settings: Settings, ready: Callable[[Node], None], waiting: Callable[[str], None] = lambda _url: None
+) -> int:
+    """Run a node until SIGTERM or SIGINT (returns 0) or until its store fails (returns 1). ``waiting``: see ``running``.
 
     Raises ``RecargaError`` if it cannot start; then nothing is left open.
     """
-    allow_open_files(settings.config.limits.connections_max + _OTHER_FILES)
-    async with running(settings) as node:
+
+    def on_waiting(url: str) -> None:
         _freeze_gc()
-        with stop_signals() as stop_requested:
-            ready(node)
-            waiting = asyncio.ensure_future(stop_requested.wait())
-            await asyncio.wait((waiting, node.failed), return_when=asyncio.FIRST_COMPLETED)
-            waiting.cancel()
+        waiting(url)
+
+    allow_open_files(settings.config.limits.connections_max + _OTHER_FILES)
+    with contextlib.ExitStack() as signals:
+        stop_requested = signals.enter_context(stop_signals()) if settings.standby else None
+        try:
+            async with running(settings, on_waiting, stop_requested) as node:
+                if not settings.standby:
+                    _freeze_gc()
+                with signals:
+                    stop_requested = stop_requested or signals.enter_context(stop_signals())
+                    ready(node)
+                    stopping = asyncio.ensure_future(stop_requested.wait())
+                    await asyncio.wait((stopping, node.failed), return_when=asyncio.FIRST_COMPLETED)
+                    stopping.cancel()
+        except _StoppedWaiting:
+            return 0
     return 1 if node.failed.done() else 0
 
 
 @contextlib.asynccontextmanager
-async def running(settings: Settings) -> AsyncGenerator[Node, None]:
-    """Run a node within the context. Raises ``RecargaError`` if it cannot start."""
+async def running(
+    settings: Settings, waiting: Callable[[str], None] = lambda _url: None, stop_requested: asyncio.Event | None = None
+) -> AsyncGenerator[Node, None]:
+    """Run a node within the context. Raises ``RecargaError`` if it cannot start.
+
+    A standby first calls ``waiting`` with the address that it listens on, and waits for its turn or for ``stop_requested``.
+    If it loses its lock afterwards, the process exits.
+    """
     advice = "make keys ('recarga keys new FILE') and name them (--auth-keys FILE)"
     check_exposure(settings.host, advice, is_guarded=settings.has_keys)
     address = broker_address(settings)
     receivers = _webhook_receivers(settings)
-    file = PointsFile([], "") if settings.points is None else read_points_file(settings.points)
-    for warning in file.warnings:
-        _log.warning("%s: %s", settings.points, warning)
-    listener = listen(settings.host, settings.port)
-    sockets = [listener]
-    try:
-        for_stations = _listen_for_stations(settings)
-        sockets += for_stations
-        with _no_collections():
-            traces = traces_of(settings)
-            node, authenticator = assemble(settings, address, listener.getsockname()[1], traces)
-    except BaseException:
-        for each in sockets:
-            each.close()
-        raise
-    app: ASGIApp = create_app(node, authenticator, settings.seed_contract, settings.web_broker, settings.web_tiles)
-    app = StationEndpoint(app, node.stations, node.clock, node.metrics.refused)
-    if settings.root_path:
-        app = RootPath(app, settings.root_path)
-    if traces is not None:
-        app = traces.app(app)
-    if settings.logs_requests:
-        app = RequestLog(app)
-    server = HttpServer(
-        uvicorn_config(app, settings.host, settings.port, settings.config.limits, settings.tls, has_websockets=True),
-        for_stations,
-    )
-    serving: asyncio.Task[None] | None = None
-    republishing: asyncio.Task[None] | None = None
-    try:
-        await _ask_peers(node, settings, authenticator)
-        await _import(node, file)
+    standby = _standby(settings)
+    file = _read_points(settings) if standby is None else standby.file
+    async with contextlib.AsyncExitStack() as stack:
+        listener = stack.enter_context(listen(settings.host, settings.port))
+        port, for_stations = listener.getsockname()[1], _listen_for_stations(settings)
+        for each in for_stations:
+            stack.enter_context(each)
+        if (traces := traces_of(settings)) is not None:
+            stack.push_async_callback(asyncio.to_thread, traces.close)
+        listening = partial(_listening, settings, listener, for_stations)
+        build = partial(assemble, settings, address, port, traces)
+
+        if standby is None:
+            with _no_collections():
+                node, authenticator = build()
+        else:
+            # The server stays the same at the takeover, so that no connection is refused or lost.
+            _application(settings, *build(standby.empty_store()), traces)
+            await stack.enter_async_context(listening(standby))
+            waiting(url_of(settings.host, port, is_tls=settings.tls is not None))
+            if not await standby.wait(stop_requested or asyncio.Event()):
+                raise _StoppedWaiting
+            stack.push_async_callback(standby.lease.release)
+            with _no_collections():
+                store = await standby.open_store(_holder_of(settings, port))
+                stack.push_async_callback(store.close)
+                node, authenticator = build(store, standby.lease)
+                gc.freeze()
+            node.stations.history.save_s = _UPTIME_SAVE_S
+            file, receivers = standby.file, standby.leased(receivers)
+
+        server = await stack.enter_async_context(contextlib.AsyncExitStack())  # it stops after the node
+        stack.push_async_callback(node.stop)
+        app = _application(settings, node, authenticator, traces)
+        await _ask_peers(
+            node, settings, authenticator, stack, is_current=standby is not None and standby.follows_serving
+        )
+        await (_import_or_log if standby is not None and standby.has_waited else _import)(node, file)
         await node.start()
-        serving = asyncio.create_task(server.serve(sockets=sockets))
-        await server.listening.wait()
+        if standby is None:
+            await server.enter_async_context(listening(app))
+        else:
+            standby.serve(node, app)
         node.start_probing()
         node.alerts.start(receivers, partial(_disk_space, settings.data) if settings.database is None else None)
         if address is not None and address.password is not None:
-            republishing = asyncio.create_task(republish_new_points(node))
+            stack.push_async_callback(end, asyncio.create_task(republish_new_points(node)))
         yield node
+
+
+def _standby(settings: Settings) -> "Standby | None":
+    if not settings.standby:
+        return None
+    if settings.database is None:
+        raise ConfigError(
+            "--standby needs PostgreSQL (--database-url): an SQLite file is lost with its machine, and a frozen process "
+            "would keep its lock. On SQLite, let a supervisor restart the node"
+        )
+    from nodes.runtime._standby import Standby  # its driver is an extra
+
+    return Standby(settings, partial(_read_points, settings))
+
+
+def _read_points(settings: Settings) -> PointsFile:
+    file = PointsFile([], "") if settings.points is None else read_points_file(settings.points)
+    for warning in file.warnings:
+        _log.warning("%s: %s", settings.points, warning)
+    return file
+
+
+def _application(
+    settings: Settings, node: Node, authenticator: Authenticator | None, traces: "Traces | None"
+) -> ASGIApp:
+    app: ASGIApp = create_app(node, authenticator, settings.seed_contract, settings.web_broker, settings.web_tiles)
+    app = StationEndpoint(app, node.stations, node.clock, node.metrics.refused)
+    return app if traces is None else traces.app(app)
+
+
+@contextlib.asynccontextmanager
+async def _listening(
+    settings: Settings, listener: socket.socket, for_stations: dict[socket.socket, ssl.SSLContext], app: ASGIApp
+) -> AsyncGenerator[None, None]:
+    """Serve HTTP within the context."""
+    limits = settings.config.limits
+    if settings.root_path:
+        app = RootPath(app, settings.root_path)
+    if settings.logs_requests:
+        app = RequestLog(app)
+    config = uvicorn_config(app, settings.host, settings.port, limits, settings.tls, has_websockets=True)
+    server = HttpServer(config, for_stations)
+    serving = asyncio.create_task(server.serve(sockets=[listener, *for_stations]))
+    try:
+        await server.listening.wait()
+        yield
     finally:
-        if republishing is not None:
-            await end(republishing)
-        await _stop(node, server, serving)
-        for each in sockets:
-            each.close()
-        if traces is not None:
-            await asyncio.to_thread(traces.close)
+        server.should_exit = True
+        await asyncio.wait([serving], timeout=limits.drain_s)
 
 
-async def _ask_peers(node: Node, settings: Settings, authenticator: Authenticator | None) -> None:
-    """Learn whether the database is an outdated copy, and who has been blocked meanwhile."""
+async def _ask_peers(
+    node: Node,
+    settings: Settings,
+    authenticator: Authenticator | None,
+    stack: contextlib.AsyncExitStack,
+    *,
+    is_current: bool,
+) -> None:
+    """Learn whether the database is an outdated copy, and who has been blocked meanwhile.
+
+    If it ``is_current``, because another process has served from it until now, slow peers are awaited in the background.
+    """
     for peer_id, url in settings.peers.items():
         node.view.configure(peer_id, without_login(url))
+    notices, timeout_ms = Notices(node.drivers, authenticator), settings.config.limits.fork_check_ms
+    catch_up = partial(notices.catch_up, node.view, node.membership.peers, node.id, timeout_ms)
+    if is_current:
+        asking = [asyncio.create_task(node.rollback_detector.check()), asyncio.create_task(catch_up())]
+        for task in asking:
+            stack.push_async_callback(end, task)
+        await asyncio.wait(asking, timeout=_FOLLOWER_ASKS_S)
+        return
     await node.rollback_detector.check()
     if node.forked is None:
-        timeout_ms = settings.config.limits.fork_check_ms
-        await Notices(node.drivers, authenticator).catch_up(node.view, node.membership.peers, node.id, timeout_ms)
+        await catch_up()
 
 
 async def _import(node: Node, file: PointsFile) -> None:
@@ -152,6 +252,14 @@ async def _import(node: Node, file: PointsFile) -> None:
         node.tariffs.import_company(file.company)
     await node.import_points(((entry.slug, entry.spec) for entry in file.entries), former)
     await node.import_sites(file.sites)
+
+
+async def _import_or_log(node: Node, file: PointsFile) -> None:
+    """For a takeover: a file that doesn't fit the database would end one standby after the other."""
+    try:
+        await _import(node, file)
+    except DocumentError as error:
+        _log.error("the points file is not imported completely; the node serves all the same: %s", error)
 
 
 def _webhook_receivers(settings: Settings) -> Sequence[Receiver]:
@@ -187,14 +295,6 @@ def _listen_for_stations(settings: Settings) -> dict[socket.socket, ssl.SSLConte
     except OSError as error:
         raise ConfigError(f"--station-ca {settings.station_ca}: {error.strerror or error}") from error
     return {listen(settings.host, settings.station_port): context}
-
-
-async def _stop(node: Node, server: HttpServer, serving: asyncio.Task[None] | None) -> None:
-    """Refuse new requests, finish those in flight, flush the journal, and close all connections."""
-    await node.stop()
-    server.should_exit = True
-    if serving is not None:
-        await asyncio.wait([serving], timeout=node.config.limits.drain_s)
 
 
 @contextlib.contextmanager

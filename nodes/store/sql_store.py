@@ -25,9 +25,19 @@ class SqlStore(DatabaseReads):
     thread reads. The event loop never blocks.
     """
 
-    def __init__(self, place: Path | URL, node_id: str, *, answer_retention_s: int, holder: str = "") -> None:
+    def __init__(
+        self,
+        place: Path | URL,
+        node_id: str,
+        *,
+        answer_retention_s: int,
+        holder: str = "",
+        admission: str | None = None,
+    ) -> None:
+        """``admission``: see ``PostgresSchema``."""
         self._process = WriterProcess() if isinstance(place, Path) else None
-        self._database = _database(place, node_id, answer_retention_s, holder, self._process)
+        self._database = _database(place, node_id, answer_retention_s, holder, self._process, admission)
+        self._recovered: Recovered | None = None
         self._writer = ThreadPoolExecutor(1, f"{node_id}-writer")
         self._reader = ThreadPoolExecutor(1, f"{node_id}-reader")
         self._slow_reader = ThreadPoolExecutor(2, f"{node_id}-lists")
@@ -37,7 +47,12 @@ class SqlStore(DatabaseReads):
 
     def open(self, now_ms: int) -> Recovered:
         """See ``Store.open``."""
-        return self._database.open(now_ms)
+        recovered, self._recovered = self._recovered, None
+        return recovered or self._database.open(now_ms)
+
+    async def open_ahead(self, now_ms: int) -> None:
+        """Open a PostgreSQL database in a thread; ``open`` then returns its content at once. Raises ``StoreError``."""
+        self._recovered = await self._run(self._writer, self._database.open, now_ms)
 
     def watch(self, on_lost: Callable[[StoreError], None]) -> None:
         """Call back once if the writer process or the connection for writing ends while nothing is written."""
@@ -147,11 +162,16 @@ def _complete(done: asyncio.Future[None], error: BaseException | None) -> None:
 
 
 def _database(
-    place: Path | URL, node_id: str, answer_retention_s: int, holder: str, writer: WriterProcess | None
+    place: Path | URL,
+    node_id: str,
+    answer_retention_s: int,
+    holder: str,
+    writer: WriterProcess | None,
+    admission: str | None,
 ) -> Database:
     if isinstance(place, Path):
         return SqliteDatabase(place, node_id, answer_retention_s=answer_retention_s, holder=holder, writer=writer)
     from nodes.store.postgres.schema import PostgresSchema  # its driver is an extra
 
-    medium = PostgresSchema(place, node_id)
+    medium = PostgresSchema(place, node_id, admission)
     return Database(medium, node_id, answer_retention_s=answer_retention_s, holder=holder)

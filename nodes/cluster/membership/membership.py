@@ -39,9 +39,11 @@ class Membership:
         state_of_points: Callable[[], tuple[int, int, str | None]],
         on_change: Callable[[NodeView], None],
         on_removed: Callable[[], None],
+        on_replaced: Callable[[str], None] = lambda _node_id: None,
     ) -> None:
         """``state_of_points`` returns the number of this node's points, the journal's head and the points hash, if
-        known. ``on_removed`` is called when an operator has removed this node, which is up.
+        known. ``on_removed`` is called when an operator has removed this node, which is up; ``on_replaced`` with a peer
+        that has responded from a new process, though it never seemed down.
         """
         self._view = view
         self._clock = clock
@@ -50,6 +52,7 @@ class Membership:
         self._state_of_points = state_of_points
         self._on_change = on_change
         self._on_removed = on_removed
+        self._on_replaced = on_replaced
         self._testimony: dict[str, int] = {}
         """Peers that have met this node at a higher epoch, with the weight of their statements."""
         self.peers = FencedPeers(peers, lambda: self)
@@ -91,9 +94,12 @@ class Membership:
             raise self.supersede(sender.node, answered_at, payload.met, payload.vouched)
         known = self._view.nodes.get(sender.node)
         as_given = known is not None and known.is_configured and known.url == answered_at
+        is_replaced = known is not None and known.state is NodeState.ALIVE and sender.epoch > known.met_epoch
         if not members.meet(sender, now, answered=answered_at is not None, as_given=as_given):
             self.prober.verify(sender)
             return
+        if is_replaced:
+            self._on_replaced(sender.node)
         if payload.met > members.claim.epoch:
             self.prober.doubt(sender.node)
         self._process_claims(payload, now)

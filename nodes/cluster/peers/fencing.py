@@ -6,6 +6,7 @@ from typing import Protocol
 
 import orjson
 
+from nodes.cluster._lease import Lease
 from nodes.domain.frozen import replaced
 from nodes.errors import NotServing, PeerTimeout
 from nodes.ports import Peers
@@ -19,11 +20,12 @@ _log = logging.getLogger(__name__)
 class FencingState:
     """Whether this process has been superseded and must not serve. Every request checks it; it never goes back."""
 
-    def __init__(self, node_id: str, on_refused: Callable[[], None] = lambda: None) -> None:
-        """``on_refused`` is called once, when the node stops serving."""
+    def __init__(self, node_id: str, on_refused: Callable[[], None] = lambda: None, lease: Lease | None = None) -> None:
+        """``on_refused`` is called once, when the node stops serving. ``lease``: that of a process with standbys."""
         self.refusal: NotServing | None = None
         self._node_id = node_id
         self._on_refused = on_refused
+        self._lease = lease
 
     def refuse(self, refusal: NotServing) -> None:
         """Stop serving, for that reason. The first reason stays."""
@@ -33,9 +35,11 @@ class FencingState:
             self._on_refused()
 
     def check(self) -> None:
-        """Raise the ``NotServing`` that was given to ``refuse``, if it was called."""
+        """Raise the ``NotServing`` that was given to ``refuse``, if it was called; ``Draining`` while the lease isn't valid."""
         if self.refusal is not None:
             raise self.refusal
+        if self._lease is not None:
+            self._lease.check()
 
 
 class Fence(Protocol):

@@ -17,7 +17,7 @@ from sqlalchemy.exc import DBAPIError, SQLAlchemyError
 from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, StoreFull, StoreHeld, StoreReadOnly
 from nodes.store.models import Row
 from nodes.store.postgres._batch_writer import SUPERSEDED, PostgresBatchWriter
-from nodes.store.postgres.url import without_password
+from nodes.store.postgres.url import _each_host, without_password
 
 _LOCK_TIMEOUT_MS = 2_000
 """How long to wait for the advisory lock. When a process was killed, the server releases its lock within this time, even on
@@ -59,18 +59,36 @@ for _table in Row.metadata.tables.values():
         _index.dialect_options["postgresql"]["where"] = _index.dialect_options["sqlite"]["where"]
 
 
+def _lock_key(node_id: str, suffix: str = "") -> int:
+    """Return the key of an advisory lock; without a suffix, that of the writing connection."""
+    return int.from_bytes(hashlib.sha256(f"recarga_{node_id}{suffix}".encode()).digest()[:8], signed=True)
+
+
+def _holders(key: int) -> str:
+    """Return the end of a query about the sessions that hold a lock."""
+    return (
+        "from pg_locks join pg_stat_activity using (pid) where locktype = 'advisory' and granted and objsubid = 1 "
+        f"and classid::bigint = {key >> 32 & 0xFFFFFFFF} and objid::bigint = {key & 0xFFFFFFFF} "
+        "and datname = current_database()"
+    )
+
+
 class PostgresSchema:
     """A node's schema in a database, as a ``Medium``."""
 
     errors: tuple[type[Exception], ...] = (SQLAlchemyError, psycopg.Error, OSError)
 
-    def __init__(self, url: URL, node_id: str) -> None:
+    def __init__(self, url: URL, node_id: str, admission: str | None = None) -> None:
+        """``admission``: a query that each new session runs, and that returns no row if the process has lost its lease."""
         self._schema = f"recarga_{node_id}"
         self.name = f"{without_password(url)} schema {self._schema}"
         self._url = url
-        self._key = int.from_bytes(hashlib.sha256(self._schema.encode()).digest()[:8], signed=True)
+        self._key = _lock_key(node_id)
+        self._admission = admission
         self._engine: Engine | None = None
         self._connection: Connection | None = None
+        self._place: dict[str, str] = {}
+        """Of several hosts, the one that has the writing connection."""
         self._epoch = 0
         self._is_unreplicated = False
 
@@ -78,9 +96,13 @@ class PostgresSchema:
         """See ``Medium.open``."""
         if self._engine is not None:
             raise StoreHeld(self.name, holder)
+        self._place = {}
         try:
             self._engine = self._new_engine(holder)
             self._connection = self._engine.connect()
+            if len(_each_host(self._url)) > 1:
+                info = self._own().info
+                self._place = {"host": info.host, "hostaddr": info.hostaddr, "port": str(info.port)}
             self._own().add_notice_handler(self._on_notice)
             self._acquire(self._own())
         except BaseException:
@@ -162,13 +184,15 @@ class PostgresSchema:
 
     def _new_engine(self, holder: str) -> Engine:
         configured = set(self._url.query)
+        has_several_hosts = len(_each_host(self._url)) > 1
+        defaults = _CLIENT | ({"target_session_attrs": "read-write"} if has_several_hosts else {})
         engine = create_engine(
             self._url,
             isolation_level="REPEATABLE READ",  # as SQLite: a transaction sees one state of the database
             pool_pre_ping=True,
             pool_size=2,
             hide_parameters=True,
-            connect_args={name: value for name, value in _CLIENT.items() if name not in configured}
+            connect_args={name: value for name, value in defaults.items() if name not in configured}
             | {"application_name": holder[:_NAME_CHARS_MAX]},
         )
         settings = _SERVER | {"search_path": f'"{self._schema}"'}
@@ -181,7 +205,15 @@ class PostgresSchema:
         def configure(connection: "psycopg.Connection[Any]", _record: Any) -> None:
             connection.autocommit = True
             connection.execute(sql.encode(), parameters)
+            if self._admission is not None and connection.execute(self._admission.encode()).fetchone() is None:
+                connection.close()
+                raise psycopg.OperationalError("this process has lost its lease")
             connection.autocommit = False
+
+        @event.listens_for(engine, "do_connect")
+        def follow_writer(_dialect: Any, _record: Any, _arguments: Any, options: dict[str, Any]) -> None:
+            """Read where the lock is. After a failover, another of the hosts may have another process's data."""
+            options.update(self._place)
 
         return engine
 
@@ -215,7 +247,7 @@ class PostgresSchema:
 
     def _holder(self, own: "psycopg.Connection[Any]") -> str:
         """Return the name and address of the process that holds the lock, as far as this role may read them."""
-        row = own.execute(_HOLDER, (self._key >> 32 & 0xFFFFFFFF, self._key & 0xFFFFFFFF)).fetchone()
+        row = own.execute(f"select application_name, host(client_addr), pid {_holders(self._key)}".encode()).fetchone()
         if row is None:
             return "unknown"
         name, address, pid = row
@@ -245,11 +277,6 @@ _NO_SYNC = (
 _SERVER_SAYS = (
     "select current_setting('server_version_num')::int, current_setting('server_encoding'), current_setting('fsync'), "
     "current_setting('synchronous_commit'), current_setting('transaction_read_only'), pg_is_in_recovery()"
-)
-_HOLDER = (
-    "select application_name, host(client_addr), pid from pg_locks join pg_stat_activity using (pid) "
-    "where locktype = 'advisory' and granted and objsubid = 1 and classid::bigint = %s and objid::bigint = %s "
-    "and pg_locks.database = (select oid from pg_database where datname = current_database())"
 )
 _FAILED = "reading or writing failed"
 _UNKNOWN: tuple[type[StoreError], str] = (StoreFailed, "the connection failed")

@@ -1,4 +1,7 @@
-"""PostgreSQL URLs: parse them, and show them without the password."""
+"""PostgreSQL URLs: parse them, divide them by host, and show them without the password."""
+
+import re
+from itertools import repeat
 
 from sqlalchemy import URL, make_url
 from sqlalchemy.exc import ArgumentError
@@ -8,12 +11,15 @@ from nodes.errors import ConfigError
 DRIVER = "postgresql+psycopg"
 _EXPECTED = f"{DRIVER}://user:password@host:port/database"
 _UNREADABLE = f"--database-url: expected {_EXPECTED}; write @ : / and % in a password as %40 %3A %2F and %25"
+_HOSTS = re.compile(r"[\w+]+://(?:[^:/]*(?::[^@]*)?@)?([^/?]*)")
+"""Finds the hosts where SQLAlchemy does."""
+_HOST = re.compile(r"(?:\[(.+)\]|([^:@]+))(?::([0-9]+))?")
 
 
 def parse_database_url(text: str) -> URL:
     """Parse a PostgreSQL URL. Raises ``ConfigError``, without the URL in its text: it may contain a password."""
     try:
-        url = make_url(text)
+        url = _read(text)
     except (ArgumentError, ValueError):  # SQLAlchemy would quote what it cannot read
         raise ConfigError(_UNREADABLE) from None
     if "@" in f"{url.host}{url.database}" and text.count("@") > 1:
@@ -28,13 +34,48 @@ def parse_database_url(text: str) -> URL:
     if isinstance(password, str):
         url = url.set(password=password).difference_update_query(["password"])
     _load_driver()
+    try:
+        _each_host(url)
+    except (ArgumentError, ValueError):
+        raise ConfigError("--database-url: expected several hosts as host1:port1,host2:port2") from None
     return url
+
+
+def _read(text: str) -> URL:
+    """Also read libpq's ``host1:port1,host2:port2``, which SQLAlchemy knows only as parameters."""
+    found = _HOSTS.match(text)
+    if found is None or ":" not in found[1].rpartition(",")[0]:
+        return make_url(text)
+    hosts = [host for each in found[1].split(",") if (host := _HOST.fullmatch(each))]
+    if len(hosts) <= found[1].count(","):
+        raise ValueError("invalid host")
+    names, ports = ",".join(host[1] or host[2] for host in hosts), ",".join(host[3] or "5432" for host in hosts)
+    return make_url(text[: found.start(1)] + text[found.end(1) :]).update_query_dict({"host": names, "port": ports})
+
+
+def _parameters(url: URL) -> dict[str, str]:
+    """Return libpq's parameters."""
+    return {name: str(value) for name, value in url.get_dialect()().create_connect_args(url)[1].items()}
+
+
+def _each_host(url: URL) -> list[URL]:
+    """Return a URL for each of the hosts, in their order."""
+    given = _parameters(url)
+    lists = {name: given[name].split(",") for name in ("host", "hostaddr", "port") if name in given}
+    count = max(map(len, lists.values()), default=1)
+    if count == 1:
+        return [url]
+    bare = URL.create(url.drivername, url.username, url.password, database=url.database, query=url.query)
+    places = zip(*(repeat(each[0], count) if len(each) == 1 else each for each in lists.values()), strict=True)
+    return [bare.update_query_dict(dict(zip(lists, place, strict=True))) for place in places]
 
 
 def without_password(url: URL) -> str:
     """Return the URL for logs and errors, without its password."""
     hosts = url.query.get("host") or url.host or "local socket"
     host = hosts if isinstance(hosts, str) else ",".join(hosts)
+    if isinstance(ports := url.query.get("port"), str) and ports.count(",") == host.count(","):
+        host = ",".join(map(":".join, zip(host.split(","), ports.split(","), strict=True)))
     port = "" if url.port is None else f":{url.port}"
     return f"postgresql://{url.username or ''}@{host}{port}/{url.database}"
 

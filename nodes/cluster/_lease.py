@@ -1,0 +1,155 @@
+"""The lease of a process that has standbys: whether it may still act for its node.
+
+The database refuses the writes of a process that has been replaced. The lease covers what needs no write, such as a read, a
+station's authorization or gossip. It lasts ``lease_s`` from the moment a confirmed renewal was sent, and a standby takes over
+only after a silence of ``takeover_silence_s``, which is longer. So the two need clocks of about the same speed, not the same time.
+"""
+
+import asyncio
+import logging
+from collections.abc import Callable, Sequence
+from math import inf
+from typing import Protocol
+
+from nodes.config import Limits
+from nodes.errors import BusError, Draining, StoreError, StoreFailed
+from nodes.ports import Bus, BusListener, Clock, Message, Peers
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
+from nodes.util.tasks import end
+
+_log = logging.getLogger(__name__)
+
+
+class Lock(Protocol):
+    """The lock for which the processes of a node compete, while this one holds it."""
+
+    name: str
+    """For error messages."""
+    has_standby: bool
+    """Whether another process waited for it at the last renewal."""
+
+    async def renew(self) -> None:
+        """Return when the database has confirmed that this process holds the lock. Raises ``StoreError`` if it doesn't."""
+
+    async def release(self) -> None:
+        """Let a standby take over. May be called again."""
+
+
+class Lease:
+    """Renews a lock from ``start`` until ``release``.
+
+    A lease that has run out is valid again after the next renewal: the process only pauses, since nobody has taken over.
+    """
+
+    def __init__(self, lock: Lock, clock: Clock, limits: Limits, now_s: Callable[[], float] | None = None) -> None:
+        """``now_s``: a time that also runs while the machine is suspended; by default the clock's process time."""
+        self.lock = lock
+        self.is_released = False
+        self._clock = clock
+        self._limits = limits
+        self._now_s = now_s or clock.monotonic_s
+        self._until_s = -inf
+        self._on_lost: Callable[[StoreError], None] | None = None
+        """None unless the lease has been started, and not revoked."""
+        self._task: asyncio.Task[None] | None = None
+
+    @property
+    def is_valid(self) -> bool:
+        """Whether this process may act now."""
+        return self._now_s() < self._until_s
+
+    def check(self) -> None:
+        """Raise ``Draining`` unless this process may act now."""
+        if not self.is_valid:
+            raise Draining("this process doesn't serve, because its lease on the database has run out")
+
+    async def start(self, on_lost: Callable[[StoreError], None]) -> None:
+        """Renew now, which may raise ``StoreError``, and then at intervals. ``on_lost`` is called once if that fails."""
+        self._on_lost = on_lost
+        await self._renew()
+        self._task = asyncio.get_running_loop().create_task(self._keep())
+
+    def revoke(self) -> None:
+        """Act no more, for good. The lock stays taken."""
+        self._until_s, self._on_lost = -inf, None
+        if self._task is not None:
+            self._task.cancel()
+
+    async def release(self) -> None:
+        """Act no more, and let a standby take over."""
+        self.is_released = True
+        self.revoke()
+        if self._task is not None:
+            await end(self._task)
+        await self.lock.release()
+
+    async def _keep(self) -> None:
+        try:
+            while self._on_lost is not None:
+                await self._clock.sleep_s(self._limits.lease_renewal_s)
+                await self._renew()
+        except StoreError as error:
+            self._lose(error)
+
+    async def _renew(self) -> None:
+        sent_s = self._now_s()
+        # A timer, because a server that hangs doesn't confirm a cancellation either.
+        timer = self._clock.call_later_s(self._limits.lease_patience_s, self._give_up)
+        try:
+            await self.lock.renew()
+        finally:
+            timer.cancel()
+        if self._on_lost is None:
+            return
+        if self._task is not None and not self.is_valid:
+            _log.warning("this process did not serve for a while: it was stalled, or its database confirmed no commit")
+        self._until_s = sent_s + self._limits.lease_s
+
+    def _give_up(self) -> None:
+        waited = f"no commit was confirmed for {self._limits.lease_patience_s:g} s"
+        self._lose(StoreFailed(self.lock.name, f"{waited}; check the server and its synchronous standby"))
+
+    def _lose(self, error: StoreError) -> None:
+        if (on_lost := self._on_lost) is not None:
+            self.revoke()
+            on_lost(error)
+
+
+class LeasedPeers:
+    """The ``Peers`` port, which sends nothing without the lease."""
+
+    def __init__(self, peers: Peers, lease: Lease) -> None:
+        self._peers = peers
+        self._lease = lease
+
+    async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+        """See ``Peers.ask``. Also raises ``Draining``."""
+        self._lease.check()
+        return await self._peers.ask(node_id, url, request, timeout_ms)
+
+    async def close(self) -> None:
+        """See ``Peers.close``."""
+        await self._peers.close()
+
+
+class LeasedBus:
+    """The ``Bus`` port, which publishes nothing without the lease."""
+
+    def __init__(self, bus: Bus, lease: Lease) -> None:
+        self._bus = bus
+        self._lease = lease
+
+    async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
+        """See ``Bus.start``."""
+        await self._bus.start(listener, subscriptions)
+
+    async def publish(self, *messages: Message) -> None:
+        """See ``Bus.publish``."""
+        if not self._lease.is_valid:
+            raise BusError("the lease has run out")
+        await self._bus.publish(*messages)
+
+    async def stop(self) -> None:
+        """See ``Bus.stop``."""
+        await self._bus.stop()
