@@ -10,6 +10,7 @@ from sqlalchemy import URL
 
 from nodes.errors import NodeBusy, StoreError, StoreFailed
 from nodes.ports import Batch, Recovered
+from nodes.store._export_position import ExportPosition
 from nodes.store._reads import DatabaseReads
 from nodes.store.database import Database, SqliteDatabase
 from nodes.store.export import ExportedTable
@@ -86,24 +87,35 @@ class SqlStore(DatabaseReads):
         if self._watch is not None:
             self._watch.resume()
 
-    async def export(self, wanted: ExportedTable, now_ms: int, within_s: float) -> AsyncGenerator[bytes, None]:
+    async def size_bytes(self) -> int:
+        """Return what the database takes on disk."""
+        return await self._read_many(self._database.size_bytes)
+
+    async def export(
+        self, wanted: ExportedTable, now_ms: int, within_s: float, position: ExportPosition | None = None
+    ) -> AsyncGenerator[bytes, None]:
         """Yield JSON lines (``nodes.store.export``) from a thread and a connection of their own.
 
-        Only one export runs at a time, else ``NodeBusy``. It ends, incomplete, after ``within_s``, because a slow
-        reader keeps an old state of the database alive.
+        Only one export runs at a time, else ``NodeBusy``. Its transaction ends after ``within_s``, however slow the reader
+        is, because it keeps an old state of the database alive. The last line then has the cursor of its ``position``.
         """
         if self._is_exporting:
             raise NodeBusy("another export is in progress", retry_after_s=10)
         self._is_exporting = True
         loop, thread = asyncio.get_running_loop(), ThreadPoolExecutor(1, "export")
-        lines = self._database.export(wanted, now_ms)
+        position = position or ExportPosition()
+        lines = self._database.export(wanted, now_ms, position)
         end_s = loop.time() + within_s
+        timer = loop.call_later(within_s, thread.submit, lines.close)
         try:
             while (some := await self._run(thread, next, lines, None)) is not None:
                 yield some
                 if loop.time() >= end_s:
                     break
+            if not position.is_complete:
+                yield position.last_line()
         finally:
+            timer.cancel()
             thread.submit(lines.close)
             thread.shutdown(wait=False)
             self._is_exporting = False

@@ -70,17 +70,20 @@ async def _write(connection: Connection, url: str, lines: AsyncIterator[Json]) -
         if "end" in line:
             if line["rows"] != count:
                 raise RemoteError(f"{url}: exported {line['rows']} rows, but {count} arrived")
+            if not line.get("consistent", True):
+                reason = "took more than one snapshot, and the node changed meanwhile, so it can't be audited"
+                raise RemoteError(f"{url}: the export {reason}; run it closer to the node, or without other users")
             return head
         name = line["table"]
         rows.append(line["row"])
     raise RemoteError(f"{url}: the export ended early, after {count + len(rows)} rows")
 
 
-async def _export(session: aiohttp.ClientSession, url: str, table: str) -> aiohttp.ClientResponse:
+async def _export(session: aiohttp.ClientSession, url: str, table: str, query: Json) -> aiohttp.ClientResponse:
     """Request an export. A node allows one at a time, so wait for that of another run, or of an interrupted one."""
     deadline_s = time.monotonic() + _EXPORT_WAIT_S
     while True:
-        answer = await session.get(f"{url}/v1/export/{table}")
+        answer = await session.get(f"{url}/v1/export/{table}", params=query)
         if answer.status not in _BUSY or "Retry-After" not in answer.headers or time.monotonic() > deadline_s:
             return answer
         answer.release()
@@ -88,10 +91,21 @@ async def _export(session: aiohttp.ClientSession, url: str, table: str) -> aioht
 
 
 async def _lines(session: aiohttp.ClientSession, url: str, table: str) -> AsyncIterator[Json]:
-    """Yield the records of an export, at least one. Raises ``RemoteError``."""
+    """Yield the records of an export, at least one, from all its parts. Raises ``RemoteError``."""
+    queries: list[Json] = [{}]
+    while queries:
+        query = queries.pop()
+        async for line in _part(session, url, table, query):
+            if "next_cursor" in line:
+                queries.append({"cursor": line["next_cursor"]})
+            elif not (query and "export" in line):
+                yield line
+
+
+async def _part(session: aiohttp.ClientSession, url: str, table: str, query: Json) -> AsyncIterator[Json]:
     is_empty = True
     try:
-        async with await _export(session, url, table) as answer:
+        async with await _export(session, url, table, query) as answer:
             if answer.status != 200:
                 raise RemoteError(f"{url}: {_STATUSES.get(answer.status, await answer.text())} ({answer.status})")
             async for line in answer.content:

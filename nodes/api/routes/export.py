@@ -4,7 +4,7 @@ from collections.abc import AsyncGenerator, AsyncIterator, Iterable
 from contextlib import aclosing
 from typing import Annotated
 
-from fastapi import APIRouter, Path, Response
+from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 from fastapi.responses import StreamingResponse
 
@@ -12,7 +12,9 @@ from nodes.api.documentation import Responses, problems
 from nodes.api.middleware.caller import check_token_for
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes._at_node import OnlyThisNode, check_is_this_node
+from nodes.api.schemas.fields import invalid
 from nodes.errors import StoreFailed
+from nodes.store._export_position import position_of
 from nodes.store.export import ExportedTable
 from nodes.store.sql_store import SqlStore
 
@@ -42,9 +44,15 @@ def export_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         table: Annotated[ExportedTable, Path(description="one table, or `all` of them at the same moment")],
         asked: OnlyThisNode = None,
+        cursor: Annotated[str | None, Query(max_length=4096, description="`next_cursor` of the part before")] = None,
     ) -> Response:
         """JSON lines: the moment of the snapshot (`ver`: the last event in it; `at_ms`: the time by this node's clock), then
         one line per row, and at the end the number of rows. Without that last line, the export is incomplete.
+
+        A snapshot is held for 10 minutes at most. If rows remain, the last line has `next_cursor` instead, with which the
+        next request resumes, from a new snapshot. No row comes twice, and none is left out that existed all the time. The
+        journal comes last, and ends at the `ver` of the first part. The last part counts the rows of all, and has
+        `consistent`: false if later events may show in some tables, or old ones were removed before their turn.
 
         Only one export runs at a time. It contains drivers' ids and stored responses.
         """
@@ -52,7 +60,11 @@ def export_router(handler: RequestHandler) -> APIRouter:
         check_is_this_node(handler, asked)
         if not isinstance(node.store, SqlStore):
             raise StoreFailed("store", "a node without a database has nothing to export")
-        lines = node.store.export(table, node.clock.now_ms(), node.config.limits.export_s)
+        try:
+            position = None if cursor is None else position_of(cursor, table, node.id, node.actor.journal.ver)
+        except ValueError as error:
+            raise invalid("query", "cursor", str(error), cursor) from None
+        lines = node.store.export(table, node.clock.now_ms(), node.config.limits.export_s, position)
         first = await anext(lines)  # an error here still becomes a status; later ones can only end the stream
         return StreamingResponse(_all((first,), lines), media_type=_LINES_TYPE)
 
