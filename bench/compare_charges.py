@@ -27,8 +27,6 @@ from sim.worlds.process import free_port
 
 CHARGES = 1_500_000
 _POINTS = 1_000
-_START_S = 600.0
-"""At its start, a node checks its whole SQLite file."""
 _DAY_MS = 86_400_000
 _BILLS = """
 with recursive counted(n) as (select cast(1 as bigint) union all select n + 1 from counted where n < {charges}),
@@ -87,7 +85,7 @@ def _measure(folder: Path, url: URL | None, charges: int, options: Options) -> I
         _fill(connection, charges, now_ms)
     engine.dispose()
     started_s = time.perf_counter()
-    with running(argv, port, ready_s=_START_S):
+    with running(argv, port):
         yield "the node's start", "", 1000 * (time.perf_counter() - started_s)
         for case, query in _filters(now_ms).items():
             asked = [_ask(port, query) for _ in range(3)]

@@ -4,6 +4,7 @@ from collections.abc import Container, Iterator
 from typing import NamedTuple
 
 from nodes.actors.node_actor import NodeActor
+from nodes.alerts._disks import Space
 from nodes.domain._alerts import Alert, AlertDetails, AlertKind
 from nodes.domain.station import Registration, Station
 from nodes.ocpp.gateway import StationGateway
@@ -29,8 +30,7 @@ class Conditions:
     """Reads the problems from memory."""
 
     def __init__(self, node_actor: NodeActor, stations: StationGateway, power: PowerControl, started_ms: int) -> None:
-        self.disk: tuple[int, int] | None = None
-        """Free and total bytes of the database's disk; None: unknown."""
+        self.space = Space()
         self._node_actor = node_actor
         self._limits = node_actor.config.limits
         self._stations = stations
@@ -46,12 +46,18 @@ class Conditions:
                 details = AlertDetails(station_id=station.id, reports=len(reports), energy_wh=energy_wh)
                 yield Condition(AlertKind.UNBILLED_ENERGY, station.id, now_ms, details)
         yield from self._of_points(known, now_ms)
-        if self.disk is not None:
-            (free_bytes, total_bytes), node_id = self.disk, self._node_actor.config.node_id
+        yield from self._of_disks(known, now_ms)
+
+    def _of_disks(self, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+        node_id, disks = self._node_actor.config.node_id, self.space.disks
+        for name, (free_bytes, total_bytes, device) in disks.items():
+            if name != "data" and "data" in disks and disks["data"].device == device:
+                continue
+            subject = node_id if name == "data" else f"{node_id}/{name}"
             least_bytes = min(self._limits.alert_disk_bytes, total_bytes * self._limits.alert_disk_share)
-            if free_bytes < least_bytes * (_RECOVERED if (AlertKind.DISK_FILLING, node_id) in known else 1):
+            if free_bytes < least_bytes * (_RECOVERED if (AlertKind.DISK_FILLING, subject) in known else 1):
                 details = AlertDetails(free_bytes=free_bytes, total_bytes=total_bytes)
-                yield Condition(AlertKind.DISK_FILLING, node_id, now_ms, details)
+                yield Condition(AlertKind.DISK_FILLING, subject, now_ms, details)
 
     def _offline(self, station: Station, known: Container[Key], now_ms: int) -> Iterator[Condition]:
         actor = self._stations.actors.get(station.id)

@@ -1,8 +1,7 @@
 """Opens and closes a node's alerts, and queues their webhooks."""
 
 import asyncio
-from collections.abc import Callable, Sequence
-from contextlib import suppress
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from itertools import count
 
@@ -23,6 +22,7 @@ class AlertMonitor:
 
     def __init__(self, node_actor: NodeActor, conditions: Conditions, clock: Clock) -> None:
         self.webhooks = Webhooks(node_actor, clock)
+        self.space = conditions.space
         self._node_id = node_actor.config.node_id
         self._limits = node_actor.config.limits
         self._journal = node_actor.journal
@@ -34,11 +34,11 @@ class AlertMonitor:
         self._task: asyncio.Task[None] | None = None
         self._is_stopped = False
 
-    def start(self, receivers: Sequence[Receiver] = (), read_disk: Callable[[], tuple[int, int]] | None = None) -> None:
-        """Begin to check and to send. ``read_disk`` returns free and total bytes, and runs in a thread."""
+    def start(self, receivers: Sequence[Receiver] = (), measure: Callable[[], Awaitable[None]] | None = None) -> None:
+        """Begin to check and to send. ``measure`` updates ``space``."""
         if not self._is_stopped:
             self.webhooks.start(receivers)
-            self._task = asyncio.get_running_loop().create_task(self._watch(read_disk))
+            self._task = asyncio.get_running_loop().create_task(self._watch(measure))
 
     def stop(self) -> None:
         """Change and send nothing more."""
@@ -58,11 +58,10 @@ class AlertMonitor:
         await self._journal.flushed()
         return items
 
-    async def _watch(self, read_disk: Callable[[], tuple[int, int]] | None) -> None:
+    async def _watch(self, measure: Callable[[], Awaitable[None]] | None) -> None:
         while True:
-            if read_disk is not None:
-                with suppress(OSError):  # a disk that is gone fails the next write
-                    self._conditions.disk = await asyncio.to_thread(read_disk)
+            if measure is not None:
+                await measure()
             self._check()
             self._announce()
             await self._clock.sleep_s(self._limits.alert_check_s)

@@ -8,7 +8,9 @@ from nodes.domain.fields import IN_MEMORY, Millis, Value
 
 
 class AlertKind(StrEnum):
-    """What is wrong. The subject is a station, a point, a station, a point and a node, in this order."""
+    """What is wrong. The subject is a station, a point, a station, a point and a node, in this order. That of an
+    archive on a disk of its own is `NODE/archive`.
+    """
 
     STATION_OFFLINE = "station_offline"
     FAULT = "fault"

@@ -4,12 +4,10 @@ import asyncio
 import contextlib
 import gc
 import logging
-import shutil
 import socket
 import ssl
 from collections.abc import AsyncGenerator, Callable, Generator, Sequence
 from functools import partial
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from starlette.types import ASGIApp
@@ -163,7 +161,8 @@ async def running(
         else:
             standby.serve(node, app)
         node.start_probing()
-        node.alerts.start(receivers, partial(_disk_space, settings.data) if settings.database is None else None)
+        folders = {"data": settings.data} if settings.database is None else {}
+        node.alerts.start(receivers, partial(node.alerts.space.measure, node.store, folders))
         if address is not None and address.password is not None:
             stack.push_async_callback(end, asyncio.create_task(republish_new_points(node)))
         yield node
@@ -269,11 +268,6 @@ def _webhook_receivers(settings: Settings) -> Sequence[Receiver]:
 
     timeout_s = settings.config.limits.webhook_timeout_s
     return read_receivers(settings.webhooks, settings.webhook_secret_file, settings.webhook_secret, timeout_s)
-
-
-def _disk_space(folder: Path) -> tuple[int, int]:
-    usage = shutil.disk_usage(folder)
-    return usage.free, usage.total
 
 
 def _listen_for_stations(settings: Settings) -> dict[socket.socket, ssl.SSLContext]:

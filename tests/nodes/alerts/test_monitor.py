@@ -8,6 +8,7 @@ from typing import Any
 import orjson
 import pytest
 
+from nodes.alerts._disks import Disk
 from nodes.alerts._webhooks import Outcome
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.domain.station import Registration, Station
@@ -110,7 +111,7 @@ def test_unbilled_energy_is_an_alert_until_it_is_dealt_with(tmp_path: Path) -> N
 def test_the_alert_of_a_disk_does_not_flap_at_its_threshold(tmp_path: Path, total_gb: int, opens_mb: int) -> None:
     async def story(place: VirtualSite) -> None:
         for percent, is_open in ((101, False), (99, True), (119, True), (121, False)):
-            place.node.alerts._conditions.disk = opens_mb * 10**4 * percent, total_gb * 10**9
+            place.node.alerts.space.disks["data"] = Disk(opens_mb * 10**4 * percent, total_gb * 10**9)
             assert ("server1" in await _open(place, "disk_filling")) is is_open
 
     play(tmp_path, story)
