@@ -231,10 +231,25 @@ def node(
             help="With PostgreSQL: be one of several processes of this node, of which one serves (docs/standby.md).",
         ),
     ] = False,
+    keep_history: Annotated[
+        str | None,
+        typer.Option(
+            envvar="RECARGA_KEEP_HISTORY",
+            metavar="TIME",
+            help="Move events and readings that are older, such as 400d, to the archive (docs/history.md). By default all stay.",
+        ),
+    ] = None,
+    archive: Annotated[
+        Path | None,
+        typer.Option(
+            envvar="RECARGA_ARCHIVE", help="Folder for that archive. With SQLite by default archive in --data."
+        ),
+    ] = None,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     from nodes.http_server.root_path import parse_root_path
     from nodes.node import Node
+    from nodes.retention._options import archive_folder, parse_keep_history
     from nodes.runtime.assembly import Settings
     from nodes.runtime.process import serve
     from nodes.store.postgres.url import parse_database_url
@@ -251,6 +266,7 @@ def node(
 
     _set_up_logging(log_level, log_format, node=node_id)
     with errors(json):
+        keep_s = None if keep_history is None else parse_keep_history(keep_history, may_be_short=civil_time is not None)
         settings = Settings(
             config=NodeConfig(
                 checked_node_id(node_id, "--id"),
@@ -259,6 +275,8 @@ def node(
                 metering=metering,
                 limits=Limits(bill_wait_s=bill_wait, alert_offline_s=offline_alert),
                 schedulers=_schedulers(scheduler or []),
+                keep_history_s=keep_s,
+                archive=None if keep_s is None else archive_folder(archive, data if database_url is None else None),
             ),
             host=host,
             port=port,

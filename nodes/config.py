@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from pathlib import Path
 
 
 class Strategy(StrEnum):
@@ -306,6 +307,21 @@ class Limits:
     webhook_keep_s: int = 259_200
     """How long a message is repeated: three days, to outlast a weekend."""
 
+    # Retention of history
+
+    history_step_rows: int = 200
+    """Old rows that background work reads or changes at once: about a millisecond, which a request may have to wait."""
+    history_pause_ms: int = 40
+    """Pause between two such steps. Retention takes two for each row, and so moves about 2,000 rows a second: twice what 5,000
+    stations add that report every 10 s."""
+    archive_events: int = 1_000_000
+    """Events in one file, some 30 MB with their readings. A day with more has several files."""
+    archive_check_s: int = 60
+    """Interval between two checks whether history is due, and whether the archive can be written."""
+    clock_jump_s: int = 259_200
+    """A clock that jumps further ahead stops retention for this long, so that an operator can correct it: three days, to outlast
+    a weekend."""
+
     def wait_ms(self, timeout_ms: int | None) -> int:
         """Return how long to wait for a request with that timeout; None: the default."""
         return min(self.request_timeout_ms if timeout_ms is None else timeout_ms, self.request_timeout_ms_max)
@@ -330,3 +346,6 @@ class NodeConfig:
     metering: Metering = Metering.CHARGERS
     schedulers: Mapping[str, str] = field(default_factory=dict, hash=False)
     """The operator's own schedulers, each as ``file.py:function`` or ``module:function``, by the name that sites use."""
+    keep_history_s: int | None = None
+    """Age at which history moves to ``archive``; None: never."""
+    archive: Path | None = None

@@ -27,6 +27,7 @@ from nodes.points.index import PointIndex
 from nodes.ports import Clock, Refused
 from nodes.power._control import PowerControl
 from nodes.power._state import PointState
+from nodes.retention._archiver import Archiver
 from nodes.trips.trips import Trips
 from nodes.util.process import cpu_times
 
@@ -52,6 +53,7 @@ class _Components(Protocol):
     point_index: PointIndex
     power: PowerControl
     publisher: GossipPublisher | None
+    retention: Archiver
     rollback_detector: RollbackDetector
     stations: StationGateway
     trips: Trips
@@ -183,6 +185,7 @@ class _State(Collector):
         )
         yield from self._sites()
         yield from self._alerts()
+        yield from self._retention()
         gossip = CounterMetricFamily("recarga_gossip_heard", "Gossip messages received", labels=["outcome"])
         for outcome, count in sorted(node.view.counts.items()):
             gossip.add_metric([outcome], count)
@@ -219,6 +222,15 @@ class _State(Collector):
         waiting = sum(len(outbox.messages) for outbox in webhooks.receivers.values())
         yield _gauge("recarga_webhooks_waiting", "Webhook messages that their receivers have not confirmed", waiting)
         yield _counter("recarga_webhooks_dropped", "Webhook messages that were given up", webhooks.dropped)
+
+    def _retention(self) -> Iterable[Metric]:
+        archiver = self._node.retention
+        rows = CounterMetricFamily("recarga_archived_rows", "Rows that were archived and removed", labels=["table"])
+        for table in ("journal", "reading", "station_event"):
+            rows.add_metric([table], archiver.removed[table])
+        yield rows
+        text = "For how long the oldest history in the database has been due for the archive"
+        yield _gauge("recarga_archive_backlog_seconds", text, archiver.backlog_s)
 
     def _sites(self) -> Iterable[Metric]:
         power = GaugeMetricFamily(

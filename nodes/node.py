@@ -44,6 +44,7 @@ from nodes.power._control import PowerControl
 from nodes.power._registry import SiteRegistry
 from nodes.requests.request import Claim, NodeState, Request
 from nodes.responses.answer import Answer
+from nodes.retention._archiver import Archiver
 
 if TYPE_CHECKING:
     from nodes.metrics import NodeMetrics
@@ -196,7 +197,6 @@ class Node:
             self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes, lease
         )
         self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
-        self.drivers.observers.append(self.stations.withdrawals.review)
         self.actor.is_offline = self.stations.is_offline
         self.power = PowerControl(self.sites, self.actor, clock, self.stations.profiles, has_threads=has_threads)
         self.stations.share_power(self.power)
@@ -205,6 +205,7 @@ class Node:
         self.billing = Billing(
             self.actor, store, clock, self.sites, self.stations, self.tariffs.find, self.view, self.dispatcher.ask
         )
+        self.retention = Archiver(config, self.actor.journal, store, clock)
 
         # Observation
         self.alerts = AlertMonitor(
@@ -268,6 +269,7 @@ class Node:
         self.stations.start()
         self.power.start()
         self.billing.issuer.start()
+        self.retention.start()
         if self.publisher is not None and self.bus is not None:
             self.publisher.start()
             self.anti_entropy.start()
@@ -299,6 +301,7 @@ class Node:
         self.power.stop()
         self.stations.history.save()
         self.stations.close()
+        await self.retention.stop()
         await self.billing.issuer.stop()
         await self.drivers.stop()
         await self.trips.stop()
@@ -364,6 +367,8 @@ class Node:
         events.store_failed.add(self._on_store_failed)
         events.fenced.add(self._on_fenced)
         events.forked.add(self._on_forked)
+        self.drivers.observers.append(self.stations.withdrawals.review)
+        self.replication.removed_ver = lambda: self.retention.state.removed_ver
 
     def _on_member_changed(self, node: NodeView) -> None:
         """Let the circuit breaker try a node that is back, without waiting for the next trial."""
@@ -400,6 +405,7 @@ class Node:
         self.alerts.stop()
         self.power.stop()
         self.billing.issuer.halt()
+        self.retention.halt()
         self.actor.timers.stop()
         if self._stopping_trips is None:
             self._stopping_trips = asyncio.get_running_loop().create_task(self.trips.stop())

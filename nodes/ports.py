@@ -17,6 +17,7 @@ from nodes.domain._drivers import DriverNotice, DriverQuery, Invitation
 from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
+from nodes.domain._retention import ArchivedReadings, Period, PeriodQuery, Piece, Removal, RetentionState, Rows
 from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
 from nodes.domain.bill import Bill, BillQuery, BillTotals, DueBill
@@ -112,6 +113,9 @@ Registered = (
     | Invitation
     | DriverNotice
     | Company
+    | RetentionState
+    | ArchivedReadings
+    | Removal
 )
 """A record that is written without an event."""
 Snapshot = tuple[type, tuple[Any, ...]]
@@ -272,8 +276,23 @@ class Store(Protocol):
     async def list_drivers(self, query: DriverQuery, others: Collection[str]) -> list[str]:
         """Return a page of the names in durable bookings and bills, and of ``others``."""
 
+    async def find_retention(self) -> RetentionState | None:
+        """Return how far history is archived; None: it was never limited."""
+
+    async def find_archived_readings(self, session_id: str) -> ArchivedReadings | None:
+        """Return what is left of a session's readings, if they were archived."""
+
+    async def find_old_period(self, query: PeriodQuery) -> Period | None:
+        """Return the events of the next file of the archive, if it is due."""
+
+    async def read_piece(self, first_ver: int, last_ver: int, rows_max: int) -> Piece:
+        """Return the first of these events with their readings: about that many rows, but all of a session's."""
+
+    async def list_old_station_events(self, after_id: int, until_ms: int, limit: int) -> Rows:
+        """Return events of stations that last happened before a time, in order of id."""
+
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
-        """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order."""
+        """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order, without archived ones."""
 
     async def close(self) -> None:
         """Finish calls in progress and release the store. Later calls raise ``StoreError``."""

@@ -18,11 +18,17 @@ class _State(BaseModel):
     state: str
 
 
+class _Archived(BaseModel):
+    file: str
+    count: int
+
+
 class Readings(ApiObject):
     """A session's readings and states, oldest first."""
 
     readings: list[_Reading]
     states: list[_State]
+    archived: _Archived | None = None
 
 
 class _SignedValue(BaseModel):

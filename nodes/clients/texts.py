@@ -64,6 +64,10 @@ TEXTS: dict[str, tuple[str, str]] = {
     "out.INOPERATIVE": ("out of service for maintenance", "fora de serviço: em manutenção"),
     "out.OUTOFORDER": ("out of service because of a fault", "fora de serviço: com defeito"),
     # readings and signed values
+    "reading.archived": (
+        "Only a few readings are shown. All {count} are in the node's archive: {file}",
+        "Só algumas leituras são mostradas. Todas as {count} estão no arquivo histórico do nó: {file}",
+    ),
     "reading.current": ("current", "corrente"),
     "reading.soc": ("battery", "bateria"),
     "reading.charging": ("charging", "carregando"),
@@ -616,6 +620,8 @@ TEXTS: dict[str, tuple[str, str]] = {
     "alert.fault": ("fault", "defeito"),
     "alert.unbilled_energy": ("unbilled energy", "energia sem cobrança"),
     "alert.power_limit_ignored": ("ignores its power limit", "ignora o limite de potência"),
+    "alert.archive_unwritable": ("archive cannot be written", "arquivo histórico sem gravação"),
+    "alert.clock_jumped": ("clock has jumped ahead", "relógio deu um salto"),
     "alert.disk_filling": ("disk almost full", "disco quase cheio"),
     "no_cards": ("no cards", "nenhum cartão"),
     "no_mine": ("no reservations", "nenhuma reserva"),

@@ -63,7 +63,7 @@ async def _public_items(
         yield missed_item(node_id, last_ver)
     while last_ver is not None and last_ver < journal.durable_ver:
         past = await store.read_journal(last_ver, _REPLAY_AT_ONCE)
-        if past and past[0].ver > last_ver + 1:  # somebody has deleted old events
+        if past and past[0].ver > last_ver + 1:  # they were archived
             yield missed_item(node_id, past[0].ver - 1)
         for journal_event in past:
             yield own_event_item(node_id, journal_event)

@@ -15,6 +15,7 @@ from sqlalchemy.types import TypeEngine
 
 from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain._readings import Reading
+from nodes.domain._retention import Removal
 from nodes.domain._station_events import EVENTS_KEPT, SPANS_KEPT, EventKind, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
 from nodes.domain.bill import Bill, DueBill
@@ -28,6 +29,7 @@ from nodes.responses.answer import CachedResponse
 from nodes.store._rows import row_format, snapshot
 from nodes.store.codec import encode_event
 from nodes.store.models import (
+    OF_SETTINGS,
     AlertRow,
     AllotmentRow,
     AnswerRow,
@@ -108,6 +110,14 @@ def _delete(table: Table) -> Statement:
     return Statement({"id": table.c.id.type}, f"{delete} = ?", f"{delete} in (select id from given)")
 
 
+def _delete_where(table: Table, condition: str, **parameters: TypeEngine[Any]) -> Statement:
+    """Delete the rows that meet a condition, which has ``{}`` for each parameter."""
+    for_one = condition.format(*"?" * len(parameters))
+    for_all = condition.format(*(f"given.{name}" for name in parameters))
+    delete = f"delete from {table.name}"
+    return Statement(parameters, f"{delete} where {for_one}", f"{delete} using given where {for_all}")
+
+
 def _prune(table: Table) -> Statement:
     """Check the ``checked`` oldest rows and delete the expired ones: a bounded amount of work."""
 
@@ -169,6 +179,14 @@ _ADD_SIGNED_VALUE = _insert(SignedValueRow.__table__, SignedValueRow.__table__.c
 _TRIM_EVENTS = _trim(StationEventRow.__table__, "station_id", "kind")
 _TRIM_SPANS = _trim(OnlineSpanRow.__table__, "station_id")
 _TRIM_RUNS = _trim(NodeRunRow.__table__)
+_REMOVE_EVENTS = _delete_where(
+    JournalRow.__table__, f"ver between {{}} and {{}} and not {OF_SETTINGS.text}", low=BigInteger(), high=BigInteger()
+)
+"""Settings stay, because they price a transaction that a station reports late."""
+_REMOVE_READINGS = _delete_where(ReadingRow.__table__, "session_id = {}", session=SessionRow.__table__.c.id.type)
+_REMOVE_STATION_EVENTS = _delete_where(
+    StationEventRow.__table__, "id = {} and last_ms = {}", event=BigInteger(), event_ms=BigInteger()
+)
 
 STATEMENTS = (
     _ADD_EVENT,
@@ -183,6 +201,9 @@ STATEMENTS = (
     _TRIM_RUNS,
     _ADD_READING,
     _ADD_SIGNED_VALUE,
+    _REMOVE_EVENTS,
+    _REMOVE_READINGS,
+    _REMOVE_STATION_EVENTS,
     _SAVE_ANSWER,
     _PRUNE_ANSWERS,
 )
@@ -199,6 +220,10 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
             and record.is_deleted
         ):  # a card keeps its row
             rows[_DELETE[type(record)]].append((record.id,))
+        elif isinstance(record, Removal):
+            rows[_REMOVE_EVENTS] += [record.vers] if record.vers else []
+            rows[_REMOVE_READINGS] += [(session_id,) for session_id in record.session_ids]
+            rows[_REMOVE_STATION_EVENTS] += record.station_events
         elif isinstance(record, Bill):
             rows[_SAVE[Bill]].append((*row_format(Bill).row(snapshot(record)[1]), folded(record.driver_id)))
             rows[_DELETE_OLD_CHARGE].append((record.session_id,))

@@ -9,6 +9,7 @@ from nodes.domain._drivers import DriverQuery
 from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
+from nodes.domain._retention import ArchivedReadings, Period, PeriodQuery, Piece, RetentionState, Rows
 from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.bill import Bill, BillQuery, BillTotals
 from nodes.domain.catalog import GroupVersion, TariffVersion
@@ -122,6 +123,26 @@ class DatabaseReads(ABC):
     async def list_drivers(self, query: DriverQuery, others: Collection[str]) -> list[str]:
         """See ``Store.list_drivers``."""
         return await self._read_many(self._database.list_drivers, query, others)
+
+    async def find_retention(self) -> RetentionState | None:
+        """See ``Store.find_retention``."""
+        return await self._read(self._database.find_retention)
+
+    async def find_archived_readings(self, session_id: str) -> ArchivedReadings | None:
+        """See ``Store.find_archived_readings``."""
+        return await self._read(self._database.find_archived_readings, session_id)
+
+    async def find_old_period(self, query: PeriodQuery) -> Period | None:
+        """See ``Store.find_old_period``."""
+        return await self._read_many(self._database.find_old_period, query)
+
+    async def read_piece(self, first_ver: int, last_ver: int, rows_max: int) -> Piece:
+        """See ``Store.read_piece``."""
+        return await self._read_many(self._database.read_piece, first_ver, last_ver, rows_max)
+
+    async def list_old_station_events(self, after_id: int, until_ms: int, limit: int) -> Rows:
+        """See ``Store.list_old_station_events``."""
+        return await self._read_many(self._database.list_old_station_events, after_id, until_ms, limit)
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

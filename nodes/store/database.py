@@ -17,6 +17,7 @@ from nodes.domain._drivers import DriverQuery
 from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
+from nodes.domain._retention import ArchivedReadings, Period, PeriodQuery, Piece, RetentionState, Rows
 from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.bill import Bill, BillQuery, BillTotals
 from nodes.domain.catalog import GroupVersion, TariffVersion
@@ -28,19 +29,22 @@ from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, St
 from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
-from nodes.store import _bills, _charges, _drivers, _station_queries, _tariff_queries, queries
+from nodes.store import _bills, _charges, _drivers, _retention, _station_queries, _tariff_queries, queries
 from nodes.store._batch import BatchWriter, rows_of
 from nodes.store._export_position import ExportPosition
 from nodes.store._figures import read_figures
+from nodes.store._rows import row_reader
 from nodes.store._size import size_bytes
 from nodes.store.export import ExportedTable, export_lines
 from nodes.store.medium import Medium
 from nodes.store.models import (
     AnswerRow,
+    ArchivedReadingsRow,
     JournalRow,
     NodeRow,
     ReadingRow,
     ReservationRow,
+    RetentionRow,
     Row,
     SessionRow,
     SignedValueRow,
@@ -212,6 +216,27 @@ class Database:
     def list_drivers(self, query: DriverQuery, others: Collection[str]) -> list[str]:
         """See ``Store.list_drivers``."""
         return self._read(lambda connection: _drivers.list_drivers(connection, query, others))
+
+    def find_retention(self) -> RetentionState | None:
+        """See ``Store.find_retention``."""
+        return self._first(select(RetentionRow), row_reader(RetentionState))
+
+    def find_archived_readings(self, session_id: str) -> ArchivedReadings | None:
+        """See ``Store.find_archived_readings``."""
+        query = select(ArchivedReadingsRow).where(ArchivedReadingsRow.id == session_id)
+        return self._first(query, row_reader(ArchivedReadings))
+
+    def find_old_period(self, query: PeriodQuery) -> Period | None:
+        """See ``Store.find_old_period``."""
+        return self._read(lambda connection: _retention.old_period(connection, query))
+
+    def read_piece(self, first_ver: int, last_ver: int, rows_max: int) -> Piece:
+        """See ``Store.read_piece``."""
+        return self._read(lambda connection: _retention.piece(connection, first_ver, last_ver, rows_max))
+
+    def list_old_station_events(self, after_id: int, until_ms: int, limit: int) -> Rows:
+        """See ``Store.list_old_station_events``."""
+        return self._read(lambda connection: _retention.old_station_events(connection, after_id, until_ms, limit))
 
     def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

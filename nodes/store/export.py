@@ -13,7 +13,7 @@ from sqlalchemy import Connection, tuple_
 from sqlmodel import select
 
 from nodes.store._export_position import ExportPosition
-from nodes.store.models import NodeRow, Row
+from nodes.store.models import NodeRow, RetentionRow, Row
 
 _ROWS_AT_ONCE = 500
 _JOURNAL = "journal"
@@ -59,6 +59,8 @@ def export_lines(
             "ver": node.ver,
             "at_ms": now_ms,
         }
+        if removed_ver := connection.scalar(select(RetentionRow.removed_ver)):
+            head["removed_ver"] = removed_ver
         if is_resumed:
             names = names[names.index(position.table) :]
             position.is_consistent &= position.table == _JOURNAL or node.ver == position.ver

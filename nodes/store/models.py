@@ -15,6 +15,7 @@ from sqlmodel import Field, SQLModel
 from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain._company import Company
 from nodes.domain._drivers import DriverNotice, Invitation
+from nodes.domain._retention import ArchivedReadings, RetentionState
 from nodes.domain._station_events import NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
 from nodes.domain.bill import Bill, DueBill
@@ -613,7 +614,7 @@ class JournalRow(Row, table=True):
     __table_args__ = (Index("journal_settings", "point_id", "ver", sqlite_where=OF_SETTINGS),)
 
     ver: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
-    """Counts the node's events, without gaps."""
+    """Counts the node's events, without gaps after ``RetentionRow.removed_ver``."""
     node: str = Field(sa_type=_STRING)
     epoch: int = Field(sa_type=BigInteger)
     point_id: str = Field(sa_type=_STRING)
@@ -621,6 +622,34 @@ class JournalRow(Row, table=True):
     type: str = Field(sa_type=_STRING)
     at_ms: int = Field(sa_type=BigInteger)
     data: str = Field(sa_type=_JSON)
+
+
+class RetentionRow(Row, table=True):
+    """How far history is archived and removed; one row, if the node has ever limited its history."""
+
+    record = RetentionState
+    __tablename__ = "retention"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    removed_ver: int = Field(sa_type=BigInteger)
+    archived_ver: int = Field(sa_type=BigInteger)
+    file: str = Field(sa_type=_STRING)
+    until_ms: int = Field(sa_type=BigInteger)
+    station_event_id: int = Field(sa_type=BigInteger)
+    clock_ms: int = Field(sa_type=BigInteger)
+    jumped_ms: int | None = Field(default=None, sa_type=BigInteger)
+
+
+class ArchivedReadingsRow(Row, table=True):
+    """What is left of a session's readings, and the file that has them."""
+
+    record = ArchivedReadings
+    __tablename__ = "archived_readings"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    file: str = Field(sa_type=_STRING)
+    count: int
+    curve: str = Field(sa_type=_JSON)
 
 
 class AnswerRow(Row, table=True):

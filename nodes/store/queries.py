@@ -37,6 +37,7 @@ from nodes.store.models import (
     JournalRow,
     PointRow,
     ReservationRow,
+    RetentionRow,
     SessionRow,
     SiteRow,
     StationRow,
@@ -192,8 +193,10 @@ def journal_event_from(row: Row[Any]) -> JournalEvent:
 
 
 def journal_after(connection: Connection, after_ver: int, limit: int) -> list[JournalEvent]:
-    """Return up to ``limit`` events with a higher ``ver`` than ``after_ver``."""
-    query = select(JournalRow).where(JournalRow.ver > after_ver).order_by(col(JournalRow.ver)).limit(limit)
+    """Return up to ``limit`` events with a higher ``ver`` than ``after_ver``, and than all that were removed."""
+    removed_ver = select(func.max(RetentionRow.removed_ver)).where(RetentionRow.removed_ver > after_ver)
+    is_later = col(JournalRow.ver) > func.coalesce(removed_ver.scalar_subquery(), after_ver)
+    query = select(JournalRow).where(is_later).order_by(col(JournalRow.ver)).limit(limit)
     return [journal_event_from(row) for row in connection.execute(query)]
 
 

@@ -14,7 +14,7 @@ from nodes.api.middleware.caller import caller_of, check_token_for, driver_of
 from nodes.api.request_handler import RequestHandler, read_headers
 from nodes.api.schemas._readings import ReadingsAnswer, SignedValuesAnswer
 from nodes.api.schemas.fields import SessionPath, WhoseQuery
-from nodes.domain._readings import with_energies
+from nodes.domain._readings import Reading, with_energies
 from nodes.domain.ids import owner_of, point_of
 from nodes.domain.refusals import UnknownSession
 from nodes.domain.session import Session
@@ -52,6 +52,10 @@ def readings_router(handler: RequestHandler) -> APIRouter:
             return Answer(200, orjson.dumps(await read(session)))
 
     async def readings(session: Session) -> dict[str, Any]:
+        stored = await node.store.find_readings(session.id)
+        left = None if stored or session.ended_ms is None else await node.store.find_archived_readings(session.id)
+        if left is not None:
+            stored = [Reading(*each) for each in left.curve]
         items = [
             {
                 "at_ms": each.at_ms,
@@ -61,10 +65,11 @@ def readings_router(handler: RequestHandler) -> APIRouter:
                 "current_a": None if each.current_ma is None else each.current_ma / 1000,
                 "soc": each.soc,
             }
-            for each, energy_wh in with_energies(session, await node.store.find_readings(session.id))
+            for each, energy_wh in with_energies(session, stored)
         ]
         states = [{"at_ms": at_ms, "state": state} for at_ms, state in billed_states(session, node.clock.now_ms())]
-        return {"session_id": session.id, "readings": items, "states": states}
+        archived = {} if left is None else {"archived": {"file": left.file, "count": left.count}}
+        return {"session_id": session.id, "readings": items, "states": states, **archived}
 
     async def signed_values(session: Session) -> dict[str, Any]:
         values = await node.store.find_signed_values(session.id)

@@ -29,12 +29,22 @@ class StateAnswer(AnswerModel):
     )
 
 
+class ArchivedAnswer(AnswerModel):
+    """Where a session's readings are."""
+
+    file: str = Field(description="in the archive of the point's node")
+    count: int
+
+
 class ReadingsAnswer(AnswerModel):
     """The readings of a session, oldest first."""
 
     session_id: str
     readings: list[ReadingAnswer]
     states: list[StateAnswer] = Field(description="only of a session with a tariff")
+    archived: ArchivedAnswer | None = Field(
+        None, description="only if they were archived: `readings` then has the energy of up to 24 of them"
+    )
 
 
 class SignedValueAnswer(AnswerModel):

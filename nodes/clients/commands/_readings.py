@@ -26,6 +26,8 @@ async def readings(context: CommandContext, session: SessionArgument) -> None:
         context.print_line(json_line(found.raw | {"signed": signed.raw}))
     else:
         context.print_tables(_readings_table(found, context.localizer, context.now_ms))
+        if (left := found.archived) is not None:
+            context.print_line(context.localizer("reading.archived", count=left.count, file=plain(left.file)))
         for line in _signed_lines(signed, context.localizer):
             context.print_line(line)
 

@@ -5,6 +5,7 @@ points, so that the caller knows whether something is still missing.
 """
 
 from bisect import bisect_right
+from collections.abc import Callable
 
 import orjson
 
@@ -32,6 +33,8 @@ class ReplicationEndpoint:
         clock: Clock,
         limits: Limits,
     ) -> None:
+        self.removed_ver: Callable[[], int] = lambda: 0
+        """Returns the last event that this process has archived and removed."""
         self._node_actor = node_actor
         self._store = store
         self._view = view
@@ -63,11 +66,12 @@ class ReplicationEndpoint:
         await self._node_actor.flushed()
         first_ver = await self._first()
         if query.after_ver < first_ver - 1:
-            detail = f"the journal begins at ver {first_ver}; read a snapshot instead"
-            return problem(JOURNAL_TRIMMED, detail, first_ver=first_ver)
+            return _trimmed(first_ver)
         limit = min(query.limit, self._limits.page_size_max)
         is_behind = query.after_ver < self._node_actor.journal.ver
         events = await self._store.read_journal(query.after_ver, limit) if is_behind else []
+        if events and events[0].ver > query.after_ver + 1:  # trimmed meanwhile
+            return _trimmed(events[0].ver)
         page = self._position()
         last = events[-1].ver if events else query.after_ver
         page["first_ver"] = first_ver
@@ -120,13 +124,18 @@ class ReplicationEndpoint:
         return [availability_json(point, now_ms, windows_max) for point in found if point is not None]
 
     async def _first(self) -> int:
-        """Return the first ``ver`` in the journal. It is never trimmed while the node runs."""
+        """Return the first ``ver`` in the journal."""
         if self._first_ver is None:
             first = await self._store.read_journal(0, 1)
             if not first:
                 return 1
             self._first_ver = first[0].ver
-        return self._first_ver
+        return max(self._first_ver, self.removed_ver() + 1)
+
+
+def _trimmed(first_ver: int) -> Answer:
+    detail = f"the journal begins at ver {first_ver}; read a snapshot instead"
+    return problem(JOURNAL_TRIMMED, detail, first_ver=first_ver)
 
 
 def _event_json(journal_event: JournalEvent) -> Json:

@@ -1,12 +1,34 @@
 """What years in operation need."""
 
 from alembic.operations import Operations
-from sqlalchemy import text
+from sqlalchemy import BigInteger, Column, Integer, text
+
+from nodes.store.migrations._types import JSON_TEXT, STRING
 
 
 def upgrade(op: Operations) -> None:
     """Upgrade schema 10 to 11."""
     _index_what_a_start_loads(op)
+    _add_retention(op)
+
+
+def _add_retention(op: Operations) -> None:
+    """Nothing is archived yet."""
+    op.create_table(
+        "retention",
+        Column("id", STRING, primary_key=True),
+        *(Column(name, BigInteger, nullable=False) for name in ("removed_ver", "archived_ver")),
+        Column("file", STRING, nullable=False),
+        *(Column(name, BigInteger, nullable=False) for name in ("until_ms", "station_event_id", "clock_ms")),
+        Column("jumped_ms", BigInteger),
+    )
+    op.create_table(
+        "archived_readings",
+        Column("id", STRING, primary_key=True),
+        Column("file", STRING, nullable=False),
+        Column("count", Integer, nullable=False),
+        Column("curve", JSON_TEXT, nullable=False),
+    )
 
 
 def _index_what_a_start_loads(op: Operations) -> None:

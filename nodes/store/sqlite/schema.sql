@@ -21,6 +21,14 @@ CREATE TABLE allotment (
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 
+CREATE TABLE archived_readings (
+  id VARCHAR NOT NULL,
+  file VARCHAR NOT NULL,
+  count INTEGER NOT NULL,
+  curve TEXT NOT NULL,
+  PRIMARY KEY (id)
+);
+
 CREATE TABLE bill (
   id VARCHAR NOT NULL,
   number INTEGER NOT NULL,
@@ -281,6 +289,18 @@ CREATE INDEX reservation_driver ON reservation (driver_id, created_ms, id, statu
 CREATE INDEX reservation_in_force ON reservation (created_ms) WHERE status in ('ACTIVE', 'PENDING', 'RESERVED');
 
 CREATE INDEX reservation_trip ON reservation (trip_id) WHERE trip_id IS NOT NULL;
+
+CREATE TABLE retention (
+  id VARCHAR NOT NULL,
+  removed_ver BIGINT NOT NULL,
+  archived_ver BIGINT NOT NULL,
+  file VARCHAR NOT NULL,
+  until_ms BIGINT NOT NULL,
+  station_event_id BIGINT NOT NULL,
+  clock_ms BIGINT NOT NULL,
+  jumped_ms BIGINT,
+  PRIMARY KEY (id)
+);
 
 CREATE TABLE session (
   id VARCHAR NOT NULL,

@@ -13,7 +13,7 @@ import { now } from "./server_time.js";
 await addStyles("alerts.css");
 
 const AT_FIRST = 5;
-const URGENCY = ["station_offline", "unbilled_energy", "fault", "power_limit_ignored", "disk_filling"]; // rising: many stations that are offline hide nothing else
+const URGENCY = ["station_offline", "unbilled_energy", "fault", "power_limit_ignored", "clock_jumped", "archive_unwritable", "disk_filling"]; // rising: many stations that are offline hide nothing else
 
 function hrefOf({ kind, subject, node, details }) {
   if (details.station_id) return address("stations", details.station_id, { node });

@@ -24,7 +24,7 @@ export function chargeView(root, id, listAddress) {
   const status = statusNote();
   const figures = ["energy", "duration", "peak", "amount"].map((name) => figureTile(t(`charges.${name}`)));
   const curve = chart({ label: t("charges.curve"), series: [{ label: t("charges.power"), kind: "steps", color: "charging", fill: true }], isTime: true, formatX: (ms) => time(ms, zone), formatY: power });
-  const noCurve = h("p", { class: "soft" }, t("charges.no_curve"));
+  const noCurve = h("p", { class: "soft" });
   const card = (...children) => h("div", { class: "card" }, h("div", { class: "body" }, children));
   const [facts, bill] = [h("div", {}), h("div", {})];
   const content = h("div", { class: "charge-results", hidden: true }, tiles(...figures.map(({ element }) => element)), section(t("charges.curve"), {}, card(curve.element, noCurve)), h("div", { class: "charge-columns" }, section(t("charges.details"), {}, card(facts)), bill));
@@ -48,13 +48,13 @@ export function chargeView(root, id, listAddress) {
       if (charge === undefined) return;
       const [measured, receipt] = await Promise.all([charge.session_id && get(`/v1/sessions/${charge.session_id}/readings`), charge.bill_id && get(`/v1/bills/${charge.bill_id}`)]);
       status.clear();
-      draw(charge, powers(charge.started_ms, measured?.readings ?? []), receipt);
+      draw(charge, powers(charge.started_ms, measured?.readings ?? []), receipt, measured?.archived);
     } catch (error) {
       status.failed(error);
     }
   }
 
-  function draw(charge, steps, receipt) {
+  function draw(charge, steps, receipt, archived) {
     isFinal = !["running", "waiting"].includes(charge.status);
     zone = zoneOf(receipt) ?? zoneOf(points.get(charge.point_id));
     content.hidden = false;
@@ -62,9 +62,10 @@ export function chargeView(root, id, listAddress) {
     setText(lead, t("charges.of", { driver: charge.driver_id, point: pointName(charge) }));
     const hasCurve = steps.length > 1;
     const peakW = steps.reduce((most, [, watts]) => Math.max(most, watts), 0);
-    [energyOf(charge), lasted(charge), hasCurve ? power(peakW) : "–", costOf(charge)].forEach((value, at) => figures[at].show(value));
+    [energyOf(charge), lasted(charge), hasCurve && !archived ? power(peakW) : "–", costOf(charge)].forEach((value, at) => figures[at].show(value));
     curve.element.hidden = !hasCurve;
-    noCurve.hidden = hasCurve;
+    noCurve.hidden = hasCurve && !archived;
+    setText(noCurve, t(archived ? "charges.archived" : "charges.no_curve"));
     if (hasCurve) curve.show(steps.map(([ms]) => ms), steps.map(([, watts]) => watts));
     if (shown === `${charge.status} ${charge.bill_id}`) return;
     shown = `${charge.status} ${charge.bill_id}`;

@@ -1,0 +1,1 @@
+"""Retention: moves old history from the database to compressed files."""
