@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from sim.audit._trimmed import TrimmedFindings
 from sim.audit.audit_input import AuditInput, read_audit_input
 from sim.audit.history import OnLine
 from sim.audit.p1_double_booking import check_no_double_booking
@@ -82,7 +83,7 @@ def audit(run_dir: Path, on_line: OnLine = lambda _: None) -> AuditResult:
 
 
 def _result(name: str, check: Check, audit_input: AuditInput) -> PromiseResult:
-    findings = Findings(name)
+    findings = TrimmedFindings(name, audit_input)
     check(audit_input, findings)
     result = findings.result()
     if audit_input.history.ended:

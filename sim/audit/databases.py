@@ -9,6 +9,7 @@ from typing import Any, TypeVar, get_args, get_type_hints
 
 import orjson
 
+from sim._archives import Archive, attach_archive
 from sim.audit._bill_rows import BillRow, Books, DueRow, GroupRow, TariffRow
 from sim.audit.rows import (
     DRIVER_LIMITS,
@@ -206,14 +207,16 @@ class Database:
     trips: dict[str, TripRow] = field(default_factory=dict)
     """Trips that this node coordinates."""
     books: Books = field(default_factory=lambda: Books({}, [], None, {}))
+    archive: Archive = field(default_factory=Archive)
 
     def owns(self, point_id: str) -> bool:
         """Whether the point is this node's."""
         return point_id.partition(".")[0] == self.node.id
 
     def own_events(self) -> Iterator[Event]:
-        """Yield the events of the node's own points."""
-        return (event for event in self.journal if self.owns(event.point_id) and not event.is_of_trip)
+        """Yield the events of the node's own points; none if the first ones are missing, so that they can't be replayed."""
+        journal = self.journal if self.archive.first_ver == 1 else []
+        return (event for event in journal if self.owns(event.point_id) and not event.is_of_trip)
 
 
 def read_databases(folder: Path) -> dict[str, Database]:
@@ -252,6 +255,7 @@ def _read(path: Path, connection: sqlite3.Connection) -> Database:
     if node.id != path.stem:
         raise AuditError(f"{path}: belongs to node {node.id}; expected {path.stem}")
     tables = {name for (name,) in connection.execute("SELECT name FROM sqlite_master WHERE type = 'table'")}
+    archive = attach_archive(path, connection)
     return Database(
         path,
         node,
@@ -262,6 +266,7 @@ def _read(path: Path, connection: sqlite3.Connection) -> Database:
         _table(path, connection, "idempotency_key", AnswerRow),
         {row.id: row for row in _table(path, connection, "trip", TripRow)} if node.schema_version > 1 else {},
         _books(path, connection, tables),
+        archive,
     )
 
 

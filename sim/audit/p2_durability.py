@@ -7,6 +7,7 @@ complete and that the tables follow from it.
 from collections import defaultdict
 from collections.abc import Callable
 
+from sim.audit._trimmed import check_archives
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import TOLD, Operation
 from sim.audit.p2_tables import check_journal_order, check_tables_agree
@@ -21,6 +22,7 @@ _SHOWN = 3
 
 def check_durability(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P2."""
+    check_archives(audit_input, findings)
     check_journal_order(audit_input, findings)
     check_tables_agree(audit_input, findings)
     kept = _Kept(audit_input, findings)

@@ -24,8 +24,8 @@ def check_journal_order(audit_input: AuditInput, findings: Findings) -> None:
 
 def _check_versions(database: Database, findings: Findings) -> None:
     name, journal = database.node.id, database.journal
-    if journal and journal[0].ver != 1:
-        message = f"{name}: the journal begins with ver {journal[0].ver} instead of 1"
+    if journal and journal[0].ver != (first_ver := database.archive.first_ver):
+        message = f"{name}: the journal begins with ver {journal[0].ver} instead of {first_ver}"
         findings.violated("ver-gap", None, message, events=journal[:1])
     for before, after in pairwise(journal):
         if after.ver != before.ver + 1:
@@ -69,6 +69,8 @@ _NOT_IN_JOURNAL = frozenset({"idempotency_key"})
 def check_tables_agree(audit_input: AuditInput, findings: Findings) -> None:
     """Replay every journal and compare the result with the tables."""
     for database in audit_input.databases.values():
+        if database.archive.first_ver > 1:
+            continue
         states = [log.final for name, log in audit_input.logs.items() if database.owns(name)]
         _compare(audit_input, findings, "charging_point", _points(states), _with_plain_terms(database))
         _compare(audit_input, findings, "reservation", _reservations(states), database.reservations)

@@ -82,6 +82,8 @@ def _is_exported_whole(audit_input: AuditInput, trip_id: str, stops: list[Reserv
     metadata = audit_input.history.metadata
     ended_ms = metadata.civil_ms(metadata.end_ns)
     logs = [(row.id, audit_input.logs[row.point_id]) for row in stops if row.point_id in audit_input.logs]
+    if len(logs) < len(stops):  # a trimmed journal doesn't tell when they changed
+        return False
     changed_ms = [event.at_ms for name, log in logs for event in log.about.get(name, ())]
     changed_ms += [] if trip is None else [trip.created_ms]
     return ended_ms is None or all(at_ms < ended_ms - _CLOCKS_MS for at_ms in changed_ms)

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 import orjson
 
+from sim._archives import attach_archive
 from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import MeasureError
 from sim.history import Json, select_history
@@ -147,9 +148,10 @@ def journal_events(databases: Path, node: str, condition: str, *parameters: obje
     query = f"SELECT point_id, epoch, point_seq, type, at_ms, data FROM journal WHERE {condition} ORDER BY ver"  # noqa: S608 - conditions are ours
     try:
         with open_read_only(path) as connection:
+            attach_archive(path, connection)
             return [
                 JournalEvent(node, subject, (epoch, seq), kind, at_ms, orjson.loads(data))
                 for subject, epoch, seq, kind, at_ms, data in connection.execute(query, parameters)
             ]
-    except (DatabaseInUseError, sqlite3.Error, orjson.JSONDecodeError) as error:
+    except (DatabaseInUseError, OSError, sqlite3.Error, orjson.JSONDecodeError) as error:
         raise MeasureError(f"{path}: its journal cannot be read: {error}") from error

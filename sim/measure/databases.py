@@ -10,6 +10,7 @@ from typing import NamedTuple
 import orjson
 
 from nodes.store.schema_version import SCHEMA_VERSION
+from sim._archives import attach_archive
 from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import MeasureError
 
@@ -125,6 +126,7 @@ def _read(path: Path, connection: sqlite3.Connection, drivers: str, unused: froz
     node_id, schema_version, epoch, events = nodes[0]
     if not 1 <= schema_version <= SCHEMA_VERSION:
         raise MeasureError(f"{path}: has schema {schema_version}; this report reads schema {SCHEMA_VERSION}")
+    attach_archive(path, connection)
     points = connection.execute("SELECT id, name, max_power_w, connector, currency FROM charging_point ORDER BY id")
     windows = (
         "SELECT point_id, start_ms, COALESCE(released_ms, end_ms), status = 'NO_SHOW' FROM reservation WHERE status <> 'REJECTED'"
