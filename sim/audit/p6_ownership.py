@@ -1,7 +1,7 @@
 """P6: only a point's owner changes it. Gossip can make a view stale, never a booking wrong.
 
-Reported are nodes that store or acknowledge anything about another node's point, and views with a version that never
-existed. (P2 and P5 check the owner itself.)
+Reported are nodes that store or acknowledge anything about another node's point, views with a version that never
+existed, and processes that act after a standby has taken over. (P2 and P5 check the owner itself.)
 """
 
 from collections.abc import Iterable, Iterator
@@ -27,6 +27,9 @@ def check_ownership(audit_input: AuditInput, findings: Findings) -> None:
             findings.checked += 1
             _check_acknowledged(audit_input, operation, findings)
     _check_views(audit_input, findings)
+    for time_ns, node, what in audit_input.history.metadata.superseded_acts:
+        message = f"at {time_ns / 1e9:.3f} s the old process of {node} {what}, although a standby had taken over"
+        findings.violated("superseded-acted", None, message)
 
 
 def owner_of(operation: Operation) -> str:

@@ -120,9 +120,10 @@ def _check_order(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _process_ends(audit_input: AuditInput) -> dict[str, list[int]]:
-    """Return the lines in which each node's process ends: a crash, a move, or the gauges that it reports at its end."""
+    """Return the lines in which each node's process ends: by a fault, or with the gauges that it reports at its end."""
     metadata = audit_input.history.metadata
-    crashes = [(fault.node, fault.line) for fault in metadata.faults if fault.kind in ("crash", "move") and fault.node]
+    ending = ("crash", "move", "takeover")
+    crashes = [(fault.node, fault.line) for fault in metadata.faults if fault.kind in ending and fault.node]
     ends: dict[str, list[int]] = defaultdict(list)
     for node, line in sorted([*crashes, *((gauge.node, gauge.line) for gauge in metadata.gauges)]):
         ends[node].append(line)

@@ -121,7 +121,7 @@ def _downs(faults: list[Fault]) -> list[_Down]:
 
 def _was_held(faults: list[Fault], view: Operation, down: _Down) -> bool:
     """Whether the responding node was paused since then, and so may not have noticed."""
-    stops = [fault for fault in faults if fault.kind == "pause" and fault.node == view.node]
+    stops = [fault for fault in faults if fault.kind in ("pause", "takeover") and fault.node == view.node]
     is_held = False
     for stop in stops:
         if stop.line > (view.end_index or 0):

@@ -67,6 +67,8 @@ class RunMetadata:
     agreed_views: int = 0
     """Number of views whose agreement with their owner was measured."""
     members: list[Members] = field(default_factory=list)
+    superseded_acts: list[tuple[int, str, str]] = field(default_factory=list)
+    """What processes did after a standby had taken their lock: time, node and words."""
     heal_ns: int | None = None
     """The end of the last fault and start of the liveness phase; None: there was none."""
     heal_line: int | None = None
@@ -116,6 +118,9 @@ class RunMetadata:
             self.members.append(_members(path, line))
         elif f == "workers":
             self._workers(path, line)
+        elif f == "superseded":
+            act = line["time_ns"], _text(path, line, "node") or "", str(_value(line).get("what"))
+            self.superseded_acts.append(act)
         elif f == "copy":
             self.copied[_text(path, line, "key") or ""] = None
         elif f == "end":

@@ -149,6 +149,8 @@ class Exploring:
         bugs = [bug for bug in CATALOGUE if (bug.needs_trips, bug.needs_stations, bug.promise == "P13") == needs]
         has_tariffs = bool(loaded.scenario.tariffs)
         bugs = [bug for bug in (CATALOGUE if has_tariffs else bugs) if bug.needs_tariffs == has_tariffs]
+        has_standbys = loaded.scenario.has_standbys
+        bugs = [bug for bug in (CATALOGUE if has_standbys else bugs) if ("takeover" in bug.scenario) == has_standbys]
         found: dict[str, BugResult] = {}
         with ExplorationDisplay(json=self.json) as display, closing(search.run(bugs)) as results:
             display.phase("bug", len(bugs))

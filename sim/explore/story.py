@@ -29,6 +29,8 @@ _LAST_LINES = 20
 _FAULT_TEXTS = {
     "crash": "is killed; what was not on its disk is lost, or partly written",
     "pause": "hangs",
+    "takeover": "loses its serving process, and a standby waits to take over",
+    "failover": "the database fails over",
     "broker_crash": "the broker is killed",
     "broker_pause": "the broker hangs",
     "disk_full": "has a full disk",

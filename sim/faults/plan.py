@@ -14,7 +14,7 @@ from sim.engine.randomness import Randomness
 from sim.scenario.distribution import Distribution
 from sim.scenario.faults import Fault
 from sim.scenario.quantities import NOT_NODES
-from sim.scenario.random_faults import MoveRate, NodeRate, Rate
+from sim.scenario.random_faults import MoveRate, NodeRate, Rate, TakeoverRate
 from sim.scenario.schema import Scenario
 
 _SINGLE_HOST_SHARE = 0.5
@@ -37,6 +37,8 @@ def draw_parameters(kind: str, rate: Rate, node_ids: Sequence[str], rng: Random)
     if isinstance(rate, MoveRate):
         drawn["paused"] = rng.random() < rate.paused_share
         drawn["address"] = "kept" if rng.random() < rate.kept_share else "new"
+    if isinstance(rate, TakeoverRate):
+        drawn["after"] = rng.choice(rate.after)
     for name, decimals in _DRAWN_DECIMALS.items():
         distribution = getattr(rate, name, None)
         if isinstance(distribution, Distribution):
@@ -65,7 +67,7 @@ _DECIMALS = 3
 """Decimals of drawn times: milliseconds, so that a scenario file stays readable."""
 
 _EXCLUSIVE = {"crash": "process", "pause": "process", "disk_full": "process", "restore": "process",
-              "move": "process",
+              "move": "process", "takeover": "process",
               "clock_jump": "clock", "clock_drift": "clock",
               "broker_crash": "broker", "broker_pause": "broker"}  # fmt: skip
 """What a fault of each kind occupies. Faults that occupy the same thing exclude each other: a process that is down

@@ -7,7 +7,7 @@ never shows what a torn write does. What a seed draws:
 ==================  ==================================================================================================
 faults              each kind occurs in a third of the seeds, 1 to 20 times an hour (log-uniform), for about 1, 10 or
                     60 s. Nodes move to another machine 3 to 30 times an hour. One seed in 20 has no faults: then even a
-                    refusal without reason is a violation
+                    refusal without reason is a violation. Takeovers and failovers occur only at the scenario's own rates
 final crashes       in 15 % of the seeds the broker and then a node crash in the last minute of the safety phase, so that
                     the node's view can only be rebuilt from what the owners publish afterwards
 old backup          in 4 % of the seeds a node restarts from a backup that is 15 to 30 minutes old, without other faults
@@ -49,7 +49,7 @@ from typing import Any
 from nodes.util.fault_points import FAULT_POINTS
 from sim.engine.randomness import Randomness
 from sim.faults.plan import plan_faults
-from sim.scenario.faults import plain_fault
+from sim.scenario.faults import STANDBY_KINDS, plain_fault
 from sim.scenario.quantities import NOT_NODES
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario
@@ -315,6 +315,6 @@ def _rates(randomness: Randomness, given: Json) -> Json:
         exists = rng.random() < _KIND_SHARE
         per_hour = math.exp(rng.uniform(*map(math.log, _PER_HOUR_OF.get(kind, _PER_HOUR))))
         for_s = rng.choice(_FOR_S)
-        if kind not in rates and exists and not has_none:
+        if kind not in (*rates, *STANDBY_KINDS) and exists and not has_none:
             rates[kind] = {"per_hour": round(per_hour, 2), "for_s": {"lognormal": [for_s, 1]}}
     return rates

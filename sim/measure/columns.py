@@ -190,6 +190,8 @@ class Operations:
     decide_us: "array[int]" = field(default_factory=lambda: array("i"))
     write_us: "array[int]" = field(default_factory=lambda: array("i"))
     forward_us: "array[int]" = field(default_factory=lambda: array("i"))
+    retry_of: dict[int, int] = field(default_factory=dict)
+    """For the row of each retry, that of the attempt before it."""
     stops: Stops = field(default_factory=Stops)
     """Stops of the trips."""
 

@@ -7,10 +7,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from sim._wording import duration, numeral, percent
+from sim.measure._waiting import Waiting, waiting
 from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.staleness import Staleness
+from sim.scenario.faults import STANDBY_KINDS
 
 _NAMES = {
+    "failover": "failover of the database",
     "broker_crash": "crash of the broker",
     "broker_pause": "pause of the broker",
     "partition": "network partition",
@@ -74,7 +77,9 @@ def _drift(parameters: Mapping[str, Any]) -> str:
     return f"{numeral(abs(ppm), 3)} ppm too {'slow' if ppm < 0 else 'fast'}"
 
 
+_AFTER = {"kill": "after a kill", "stop": "after a planned stop", "freeze": "after a freeze"}
 _DETAILS: dict[str, Callable[[Mapping[str, Any]], str]] = {
+    "takeover": lambda given: _AFTER[given["after"]],
     "partition": lambda given: " | ".join(", ".join(group) for group in given["groups"]),
     "one_way": lambda given: f"nothing from {', '.join(given['from'])} to {', '.join(given['to'])}",
     "loss": lambda given: f"{_share(given)} of {_of_messages(given)}",
@@ -150,6 +155,8 @@ class Fault:
     """Staleness of views; None: none were read."""
     parameters: dict[str, Any] = field(default_factory=dict)
     """The scenario's parameters: ``share``, ``groups``, …"""
+    waiting: Waiting | None = None
+    """Of a takeover or failover: how long it kept drivers waiting."""
 
     @property
     def recovery_s(self) -> float | None:
@@ -216,6 +223,7 @@ class Faults:
                 meanwhile=_meanwhile(fault, operations),
                 reasons=_reasons(fault, operations),
                 views=None if told is None else _views(fault, told),
+                waiting=_waiting(fault, operations),
             )
             for fault in self._found
         ]
@@ -232,6 +240,12 @@ def _reasons(fault: Mapping[str, Any], operations: Operations) -> dict[str, int]
         if operations.outcome[row] in (Outcome.UNAVAILABLE, Outcome.UNKNOWN):
             counts[operations.error[row]] += 1
     return {names[error] or "no error named": count for error, count in counts.most_common(_REASONS_MAX)}
+
+
+def _waiting(fault: Mapping[str, Any], operations: Operations) -> Waiting | None:
+    if fault["kind"] not in STANDBY_KINDS:
+        return None
+    return waiting(operations, _rows_meanwhile(fault, operations), fault["node"], round(fault["broken"].at_s * 1e9))
 
 
 def _views(fault: Mapping[str, Any], staleness: Staleness) -> ViewsMeanwhile | None:

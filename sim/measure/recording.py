@@ -124,8 +124,8 @@ class Recorder:
         """Requests without a completion: row (None: of an observer), row of the first stop (-1: no trip), ``invoke``
         line.
         """
-        self._undecided: set[str] = set()
-        """Idempotency keys whose last request was unavailable or unknown: the next one is a retry."""
+        self._undecided: dict[str, int] = {}
+        """Idempotency keys whose last request was unavailable or unknown, with its row: the next one is a retry."""
 
     def take(self, line: Json) -> None:
         """Process the next line."""
@@ -165,6 +165,8 @@ class Recorder:
                 line.get("class", ""),
                 retried=key in self._undecided,
             )
+            if key in self._undecided:
+                operations.retry_of[row] = self._undecided[key]
             first_stop = operations.stop_at(wishes_of(line.get("value") or {})) if f == _TRIP else -1
             self._open[identity] = row, first_stop, line
             return
@@ -177,8 +179,10 @@ class Recorder:
             return
         way = line.get("way_us")
         operations.complete(sent, outcome, line.get("error", ""), line["time_ns"], None if way is None else tuple(way))
-        if key is not None:
-            (self._undecided.add if outcome in _UNDECIDED else self._undecided.discard)(key)
+        if key is not None and outcome in _UNDECIDED:
+            self._undecided[key] = sent
+        elif key is not None:
+            self._undecided.pop(key, None)
         if f == _TRIP:
             self._take_stops(line, first_stop, wishes_of(invoked.get("value") or {}), outcome)
         elif f == "operate" and outcome is Outcome.ACCEPTED and point is not None:

@@ -21,7 +21,7 @@ from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
-from sim.report import _economics, _key_figures, _power, _stations, answers, captions, wording
+from sim.report import _economics, _key_figures, _power, _stations, _takeovers, answers, captions, wording
 from sim.report._first_charts import first_charts
 from sim.report.captions import WAY_PARTS
 from sim.report.charts import chart_data, drawings
@@ -228,6 +228,9 @@ def _context(report: Report) -> Mapping[str, object]:
         "promise_texts": PROMISES,
         "violations_max": VIOLATIONS_MAX,
         "faults_max": FAULTS_MAX,
+        "takeover_titles": _takeovers.TITLES,
+        "takeover_rows": _takeovers.takeover_rows(report, FAULTS_MAX),
+        "takeover_words": _takeovers.sentence(report),
         "glossary": GLOSSARY,
         "world_words": captions.world_words(report),
         "unfinished_words": captions.unfinished_words(report),

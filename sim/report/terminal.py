@@ -16,6 +16,7 @@ from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
 from sim.report import _economics, _power, _stations
+from sim.report._takeovers import TITLES, takeover_rows
 from sim.report.answers import outage_words, shortage
 from sim.report.captions import first_faults
 from sim.report.model import Report
@@ -36,6 +37,7 @@ from sim.runs.run_folder import RunFolder
 
 _POINTS_MAX = 5
 _SITES_MAX = 10
+_TAKEOVERS_MAX = 10
 _OF_SITES = ("Site", "Satisfied", "Limit", "Peak", "15 min", "Energy cost")
 """The columns that fit a terminal."""
 _VIOLATIONS_MAX = 3
@@ -58,7 +60,8 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None) 
     generator = ["", "Load generator", report.generator.verdict, _lateness(report)]
     promises = [_promises(report.promises, [generator])] if report.run.has_nodes else []
     requests = [_requests(report)] if report.operations or report.stations is None else []
-    sections = [*_sites(report), *promises, *_limits(report), *requests, *_contended(report), *_ocpp(report)]
+    sections = [*_sites(report), *promises, *_limits(report), *_takeovers(report), *requests]
+    sections += [*_contended(report), *_ocpp(report)]
     warnings, answers = [f"WARNING: {text}" for text in report.warnings], [*_answers(report), *_assumptions(report)]
     answers += [] if report.stations is None else [" ".join(_stations.sentences(report.stations))]
     answers = [*_economics.lines(report), *_power.lines(report), *answers]
@@ -184,6 +187,13 @@ def _sites(report: Report) -> list[_Section]:
     more = f" (the first {_SITES_MAX} of {len(report.power):,})" if len(report.power) > _SITES_MAX else ""
     cells = [[row[at] for at in shown] for row in rows[:_SITES_MAX]]
     return [_Section(f"Sites{more}", [titles[at] for at in shown], cells)]
+
+
+def _takeovers(report: Report) -> list[_Section]:
+    rows = takeover_rows(report, _TAKEOVERS_MAX)
+    total = sum(fault.waiting is not None for fault in report.faults)
+    more = f" (the {len(rows)} longest waits of {total:,})" if total > len(rows) else ""
+    return [_Section(f"Takeovers{more}", TITLES, rows)] if rows else []
 
 
 def _limits(report: Report) -> list[_Section]:

@@ -256,6 +256,10 @@ class RunRecord:
         nodes = {item["id"]: [item["state"], item["epoch"]] for item in listed if not item["self"]}
         self._write("run", "members", node=node_id, value={"epoch": epoch, "nodes": nodes})
 
+    def superseded_act(self, node_id: str, what: str) -> None:
+        """Record what a process did although a standby had taken its lock."""
+        self._write("run", "superseded", node=node_id, value={"what": what})
+
     def copy(self, key: str) -> None:
         """Record that the network delivered a request more than once."""
         self._write("run", "copy", key=key)

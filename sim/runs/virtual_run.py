@@ -180,6 +180,7 @@ class VirtualRun:
             await asyncio.sleep(-self._loop.time())  # the clock starts at -_WARM_UP_S, the scenario at 0
             client = self._fleet_client(history, power_log, world)
             record = RunRecord(self._loaded, self._fleet, client)
+            world.record_superseded(record.superseded_act)
             through_api = self._scenario.virtual.through_api
             profile = self._scenario.virtual.cpu_profile()
             cpu = {} if profile is None else {"cpu": profile.name}

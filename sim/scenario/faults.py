@@ -1,7 +1,7 @@
 """Faults that a scenario schedules: one model per kind.
 
-``crash``, ``pause``, ``broker_crash`` and ``broker_pause`` work in every mode; ``partition`` and ``one_way`` in virtual
-runs, and in local runs if the machine has network namespaces; the others in virtual runs only. Hosts are node ids,
+``crash``, ``pause``, ``takeover``, ``failover``, ``broker_crash`` and ``broker_pause`` work in virtual and local runs;
+``partition`` and ``one_way`` too, if the machine has network namespaces; the others in virtual runs only. Hosts are node ids,
 ``broker``, and ``vehicles`` for all vehicles together.
 """
 
@@ -66,6 +66,24 @@ class Pause(NodeFault):
     """A node is suspended (SIGSTOP) and resumed."""
 
     kind: Literal["pause"]
+
+
+class Takeover(NodeFault):
+    """A node's serving process ends or freezes, and a standby takes over. After ``for_s`` the old one is started again, or wakes.
+
+    With this fault or ``failover``, every node is a pair of ``--standby`` processes on PostgreSQL, behind a proxy.
+    """
+
+    kind: Literal["takeover"]
+    after: Literal["kill", "stop", "freeze"] = "kill"
+    """``kill``: SIGKILL. ``stop``: SIGTERM, a planned stop. ``freeze``: SIGSTOP; the standby takes over only if that lasts
+    until the database has ended the process's session."""
+
+
+class Failover(BaseFault):
+    """The primary of the nodes' PostgreSQL is killed, and its synchronous standby promoted after ``for_s``."""
+
+    kind: Literal["failover"]
 
 
 class BrokerCrash(BaseFault):
@@ -258,6 +276,8 @@ class GossipForge(BaseFault):
 Fault: TypeAlias = Annotated[
     Crash
     | Pause
+    | Takeover
+    | Failover
     | BrokerCrash
     | BrokerPause
     | Partition
@@ -279,7 +299,9 @@ Fault: TypeAlias = Annotated[
 ]
 """Any fault. Use ``match`` on the classes, or read ``kind``."""
 
-LOCAL_KINDS = ("crash", "pause", "broker_crash", "broker_pause", "partition", "one_way")
+STANDBY_KINDS = ("takeover", "failover")
+"""Faults with which nodes have standbys."""
+LOCAL_KINDS = ("crash", "pause", *STANDBY_KINDS, "broker_crash", "broker_pause", "partition", "one_way")
 """Faults that also work in local runs; the last two need network namespaces."""
 
 

@@ -40,6 +40,7 @@
     - {at_s: 1200, kind: delay, delay_ms: {exponential: 200}}
     - {at_s: 1800, kind: disk_slow, node: south, factor: 20}
     - {at_s: 2400, kind: move, node: south, paused: true, address: kept, old_s: 30}
+    - {at_s: 3000, kind: takeover, node: north, after: freeze, for_s: 30}
     - {at_s: 3600, kind: clock_jump, node: north, by_s: -30}
     - {at_s: 3600, kind: clock_drift, node: south, ppm: 200}
     - {at_s: 4800, kind: gossip_forge, per_s: 0.5}
@@ -62,6 +63,8 @@
     gossip_loss: {per_hour: 1}
     gossip_repeat: {per_hour: 1}
     gossip_forge: {per_hour: 1, per_s: 0.5}
+    takeover: {per_hour: 2, after: [kill, freeze]}
+    failover: {per_hour: 0.1}
   virtual:
     cpu: machine.yaml
     cores: 2

@@ -200,11 +200,25 @@ def check_local(loaded: LoadedScenario) -> None:
             problems.append(loaded.problem(("random_faults", kind), message, on_key=True))
     if loaded.scenario.network.strategy == "none":
         problems.append(loaded.problem(("network", "strategy"), f"none {_ONLY_VIRTUAL}"))
+    problems += _standby_problems(loaded)
     problems += _stations_problems(loaded)
     problems += _outage_problems(loaded)
     problems += _ocpp_problems(loaded)
     if problems:
         raise DocumentError(problems)
+
+
+def _standby_problems(loaded: LoadedScenario) -> Iterator[Problem]:
+    """Yield the problems of faults that a local run with standbys can't play."""
+    has_failed_over = False
+    for at, fault in enumerate(loaded.scenario.faults if loaded.scenario.has_standbys else ()):
+        if fault.kind in ("partition", "one_way"):
+            message = f"{fault.kind} together with takeovers or a failover {_ONLY_VIRTUAL}"
+            yield loaded.problem(("faults", at, "kind"), message)
+        elif fault.kind == "failover" and has_failed_over:
+            message = f"a second failover {_ONLY_VIRTUAL}: the database of a local run has one standby"
+            yield loaded.problem(("faults", at, "kind"), message)
+        has_failed_over |= fault.kind == "failover"
 
 
 def check_remote(loaded: LoadedScenario) -> None:

@@ -1,7 +1,7 @@
 """Random faults of a scenario: rate, duration and severity of each kind. ``sim.faults.plan`` draws them."""
 
 from collections.abc import Iterator
-from typing import Annotated
+from typing import Annotated, Literal
 
 from pydantic import Field
 
@@ -71,6 +71,13 @@ class MoveRate(NodeRate):
     """Share of the moves, 0 to 1, with a configured host name that now resolves to the new machine."""
 
 
+class TakeoverRate(NodeRate):
+    """Rate of takeovers by a standby. Explorations have them only if the scenario gives this rate."""
+
+    after: Annotated[list[Literal["kill", "stop", "freeze"]], Field(min_length=1)] = ["kill", "stop", "freeze"]
+    """What may happen to the serving process, drawn for each takeover."""
+
+
 class JumpRate(NodeRate):
     """Rate of a wall clock that jumps."""
 
@@ -115,6 +122,8 @@ class RandomFaults(ScenarioModel):
     gossip_loss: ShareRate | None = None
     gossip_repeat: ShareRate | None = None
     gossip_forge: ForgeRate | None = None
+    takeover: TakeoverRate | None = None
+    failover: Rate | None = None
 
     def rates(self) -> Iterator[tuple[str, Rate]]:
         """Yield ``(kind, rate)`` of the given kinds, in the order above."""

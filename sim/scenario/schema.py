@@ -15,7 +15,7 @@ from sim.scenario._network import POINTS_MAX, Area, Network, PointKind, TermsMod
 from sim.scenario._ramp import steps_of_ramp
 from sim.scenario._replay import ColumnName, ColumnNames, Replay, ReplayColumns
 from sim.scenario._time import Moment, Time
-from sim.scenario.faults import BaseFault, Fault
+from sim.scenario.faults import STANDBY_KINDS, BaseFault, Fault
 from sim.scenario.limits import Limit
 from sim.scenario.quantities import NOT_NODES, Name, ScenarioModel, Share, Slug
 from sim.scenario.random_faults import RandomFaults
@@ -153,6 +153,12 @@ class Scenario(ScenarioModel):
         rates = [site.arrival_rates(time.start, time.duration_s, time.zone) for site in self.visited_sites]
         is_drawn = self.fleet.replay is None and all(site.own_vehicles is None for site in self.network.sites)
         return is_drawn and all(len(steps) == 1 for steps in (self.arrival_steps, *rates))
+
+    @property
+    def has_standbys(self) -> bool:
+        """Whether nodes are pairs of processes on PostgreSQL, as takeovers and failovers need them."""
+        drawn = (kind for kind, rate in self.random_faults.rates() if rate.per_hour)
+        return any(kind in STANDBY_KINDS for kind in (*drawn, *(fault.kind for fault in self.faults)))
 
     @property
     def visited_sites(self) -> list[Site]:

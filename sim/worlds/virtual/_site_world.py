@@ -194,6 +194,8 @@ class SiteWorld:
 
         async def make(node: Node) -> bool:
             try:
+                if host.lease is not None:
+                    host.lease.check()
                 change(node)
                 await node.actor.journal.flushed()
             except RecargaError:

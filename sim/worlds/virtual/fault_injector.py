@@ -3,7 +3,7 @@
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
-from functools import singledispatchmethod
+from functools import partial, singledispatchmethod
 from random import Random
 
 from sim.scenario.faults import (
@@ -16,6 +16,7 @@ from sim.scenario.faults import (
     DiskFull,
     DiskSlow,
     Duplicate,
+    Failover,
     Fault,
     GossipForge,
     GossipLoss,
@@ -27,9 +28,11 @@ from sim.scenario.faults import (
     Pause,
     Reorder,
     Restore,
+    Takeover,
 )
 from sim.worlds.virtual.broker import VirtualBroker
 from sim.worlds.virtual.forger import Forger
+from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.machines import FencedOffHost, Machines
 from sim.worlds.virtual.network import Disturbance, Network
 
@@ -51,6 +54,8 @@ class FaultInjector:
         self._network = network
         self._broker = broker
         self._forger = forger
+        self.on_freeze: Callable[[str], None] = lambda _: None
+        """Called with the machine's name when its process freezes before a takeover."""
         self._holders: dict[tuple[str, str], int] = {}
 
     @singledispatchmethod
@@ -69,11 +74,48 @@ class FaultInjector:
             if self._release("crash", fault.node):
                 host.is_kept_down = False
                 host.start_later()
-                until_s = asyncio.get_running_loop().time() + _RESTART_TIMEOUT_S
-                while not host.is_listening and not host.is_kept_down:
-                    if asyncio.get_running_loop().time() > until_s:
-                        return  # if it never restarts, the liveness phase reports it
-                    await asyncio.sleep(_POLL_S)
+                await _until(lambda: host.is_listening or host.is_kept_down)
+
+        return mend
+
+    @begin.register
+    def _takeover(self, fault: Takeover) -> Mend:
+        old = self._hosts[fault.node]
+        if old.is_being_replaced:
+            return partial(self._until_served, fault.node)
+        old.is_being_replaced = True
+        {"kill": Host.kill, "stop": Host.terminate, "freeze": Host.pause}[fault.after](old)
+        if fault.after == "freeze":
+            self.on_freeze(old.machine)
+        standby = asyncio.get_running_loop().create_task(self._machines.take_over(old))
+        standby.add_done_callback(lambda _: setattr(old, "is_being_replaced", False))
+
+        async def mend() -> None:
+            if fault.after == "freeze":
+                old.resume()
+                if old.keeps_lock:
+                    standby.cancel()
+            await asyncio.wait([standby])
+            if not standby.cancelled():
+                standby.result()
+            if old.is_superseded:
+                await _until(lambda: not old.is_superseded)
+                self._machines.end(old)
+            await self._until_served(fault.node)
+
+        return mend
+
+    async def _until_served(self, node_id: str) -> None:
+        await _until(lambda: self._hosts[node_id].is_listening or self._hosts[node_id].is_kept_down)
+
+    @begin.register
+    def _failover(self, fault: Failover) -> Mend:
+        """Every serving process exits, because it has lost its database. The next one lets its lease run out first."""
+        mends = [self._crash(Crash(kind="crash", node=node_id, at_s=fault.at_s)) for node_id in self._hosts]
+
+        async def mend() -> None:
+            await asyncio.sleep(max(host.limits.lease_s for host in self._hosts.values()))
+            await asyncio.gather(*(each() for each in mends))
 
         return mend
 
@@ -159,10 +201,15 @@ class FaultInjector:
 
     @begin.register
     def _restore(self, fault: Restore) -> Mend:
-        host = self._hosts[fault.node]
-        host.disk.back_up()
+        backed_up = self._hosts[fault.node]
+        backed_up.disk.back_up()
 
         async def mend() -> None:
+            host = self._hosts[fault.node]
+            if (
+                host.disk.database.path != backed_up.disk.database.path
+            ):  # a standby has the same database, a moved node not
+                host = backed_up
             for swap_database in (host.disk.install_backup, host.disk.restore_current):
                 host.is_kept_down = True
                 host.kill()
@@ -246,6 +293,14 @@ class FaultInjector:
         """Whether that was the last active fault of this kind on the host."""
         self._holders[what, host_id] -= 1
         return self._holders[what, host_id] == 0
+
+
+async def _until(is_reached: Callable[[], bool]) -> None:
+    """Wait for a process to start or end. If a node never restarts, the liveness phase reports it."""
+    now_s = asyncio.get_running_loop().time
+    until_s = now_s() + _RESTART_TIMEOUT_S
+    while not is_reached() and now_s() <= until_s:  # noqa: ASYNC110 - waiting costs no time
+        await asyncio.sleep(_POLL_S)
 
 
 _FIRE_SHARE = 0.25

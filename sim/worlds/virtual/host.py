@@ -7,6 +7,7 @@ from random import Random
 from typing import Any, TypeVar
 
 from nodes.actors.strategies import MakeTransactions
+from nodes.cluster._lease import Lease
 from nodes.config import Limits, NodeConfig
 from nodes.domain.point import PointSpec
 from nodes.errors import StoreError
@@ -18,6 +19,7 @@ from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.engine.simulated_process import SimulatedProcess
 from sim.scenario.virtual import Virtual
+from sim.worlds.virtual._lock import SupersededAdapter, VirtualLock
 from sim.worlds.virtual.broker import VirtualBroker, VirtualBus
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.connections import Connections
@@ -92,6 +94,10 @@ _SEGMENT_SLACK = 8
 """Records by which one command may exceed a journal segment's limit: its events and its cached response."""
 
 
+_TAKEOVER_S = (0.2, 0.6)
+"""What a standby needs to load its node."""
+
+
 @dataclass(slots=True)
 class SharedServices:
     """What all hosts of a simulated network share."""
@@ -114,6 +120,10 @@ class SharedServices:
     """Replaces the nodes' concurrency control, for the strategy ``none``; None: the nodes' own."""
     on_boot: Callable[[Node], None] = lambda _node: None
     """Called with the node of each new process, before it starts."""
+    has_standbys: bool = False
+    """Whether processes need a lease."""
+    on_superseded_act: Callable[[str, str], None] = lambda _node_id, _what: None
+    """Called when a process that has lost its lock still acts, with its node and what it did."""
 
 
 class Host:
@@ -143,6 +153,11 @@ class Host:
         """Whether a fault prevents restarts."""
         self.is_retired = False
         """Whether the node has moved to another machine. The process here continues, but is never restarted."""
+        self.is_being_replaced = False
+        """Whether a standby is about to take over, which prevents restarts."""
+        self.is_superseded = False
+        """Whether a standby has taken the lock from the process."""
+        self.lease: Lease | None = None
         self.starts = 0
         self._pauses = 0
         self._config = config
@@ -155,6 +170,9 @@ class Host:
         self._shared = shared
         self._rng: Random = shared.randomness.stream("host", machine)
         self._process: SimulatedProcess | None = None
+        self._stopping: SimulatedProcess | None = None
+        self._lock: VirtualLock | None = None
+        self._store: VirtualStore | None = None
         self._bus: VirtualBus | None = None
         self._adapter: NodeAdapter | None = None
         self._gauges: Gauges | None = None
@@ -180,6 +198,11 @@ class Host:
         """Whether the node's process is suspended."""
         return self._process is not None and self._process.is_paused
 
+    @property
+    def keeps_lock(self) -> bool:
+        """Whether a standby has to go on waiting."""
+        return self._lock is not None and not self._lock.can_be_taken
+
     def spawn(self, coroutine: Coroutine[Any, Any, T]) -> "asyncio.Task[T]":
         """Run a coroutine as part of the node's process."""
         assert self._process is not None
@@ -195,10 +218,10 @@ class Host:
         booting: asyncio.Task[None] = process.run(self._shared.loop.create_task, self._boot())
         booting.add_done_callback(lambda done: self._on_booted(process, done), context=self._shared.network.context)
 
-    def start_later(self) -> None:
+    def start_later(self, *, is_takeover: bool = False) -> None:
         """Start the process after a boot time, unless it is running by then or restarts are prevented."""
         loop, network = self._shared.loop, self._shared.network
-        delay_s = self._shared.virtual.boot_s.draw(self._rng)
+        delay_s = self._rng.uniform(*_TAKEOVER_S) if is_takeover else self._shared.virtual.boot_s.draw(self._rng)
         loop.call_later(delay_s, self._start_if_down, context=network.context)
 
     def kill(self) -> None:
@@ -209,6 +232,32 @@ class Host:
         self._shared.loop.kill(self._process)
         self._clean_up()
         self.disk.crash()
+
+    def terminate(self) -> None:
+        """Let the process stop in order (SIGTERM)."""
+        if self._process is not None and self.is_listening:
+            self._stop_process(self._process)
+        else:
+            self.kill()
+
+    def supersede(self) -> None:
+        """Take the lock and the database from the process, which isn't told. From now on it must not act."""
+        assert self._lock is not None
+        assert self._store is not None
+        self._lock.is_held, self.is_superseded = False, True
+        self._store.disconnect()
+        self._adapter = SupersededAdapter(self.adapter, self.report_act)
+
+    def hand_over(self, successor: "Host") -> None:
+        """Leave the database's file to the successor of the superseded process."""
+        assert self._store is not None
+        self.retire()
+        self.disk.close()
+        self._store.read_from(successor.disk)
+
+    def report_act(self, what: str) -> None:
+        """Note for the audit what the process did after it was superseded."""
+        self._shared.on_superseded_act(self.id, what)
 
     def pause(self) -> None:
         """Suspend the process (SIGSTOP)."""
@@ -247,10 +296,16 @@ class Host:
         process = self._process
         assert process is not None
         rng = shared.randomness.stream("jitter", process.name)
-        store = VirtualStore(self.disk)
+        store = self._store = VirtualStore(self.disk)
         network, broker, machine = shared.network, shared.broker, self.machine
+        client = self.id
+        if shared.has_standbys:
+            client = machine  # a frozen process keeps its session at the broker, and its will comes late
+            self._lock = VirtualLock(self.disk, limits.takeover_silence_s)
+            self.lease = Lease(self._lock, self.clock, limits)
+            await self.lease.start(lambda _: shared.loop.call_soon(self._end_process, process, context=network.context))
         self._bus = VirtualBus(
-            self.id, network, broker, self.clock, rng, limits, self.call_in_process, machine=machine, cpu=self.disk.cpu
+            client, network, broker, self.clock, rng, limits, self.call_in_process, machine=machine, cpu=self.disk.cpu
         )
         requests_max = limits.peer_requests_max
         peers = VirtualPeers(
@@ -266,10 +321,11 @@ class Host:
             buggify=shared.buggify if shared.virtual.buggify else never,
             transactions=shared.transactions,
             random_bytes=shared.randomness.stream("secrets", process.name).randbytes,
+            lease=self.lease,
         )
         self.node, self._gauges = node, Gauges(node)
         shared.on_boot(node)
-        node.failed.add_done_callback(lambda _: self._on_node_failed(process), context=shared.network.context)
+        node.failed.add_done_callback(lambda _: self._stop_process(process), context=shared.network.context)
         for host in shared.hosts.values():
             if host is not self and host.id not in shared.unlisted:
                 node.view.configure(host.id, host.url)
@@ -294,11 +350,12 @@ class Host:
         else:
             self._shared.loop.call_exception_handler({"message": f"{self.id} did not start", "exception": error})
 
-    def _on_node_failed(self, process: SimulatedProcess) -> None:
-        """Shut down a node that reports a fatal error, and restart it, as the real process and its supervisor do."""
+    def _stop_process(self, process: SimulatedProcess) -> None:
+        """Shut down a node, after a fatal error or a signal, and restart it, as the real process and its supervisor do."""
         node = self.node
-        if process is not self._process or node is None:
+        if process is not self._process or process is self._stopping or node is None:
             return
+        self._stopping = process
         stopping: asyncio.Task[None] = process.run(self._shared.loop.create_task, node.stop())
         stopping.add_done_callback(lambda _: self._end_process(process), context=self._shared.network.context)
 
@@ -309,7 +366,7 @@ class Host:
         self.start_later()
 
     def _start_if_down(self) -> None:
-        if self._process is None and not self.is_kept_down and not self.is_retired:
+        if self._process is None and not (self.is_kept_down or self.is_retired or self.is_being_replaced):
             self.start()
 
     def call_in_process(self, callback: Callable[..., None], *arguments: Any) -> None:
@@ -330,7 +387,8 @@ class Host:
         """Release what the kernel releases after a process has ended: sockets and timers."""
         shared = self._shared
         self._process = self.node = self._adapter = self._gauges = None
-        self.is_listening = False
+        self._lock = self._store = self.lease = None
+        self.is_listening = self.is_superseded = False
         if self._bus is not None:
             self._bus.die()
             self._bus = None

@@ -1,5 +1,6 @@
 """All machines of a simulated network: those on which nodes run now, and those that nodes have moved away from."""
 
+import asyncio
 from collections.abc import Callable
 from pathlib import Path
 from shutil import rmtree
@@ -44,6 +45,7 @@ class FencedOffHost:
 
 
 CLUSTER = "recarga"
+_POLL_S = 0.05
 
 
 class Machines:
@@ -96,6 +98,27 @@ class Machines:
         new.start_later()
         return old
 
+    async def take_over(self, old: Host) -> None:
+        """Wait for the lock as a standby does, and then serve at the same URL, from the same database.
+
+        If the old process still exists then, it stays, and the successor runs on a new machine.
+        """
+        while old.keeps_lock:  # noqa: ASYNC110 - waiting costs no time
+            await asyncio.sleep(_POLL_S)
+        if old.is_kept_down or old.is_retired:  # another fault has hit all processes of the node
+            return
+        if old.is_listening:
+            old.supersede()
+            await old.disk.finished()
+        else:
+            old.kill()
+        successor = old
+        if old.is_running and not old.is_retired:
+            successor = self._add(old.id, machine_number(old.machine) + 1, old.disk.database.path.parent, old.url)
+            old.hand_over(successor)
+            self._shared.addresses.forget(old.url, old)
+        successor.start_later(is_takeover=True)
+
     def end(self, old: Host) -> None:
         """Kill the process on an old machine, and end lookups that still return it."""
         old.kill()
@@ -142,7 +165,8 @@ class Machines:
             for path in sorted(database.parent.glob(f"{database.name}*")):
                 path.replace(self._folder / path.name)
             for number in range(2, machine_number(host.machine) + 1):
-                rmtree(self._folder / machine_name(host.id, number))
+                if (folder := self._folder / machine_name(host.id, number)).exists():  # a standby's machine has none
+                    rmtree(folder)
 
     def _add(self, node_id: str, number: int, folder: Path, url: str | None = None) -> Host:
         """Create a node's next machine with its own clock and disk, at its own URL or the given one."""

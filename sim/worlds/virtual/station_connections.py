@@ -71,6 +71,12 @@ class StationConnections:
             if connection.is_of(station):
                 connection.loses = "response" if is_answered else "call"
 
+    def expect_silence(self, machine: str) -> None:
+        """A machine's process has frozen: its stations hang up if their pings go unanswered."""
+        for connection in self._open:
+            if connection.machine == machine:
+                connection.end_if_frozen()
+
     def break_all(self, machine: str) -> None:
         """A machine's process has died: its kernel closes the connections."""
         for connection in list(self._open):
@@ -152,6 +158,10 @@ class StationConnection:
             label = f"{self._station.model.id} reset"
             self._network.carry(self.machine, VEHICLES, label, self._end_at_station, reliable=True)
 
+    def end_if_frozen(self) -> None:
+        """Let the station end the connection after its pings, unless the node's process has woken by then."""
+        self._after_pings(lambda: self._end_at_station() if self._host.is_paused else None)
+
     def _give_up(self) -> None:
         if self._at_station is None:
             self._end_at_station()
@@ -183,6 +193,8 @@ class StationConnection:
 
     def send_down(self, text: str) -> None:
         """Send a message of the node."""
+        if self._host.is_superseded and text.startswith((_CALL, _RESULT)):
+            self._host.report_act(f"sent {self._station.model.id} {text:.100}")
         self._down.send(self._station.model.id, self._arrive_at_station, text)
         self._watch()
 

@@ -19,7 +19,7 @@ class VirtualStore(DatabaseReads):
     def __init__(self, disk: VirtualDisk) -> None:
         self._disk = disk
         self._database = disk.database
-        self._is_open = False
+        self._is_open = self._is_disconnected = False
         self._reader = asyncio.Lock()
         """The reader thread, which runs one query at a time."""
 
@@ -33,15 +33,26 @@ class VirtualStore(DatabaseReads):
 
     async def append(self, batch: Batch) -> None:
         """See ``Store.append``."""
+        if self._is_disconnected:
+            await asyncio.sleep(self._disk.read_s())  # the process goes on until it learns of that
+            raise StoreFailed(str(self._disk.database.path), "the server ended the connection")
         self._check_open()
         await self._disk.write(batch)
 
     async def close(self) -> None:
         """See ``Store.close``."""
-        if self._is_open:
+        if self._is_open and not self._is_disconnected:
             self._is_open = False
             await self._disk.finished()
             self._disk.close()
+
+    def disconnect(self) -> None:
+        """Write no more: a standby has ended this process's sessions. A commit in progress completes."""
+        self._is_disconnected = True
+
+    def read_from(self, disk: VirtualDisk) -> None:
+        """Read what the successor writes, as a pool does after it has connected again."""
+        self._disk, self._database = disk, disk.database
 
     async def _read(self, query: Callable[[*_Ts], T], *arguments: *_Ts) -> T:
         """Run a query in the middle of the time that it takes."""

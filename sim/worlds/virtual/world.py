@@ -73,6 +73,7 @@ class VirtualWorld:
             unlisted=frozenset(fault.node for fault in moving if fault.address == "new"),
             on_death=lambda host, gauges: on_gauges(host.id, gauges),
             transactions=Unserialised if scenario.network.strategy == "none" else None,
+            has_standbys=scenario.has_standbys,
         )
         self._connections.on_answer = self._on_answer
         self._commit_rng = randomness.stream("crash_at_commit")
@@ -88,6 +89,11 @@ class VirtualWorld:
         self._connections.on_exit = self.stations.connections.break_all
         forger = Forger(self.broker, city, randomness, CLUSTER)
         self.fault_injector = FaultInjector(self.machines, self.network, self.broker, forger)
+        self.fault_injector.on_freeze = self.stations.connections.expect_silence
+
+    def record_superseded(self, on_act: Callable[[str, str], None]) -> None:
+        """Call back with its node and what it did, whenever a process acts that has lost its lock."""
+        self._shared.on_superseded_act = on_act
 
     def record_received(self, log: ReceivedLog) -> None:
         """Record all responses to the fleet, MQTT messages and event streams. Call it before ``start``."""

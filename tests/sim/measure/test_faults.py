@@ -73,6 +73,8 @@ def test_of_two_alike_that_overlap_the_one_is_mended_that_it_is_said_of(tmp_path
 SAID = {
     "crash": ("crash of server1", {}, ""),
     "pause": ("pause of server1", {}, ""),
+    "takeover": ("takeover of server1", {"after": "stop"}, "after a planned stop"),
+    "failover": ("failover of the database", {}, ""),
     "broker_crash": ("crash of the broker", {}, ""),
     "broker_pause": ("pause of the broker", {}, ""),
     "partition": (

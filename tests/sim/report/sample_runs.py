@@ -214,7 +214,7 @@ def virtual() -> MadeRun:
     run.begin_more = {"through_api": True, "planted": "cost-off-by-one"}
     run.end_more = {"trace_hash": "0f4adf1709dd6c311f18ec37725d91e0", "figures": {"crash_at_commit": 3, "buggified": 1}}
     for number, (kind, parameters) in enumerate(EVERY_KIND.items()):
-        at_s = 10.0 + 30 * number
+        at_s = 10.0 + min(30 * number, 555)
         how = {name: value for name, value in parameters.items() if name != "node"}
         run.fault(kind, parameters.get("node"), at_s, at_s + 20, at_s + 20, **how)
     run.fault("loss", None, 191.0, 192.0, 192.0, share=0.9, hosts=["server1"])
@@ -249,6 +249,8 @@ EVERY_KIND: dict[str, dict[str, Any]] = {
     "gossip_loss": {"share": 0.5},
     "gossip_repeat": {"share": 0.5},
     "gossip_forge": {"per_s": 1},
+    "takeover": {"node": "server1", "after": "freeze"},
+    "failover": {},
 }
 """Parameters of a fault of every kind."""
 RUNS: dict[str, tuple[Callable[[], MadeRun], dict[str, Any]]] = {

@@ -74,7 +74,11 @@ def test_a_planted_bug_and_the_api_are_not_hidden(virtual: tuple[Report, str]) -
 def test_every_kind_of_fault_is_in_the_table_with_its_words(virtual: tuple[Report, str]) -> None:
     report, page = virtual
     section = next(each for each in read_page(page).all("section") if each.attributes["id"] == "faults")
-    rows = [row.text for row in section.all("tr") if row.attributes.get("class") != "more"][1:]
+    takeovers, faults = section.all("table")
+    assert [cell.text for cell in takeovers.all("th")][-2:] == ["server1 after a freeze", "failover of the database"]
+    assert "Takeovers kept drivers waiting for up to " in page
+    assert "server1 after a freeze" in _summary(report)
+    rows = [row.text for row in faults.all("tr") if row.attributes.get("class") != "more"][1:]
     assert len(rows) == len(EVERY_KIND) + 1
     for fault, row in zip(report.faults, rows, strict=True):
         assert fault.words in row

@@ -1,0 +1,31 @@
+"""The table of takeovers and failovers, for the page and the terminal."""
+
+from sim.report.model import Report
+from sim.report.wording import duration, whole
+
+TITLES = ("Takeover", "Longest wait", "Served after", "Requests", "Failed", "Undecided", "Start")
+
+
+def takeover_rows(report: Report, at_most: int) -> list[list[str]]:
+    """Return the rows of those with the longest waits, in order of time."""
+    measured = [(fault, fault.waiting) for fault in report.faults if fault.waiting is not None]
+    longest = sorted(measured, key=lambda each: -(each[1].longest_s or 0))[:at_most]
+    return [
+        [
+            fault.words if fault.node is None else f"{fault.node} {fault.details}",
+            *map(duration, (waiting.longest_s, waiting.served_after_s)),
+            *map(whole, (waiting.requests, waiting.failed, waiting.undecided)),
+            report.run.clock(fault.broken.civil_ms, seconds=True),
+        ]
+        for fault, waiting in sorted(longest, key=lambda each: each[0].broken.at_s)
+    ]
+
+
+def sentence(report: Report) -> str:
+    """Return the longest wait of all and its fault; empty if no request met one."""
+    waits = [(fault.waiting.longest_s, fault) for fault in report.faults if fault.waiting and fault.waiting.longest_s]
+    if not waits:
+        return ""
+    longest_s, fault = max(waits, key=lambda each: each[0])
+    cause = f"{fault.words} {fault.details}".rstrip()
+    return f"Takeovers kept drivers waiting for up to {duration(longest_s)}: the {cause}."

@@ -1,0 +1,73 @@
+"""The database's lock of a node with standbys, and the watch over a process that has lost it."""
+
+import asyncio
+from collections.abc import Callable
+
+from nodes.errors import StoreFailed
+from nodes.requests.request import Request
+from nodes.responses.answer import Answer
+from sim.fleet.target import PointSearch
+from sim.worlds.virtual.disk import VirtualDisk
+from sim.worlds.virtual.node_adapter import NodeAdapter
+
+
+class VirtualLock:
+    """The ``Lock`` that the nodes' ``Lease`` renews, as one process holds it."""
+
+    has_standby = True
+
+    def __init__(self, disk: VirtualDisk, silence_s: float) -> None:
+        """``silence_s``: after so long without a renewal, a standby may end the holder's session."""
+        self.name = str(disk.database.path)
+        self.is_held = True
+        self._disk = disk
+        self._silence_s = silence_s
+        self._now_s = asyncio.get_running_loop().time
+        self._heard_s = self._now_s()
+
+    @property
+    def can_be_taken(self) -> bool:
+        """Whether its holder has released it, or has been silent for too long."""
+        return not self.is_held or self._now_s() - self._heard_s >= self._silence_s
+
+    async def renew(self) -> None:
+        """See ``Lock.renew``. The server answers as things are now, however late the process reads that."""
+        is_held, takes_s = self.is_held, self._disk.read_s()
+        self._heard_s = self._now_s() + takes_s
+        await asyncio.sleep(takes_s)
+        if not is_held:
+            raise StoreFailed(self.name, "the server ended the connection")
+
+    async def release(self) -> None:
+        """See ``Lock.release``."""
+        self.is_held = False
+
+
+class SupersededAdapter:
+    """Passes requests to a process that has lost its lock, and reports each one that it doesn't turn away."""
+
+    def __init__(self, adapter: NodeAdapter, on_act: Callable[[str], None]) -> None:
+        self._adapter = adapter
+        self._on_act = on_act
+
+    async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
+        """See ``NodeAdapter.ask``."""
+        answer = await self._adapter.ask(request, timeout_ms, forwarded_by)
+        return self._watch(f"{type(request.action).__name__} of {request.point_id}", answer)
+
+    async def search_points(self, search: PointSearch) -> Answer:
+        """See ``NodeAdapter.search_points``."""
+        return self._watch("a search", await self._adapter.search_points(search))
+
+    async def read_view(self, point_id: str) -> Answer:
+        """See ``NodeAdapter.read_view``. A view promises nothing."""
+        return await self._adapter.read_view(point_id)
+
+    async def nodes(self) -> Answer:
+        """See ``NodeAdapter.nodes``."""
+        return await self._adapter.nodes()
+
+    def _watch(self, what: str, answer: Answer) -> Answer:
+        if answer.status < 429:
+            self._on_act(f"answered {what} with {answer.status}")
+        return answer
