@@ -7,6 +7,7 @@ import signal
 import ssl
 from collections.abc import Coroutine
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -56,6 +57,28 @@ RootPath = Annotated[
     typer.Option(
         envvar="RECARGA_ROOT_PATH",
         help="Path below which a proxy publishes this server, such as /charging, if the proxy doesn't remove it from requests.",
+    ),
+]
+_TrustedProxy = Annotated[
+    list[str] | None,
+    typer.Option(
+        envvar="RECARGA_TRUSTED_PROXIES",
+        metavar="ADDRESS_OR_NETWORK",
+        help="A proxy whose X-Forwarded-For names the caller, such as 10.0.0.5 or 10.0.0.0/24. May be repeated.",
+    ),
+]
+_CONNECTIONS_MAX = Limits().connections_max
+_MaxConnections = Annotated[
+    int,
+    typer.Option(envvar="RECARGA_MAX_CONNECTIONS", min=1, help="Most open connections, with those of stations."),
+]
+_MaxConnectionsPerAddress = Annotated[
+    int | None,
+    typer.Option(
+        envvar="RECARGA_MAX_CONNECTIONS_PER_ADDRESS",
+        min=1,
+        help="Most open connections from one address, without those of accepted stations. "
+        f"By default {Limits().connections_per_address_max}, or half of --max-connections if that is less.",
     ),
 ]
 Orphan = Annotated[bool, typer.Option("--stop-with-parent", hidden=True, help="Stop when standard input closes.")]
@@ -245,6 +268,9 @@ def node(
             envvar="RECARGA_ARCHIVE", help="Folder for that archive. With SQLite by default archive in --data."
         ),
     ] = None,
+    trusted_proxy: _TrustedProxy = None,
+    max_connections: _MaxConnections = _CONNECTIONS_MAX,
+    max_connections_per_address: _MaxConnectionsPerAddress = None,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     from nodes.http_server.root_path import parse_root_path
@@ -273,7 +299,11 @@ def node(
                 cluster=checked_node_id(cluster, "--cluster"),
                 strategy=strategy,
                 metering=metering,
-                limits=Limits(bill_wait_s=bill_wait, alert_offline_s=offline_alert),
+                limits=replace(
+                    _connection_limits(trusted_proxy, max_connections, max_connections_per_address),
+                    bill_wait_s=bill_wait,
+                    alert_offline_s=offline_alert,
+                ),
                 schedulers=_schedulers(scheduler or []),
                 keep_history_s=keep_s,
                 archive=None if keep_s is None else archive_folder(archive, data if database_url is None else None),
@@ -370,6 +400,9 @@ def web(
     root_path: RootPath = "",
     web_tiles: _WebTiles = None,
     web_tiles_credit: _WebTilesCredit = None,
+    trusted_proxy: _TrustedProxy = None,
+    max_connections: _MaxConnections = _CONNECTIONS_MAX,
+    max_connections_per_address: _MaxConnectionsPerAddress = None,
 ) -> None:
     """Serve the web client, and forward its requests to the first node that responds. (Every node also serves it at
     /ui.)
@@ -386,7 +419,8 @@ def web(
     with errors(json):
         broker_url = None if web_broker is None else parse_web_broker(web_broker)
         tls, tiles = _tls(tls_cert, tls_key), parse_tiles(web_tiles, web_tiles_credit)
-        serving = serve_web(node, host, port, ready, broker_url, tls, parse_root_path(root_path), tiles)
+        limits = _connection_limits(trusted_proxy, max_connections, max_connections_per_address)
+        serving = serve_web(node, host, port, ready, broker_url, tls, parse_root_path(root_path), tiles, limits)
         raise typer.Exit(_run(serving, stop_with_parent=stop_with_parent))
 
 
@@ -424,6 +458,15 @@ def _set_up_logging(level: str, log_format: LogFormat = LogFormat.TEXT, **member
             f"expected one of {', '.join(name.lower() for name in names)}", param_hint="--log-level"
         )
     set_up(names[level.upper()], log_format, **members)
+
+
+def _connection_limits(proxies: list[str] | None, total: int, per_address: int | None) -> Limits:
+    from nodes.http_server._forwarded import parse_proxies
+
+    per_address = per_address or min(Limits().connections_per_address_max, max(1, total // 2))
+    return Limits(
+        connections_max=total, connections_per_address_max=per_address, trusted_proxies=parse_proxies(proxies or ())
+    )
 
 
 def _tls(cert: Path | None, key: Path | None) -> tuple[Path, Path] | None:

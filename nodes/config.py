@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from ipaddress import IPv4Network, IPv6Network
 from pathlib import Path
 
 
@@ -63,11 +64,11 @@ class Limits:
     """Time for a request body to arrive: the largest one at 2 kB/s, as on a phone with bad reception."""
     stalled_timeout_s: float = 30.0
     """Time in which a client must read some of its response; then the connection is closed, to free the buffer."""
-    connections_max: int = 4_096
-    """Open connections; then 503. Each takes about 20 kB."""
+    connections_max: int = 9_096
+    """Open connections; then 503. Those of 5,000 stations, and 4,096 others of about 20 kB each."""
     connections_per_address_max: int = 2_048
-    """Open connections from one IP address. Half of all: enough for a proxy with many users behind it, and too few for one
-    machine to lock out everybody else."""
+    """Open connections from one IP address, without those of accepted stations. Enough for a proxy with many users behind it,
+    and too few for one machine to lock out everybody else."""
 
     # Idempotency keys
 
@@ -321,6 +322,11 @@ class Limits:
     clock_jump_s: int = 259_200
     """A clock that jumps further ahead stops retention for this long, so that an operator can correct it: three days, to outlast
     a weekend."""
+
+    # Behind a proxy
+
+    trusted_proxies: tuple[IPv4Network | IPv6Network, ...] = ()
+    """Proxies whose ``X-Forwarded-For`` says which address a request counts for, in every limit of an address."""
 
     def wait_ms(self, timeout_ms: int | None) -> int:
         """Return how long to wait for a request with that timeout; None: the default."""

@@ -43,7 +43,8 @@ CLIENT_CERTIFICATE = "recarga.client_certificate"
 """ASGI extension of a WebSocket whose client has presented a valid certificate: ``{"common_names": […]}`` of its subject."""
 TRUST = "recarga.trust"
 """ASGI extension of a WebSocket: ``{"is_trusted": function}``. The application may replace the function, which is asked whenever
-data arrives. A client that isn't trusted has smaller limits.
+data arrives. A client that isn't trusted has smaller limits. While ``"is_exempt"``, a second function, returns True,
+the connection doesn't count for its address.
 """
 
 

@@ -13,6 +13,10 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from nodes.auth.rate_limits import address_name
 from nodes.config import Limits
+from nodes.http_server._forwarded import caller_of, is_trusted
+
+_STATIONS = "stations"
+"""The name that accepted stations are counted under, instead of their address."""
 
 
 class ConnectionCounter:
@@ -30,6 +34,8 @@ class ConnectionCounter:
         self._all += 1
         limits = self._limits
         fits = self._by_address[address] <= limits.connections_per_address_max
+        if not fits and peer:  # a proxy's connections are counted again for the callers of their requests
+            fits = is_trusted(peer[0], limits.trusted_proxies)
         return address, fits and self._all <= limits.connections_max
 
     def remove(self, address: str) -> None:
@@ -38,6 +44,31 @@ class ConnectionCounter:
         self._by_address[address] -= 1
         if not self._by_address[address]:
             del self._by_address[address]
+
+    def _rename(self, old: str, new: str) -> None:
+        self.remove(old)
+        self._all += 1
+        self._by_address[new] += 1
+
+
+class _WebSocketCount:
+    """Counts a WebSocket for its address, except while it is an accepted station's: a node has few enough of those."""
+
+    def __init__(self, counter: ConnectionCounter, address: str) -> None:
+        self._counter = counter
+        self._address = address
+        self._name: str | None = address
+
+    def exempt(self, is_exempt: bool) -> None:
+        name = _STATIONS if is_exempt else self._address
+        if self._name is not None and self._name != name:
+            self._counter._rename(self._name, name)  # noqa: SLF001 - this module's own
+            self._name = name
+
+    def leave(self) -> None:
+        if self._name is not None:
+            self._counter.remove(self._name)
+            self._name = None
 
 
 class CoalescingTransport(asyncio.Transport):
@@ -126,6 +157,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     address: str | None = None
     """The name that this connection is counted under; None: not counted yet."""
 
+    _proxy: str | None = None
+    """The peer's address, if it is a trusted proxy."""
     _framing_bytes = 0
     """Bytes of the present request outside its body: head, chunk sizes and trailers."""
     _trailers = 0
@@ -151,6 +184,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         self._send_held = coalescing._send  # noqa: SLF001 - this module's own
         super().connection_made(coalescing)
         self._awaited_s = self.loop.time()
+        if self.limits.trusted_proxies and self.client and is_trusted(self.client[0], self.limits.trusted_proxies):
+            self._proxy = self.client[0]
         if self.address is None:
             self.address, fits = self.connection_counter.add(transport.get_extra_info("peername"))
             if not fits:
@@ -216,10 +251,13 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """See ``HttpToolsProtocol``. From now on the connection belongs to the configuration's WebSocket protocol."""
         address, self.address = self.address, None
         assert address is not None
+        count = _WebSocketCount(self.connection_counter, address)
         protocol: Any = self.config.ws_protocol_class  # it takes more arguments than uvicorn's own
         self.ws_protocol_class = partial(  # type: ignore[assignment] # uvicorn calls it like the class
             protocol,
-            leave=partial(self.connection_counter.remove, address),
+            leave=count.leave,
+            exempt=count.exempt,
+            caller=self.scope["client"],
             stalled_timeout_s=self.limits.stalled_timeout_s,
         )
         # Some stations send it, and websockets 15 takes it for a body.
@@ -266,9 +304,20 @@ class LimitedHttpProtocol(HttpToolsProtocol):
                 self._close(_NO_TUNNELS)
             self._declines_upgrade = True
             return
+        if self._proxy is not None:
+            self._count_for_caller(caller_of(self._proxy, self.headers, self.limits.trusted_proxies))
         self._framing_bytes, self._in_head, self._in_body = 0, False, True
         if not self.transport.is_closing():
             HttpToolsProtocol.on_headers_complete(self)
+
+    def _count_for_caller(self, caller: str) -> None:
+        """Treat the request, and the proxy's connection until the next one, as coming from that address."""
+        self.scope["client"] = caller, 0
+        if self.address is not None and self.address != address_name(caller):
+            self.connection_counter.remove(self.address)
+            self.address, fits = self.connection_counter.add((caller, 0))
+            if not fits:
+                self._close(_TOO_MANY)
 
     def on_body(self, body: bytes) -> None:
         """See ``httptools.HttpRequestParser``."""

@@ -79,7 +79,7 @@ def uvicorn_config(
         loop="none",
         http=LimitedHttpProtocol.with_limits(limits),
         headers=list(SECURITY_HEADERS),
-        proxy_headers=False,  # limits count by the connection's address, because clients can forge X-Forwarded-For
+        proxy_headers=False,  # it would trust 127.0.0.1; see ``nodes.http_server._forwarded``
         ws=LimitedWebSocket if has_websockets else "none",
         ws_max_size=MESSAGE_BYTES_MAX,
         ws_ping_interval=None,  # ``LimitedWebSocket`` pings: older versions of uvicorn don't

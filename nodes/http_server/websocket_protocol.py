@@ -33,16 +33,30 @@ data is reset, and the client might not learn why."""
 class LimitedWebSocket(WebSocketsSansIOProtocol):
     """A connection that began as an HTTP connection, and is counted as such until it ends."""
 
-    def __init__(self, *arguments: Any, leave: Callable[[], None], stalled_timeout_s: float, **options: Any) -> None:
+    def __init__(
+        self,
+        *arguments: Any,
+        leave: Callable[[], None],
+        stalled_timeout_s: float,
+        exempt: Callable[[bool], None] = lambda _: None,
+        caller: tuple[str, int] | None = None,
+        **options: Any,
+    ) -> None:
+        """``exempt`` is told whether the limit of one address leaves it out. ``caller``: it may be behind a proxy."""
         super().__init__(*arguments, **options)
         self._leave = leave
+        self._exempt = exempt
+        self._caller = caller
         self._stalled_timeout_s = stalled_timeout_s
         self._unread: tuple[int, float] | None = None
         self._silent_since_s: float | None = None
         self._silent_s_max = SILENT_S
         self._pinged_s = self._received_s = self._counted_since_s = self.loop.time()
         self._counted_frames = 0
-        self._trust: dict[str, Callable[[], bool]] = {"is_trusted": lambda: self.handshake_complete}
+        self._trust: dict[str, Callable[[], bool]] = {
+            "is_trusted": lambda: self.handshake_complete,
+            "is_exempt": lambda: False,
+        }
         self._is_trusted = False
         self._fragments = bytearray()
         self._has_failed = False
@@ -120,6 +134,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
             names = [value for part in certificate["subject"] for key, value in part if key == "commonName"]
             self.scope.setdefault("extensions", {})[CLIENT_CERTIFICATE] = {"common_names": names}
         self.scope.setdefault("extensions", {})[TRUST] = self._trust  # type: ignore[assignment] # dicts are invariant
+        self.scope["client"] = self._caller or self.client
         await super().run_asgi()
 
     async def send(self, message: Any) -> None:
@@ -127,6 +142,11 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         if message["type"] == "websocket.close":
             self._read_rest()
         await super().send(message)
+        if message["type"] != "websocket.send":
+            self.loop.call_soon(self._recount)  # by then the application has replaced the functions
+
+    def _recount(self) -> None:
+        self._exempt(self._trust["is_exempt"]())
 
     def _read_rest(self) -> None:
         """Take what has arrived and is still with the operating system. A transport stops reading when a write fails, as after a
@@ -148,6 +168,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
 
     def check_timeouts(self, now_s: float) -> None:
         """Ping, and close the connection if the client sends or reads nothing (``LimitedHttpProtocol.check_timeouts``)."""
+        self._recount()
         if now_s - self._pinged_s >= PING_S and self.conn.state is State.OPEN and not self.transport.is_closing():
             self._pinged_s = now_s
             self.conn.send_ping(b"ping")

@@ -8,13 +8,13 @@ from binascii import Error as NotBase64
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
-from urllib.parse import unquote_to_bytes
+from urllib.parse import quote, unquote_to_bytes
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.domain._station_events import EventKind
-from nodes.domain.station import STATION_ID_PATTERN, Station
+from nodes.domain.station import STATION_ID_PATTERN, Registration, Station
 from nodes.errors import NodeBusy, TooManyRequests
 from nodes.ocpp.connection import Connection
 from nodes.ocpp.gateway import StationGateway
@@ -97,7 +97,9 @@ class StationEndpoint:
         if (earlier := self._reading.get(name)) is not None and name in self._gateway.actors:
             self._gateway.actor(name).make_way()
             await asyncio.wait([earlier], timeout=_MAKE_WAY_S)
-        await send({"type": "websocket.accept", "subprotocol": subprotocol and subprotocol.value})
+        is_accepted = station is not None and station.registration is Registration.ACCEPTED
+        headers = [(b"recarga-station", quote(name).encode())] if is_accepted else []  # for ``recarga web``'s limits
+        await send({"type": "websocket.accept", "subprotocol": subprotocol and subprotocol.value, "headers": headers})
         await self._serve(name, version, scope, receive, send)
 
     async def _admit(self, station_id: str, scope: Scope) -> tuple[int, str]:
@@ -154,7 +156,9 @@ class StationEndpoint:
         actor.warnings.withdraw(NEEDS_RESTART)
         if actor.record.password_hash is None and actor.record.next_password_hash is not None:
             actor.warnings.keep(NEEDS_RESTART)
-        scope["extensions"].get(TRUST, {})["is_trusted"] = lambda: actor.is_trusted
+        trust = scope["extensions"].get(TRUST, {})
+        trust["is_trusted"] = lambda: actor.is_trusted
+        trust["is_exempt"] = lambda: actor.connection is connection and actor.is_trusted
         reading = self._reading[station_id] = asyncio.get_running_loop().create_future()
         try:
             await self._read(actor, connection, receive)

@@ -15,6 +15,8 @@ from typing import NamedTuple
 from nodes.errors import ConfigError
 
 _STARTED_S = time.monotonic()
+_OTHER_FILES = 1_024
+"""Open files beside clients' connections: those to other nodes, to the broker and to the database."""
 
 
 class CpuTimes(NamedTuple):
@@ -62,6 +64,20 @@ def allow_open_files(wanted: int) -> None:
     if soft != resource.RLIM_INFINITY and soft < wanted:
         allowed = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
         resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, hard))
+
+
+def _allow_connections(connections: int, files_each: int = 1) -> None:
+    """Raise the limit of open files for a server, and warn if the system allows too few."""
+    wanted = connections * files_each + _OTHER_FILES
+    with contextlib.suppress(ValueError, OSError):  # macOS has a limit below the hard one
+        allow_open_files(wanted)
+    allowed, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if allowed != resource.RLIM_INFINITY and allowed < wanted:
+        logging.getLogger(__name__).warning(
+            "this process may open %s files, but %s connections need %s: raise the limit (ulimit -Hn, LimitNOFILE of "
+            "systemd, --ulimit nofile of Docker), or lower --max-connections",
+            *(f"{each:,}" for each in (allowed, connections, wanted)),
+        )
 
 
 @contextlib.contextmanager

@@ -5,6 +5,7 @@ After the handshake, bytes are copied unread, so that the node's own limits, pin
 """
 
 import asyncio
+import re
 import ssl
 from collections.abc import Callable
 from contextlib import suppress
@@ -12,7 +13,9 @@ from functools import cache
 from http import HTTPStatus
 from typing import Any
 from urllib.parse import urlsplit
+from weakref import WeakValueDictionary
 
+from nodes.http_server._forwarded import FORWARDED_FOR
 from nodes.util.tasks import end
 from nodes.web.proxy import CONNECT_TIMEOUT_S, Upstream
 
@@ -23,6 +26,11 @@ _NODE_SILENT_S = 120.0
 """Nodes ping every 30 s."""
 _LINGER_S = 5.0
 _PIECE_BYTES = 65_536
+_ACCEPTED = re.compile(rb"\r\nrecarga-station: *(\S+)", re.IGNORECASE)
+"""In a node's response to an accepted station, with its id."""
+_SETTLED_S = 90.0
+"""A tunnel that lasts this long doesn't count for its address either: the station may have been accepted since, and a node
+keeps only 200 others."""
 
 
 class _Refused(Exception):
@@ -39,17 +47,25 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         self,
         upstream: Upstream,
         root_path: str,
+        accepted: "WeakValueDictionary[tuple[str, bytes], StationTunnel]",
         *,
         server_state: Any,
         leave: Callable[[], None],
+        exempt: Callable[[bool], None],
+        caller: tuple[str, int] | None,
         stalled_timeout_s: float,
         **_: object,
     ) -> None:
+        """``accepted``: the latest tunnel of each accepted station, by its node's URL and its id. All tunnels share it."""
         super().__init__(asyncio.StreamReader(), self._serve)
         self._upstream = upstream
         self._root = root_path.encode()
         self._connections = server_state.connections
+        self._accepted = accepted
         self._leave = leave
+        self._exempt = exempt
+        self._caller = b"unknown" if caller is None else caller[0].encode()
+        self._settled_s = asyncio.get_running_loop().time() + _SETTLED_S
         self._stalled_timeout_s = stalled_timeout_s
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -71,18 +87,22 @@ class StationTunnel(asyncio.StreamReaderProtocol):
 
     def check_timeouts(self, now_s: float) -> None:
         """See ``LimitedHttpProtocol.check_timeouts``. Here each wait has its own."""
+        if now_s >= self._settled_s:
+            self._exempt(True)
 
     async def _serve(self, station: asyncio.StreamReader, to_station: asyncio.StreamWriter) -> None:
         to_node = None
         try:
             async with asyncio.timeout(_HANDSHAKE_S):
                 head = await station.readuntil(_HEAD_END)
-                node, to_node = await self._connect(head)
+                url, node, to_node = await self._connect(head)
                 response = await node.readuntil(_HEAD_END)
                 to_station.write(response)
                 if response.split(b" ")[1:2] != [b"101"]:  # it is still HTTP: nothing more may reach the node
                     to_station.write(await node.read(_PIECE_BYTES))
                     return
+            if found := _ACCEPTED.search(response):
+                self._replace((url, found[1]))
             await self._copy_both(station, to_station, node, to_node)
         except _Refused as refusal:
             to_station.write(refusal.response)
@@ -94,8 +114,15 @@ class StationTunnel(asyncio.StreamReaderProtocol):
                 if writer.transport.get_write_buffer_size():
                     asyncio.get_running_loop().call_later(_LINGER_S, writer.transport.abort)
 
-    async def _connect(self, head: bytes) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        """Send the request to the node that its path names."""
+    def _replace(self, station: tuple[str, bytes]) -> None:
+        """Be the one tunnel of a station that doesn't count for its address."""
+        if (earlier := self._accepted.get(station)) is not None:
+            earlier._exempt(False)  # noqa: SLF001 - this class's own
+        self._accepted[station] = self
+        self._exempt(True)
+
+    async def _connect(self, head: bytes) -> tuple[str, asyncio.StreamReader, asyncio.StreamWriter]:
+        """Send the request to the node that its path names. Returns that node's URL, too."""
         method, target, rest = head.split(b" ", 2)
         if target.startswith(self._root + b"/ocpp/"):
             target = target.removeprefix(self._root)
@@ -109,8 +136,11 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         tls = _tls() if parts.scheme == "https" else None
         async with asyncio.timeout(CONNECT_TIMEOUT_S):
             node, to_node = await asyncio.open_connection(parts.hostname, parts.port or (443 if tls else 80), ssl=tls)
-        to_node.write(b" ".join((method, target, rest)))
-        return node, to_node
+        # The node may trust this server, so the station's own header must not reach it.
+        lines = [each for each in rest.split(b"\r\n") if each and not each.lower().startswith(FORWARDED_FOR + b":")]
+        lines.append(FORWARDED_FOR + b": " + self._caller)
+        to_node.write(b" ".join((method, target, b"\r\n".join(lines))) + _HEAD_END)
+        return url, node, to_node
 
     async def _copy_both(
         self,

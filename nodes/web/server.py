@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 from urllib.parse import urlsplit
+from weakref import WeakValueDictionary
 
 from starlette.types import ASGIApp
 
@@ -13,7 +14,7 @@ from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
 from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
-from nodes.util.process import is_loopback, stop_signals
+from nodes.util.process import _allow_connections, is_loopback, stop_signals
 from nodes.web._station_tunnel import StationTunnel
 from nodes.web._tiles import OPENSTREETMAP, Tiles
 from nodes.web.proxy import Proxy, Upstream, create_proxy
@@ -31,22 +32,26 @@ async def serve_web(
     tls: tuple[Path, Path] | None = None,
     root_path: str = "",
     tiles: Tiles | None = OPENSTREETMAP,
+    limits: Limits | None = None,
 ) -> int:
     """Serve the web client and proxy the API until SIGTERM or SIGINT. Return the exit code. Raises ``ConfigError``.
 
     ``port`` 0: any free one; ``ready`` is called with the URL. ``broker``: WebSocket URL of the broker for browsers.
     ``tls``: files with the certificate chain and the key (PEM). ``root_path``, ``tiles``: see ``Settings``.
+    ``limits``: of which those of connections apply.
     """
     for url in nodes:
         _check_url(url)
+    limits = limits or Limits()
+    _allow_connections(limits.connections_max, files_each=2)  # the other one leads to the node
     listener = listen(host, port)
     upstream = Upstream(nodes, only_guarded=not is_loopback(host))
     proxy = Proxy(upstream)
     app: ASGIApp = create_proxy(proxy, broker, tiles)
     if root_path:
         app = RootPath(app, root_path)
-    config = uvicorn_config(app, host, port, Limits(), tls)
-    config.ws = partial(StationTunnel, upstream, root_path)  # type: ignore[assignment] # uvicorn calls it like a class
+    config = uvicorn_config(app, host, port, limits, tls)
+    config.ws = partial(StationTunnel, upstream, root_path, WeakValueDictionary())  # type: ignore[assignment] # uvicorn calls it like a class
     config.timeout_graceful_shutdown = _SHUTDOWN_S
     server = HttpServer(config)
     await upstream.start()
