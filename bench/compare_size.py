@@ -11,6 +11,8 @@ from pathlib import Path
 from random import Random
 from statistics import median
 
+from sqlalchemy import URL
+
 from bench.machine import peak_memory_mb
 from bench.result import Options, Result, Row
 from bench.servers import running
@@ -84,9 +86,9 @@ def fill(folder: Path, points: int) -> None:
     asyncio.run(_fill(folder, points, points * _RESERVATIONS_PER_POINT))
 
 
-async def _fill(folder: Path, points: int, reservations: int) -> None:
+async def _fill(place: Path | URL, points: int, reservations: int) -> None:
     """Write the database of a node that has accepted these reservations, each under an idempotency key."""
-    store = SqlStore(folder, "server1", answer_retention_s=86_400)
+    store = SqlStore(place, "server1", answer_retention_s=86_400)
     now_ms = time.time_ns() // 1_000_000
     epoch, ver = store.open(now_ms).epoch, 0
     each, rng = reservations // points, Random(1)

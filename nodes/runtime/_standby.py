@@ -6,9 +6,11 @@ import os
 import time
 from collections.abc import Callable, Sequence
 from functools import partial
+from importlib import import_module
 from pathlib import Path
 
 import orjson
+from sqlalchemy.orm import configure_mappers
 from starlette.responses import Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
@@ -61,6 +63,10 @@ class Standby:
         self._versions = _versions(self._files)
         self.file = read_points()
         """The points file as it is now; empty if it has become invalid."""
+        # Work that the takeover would do otherwise. At INFO, Alembic lists its plugins.
+        configure_mappers()
+        logging.getLogger("alembic").setLevel(logging.WARNING)
+        import_module("alembic.operations")
 
     @property
     def has_waited(self) -> bool:

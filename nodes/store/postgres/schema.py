@@ -176,6 +176,7 @@ class PostgresSchema:
                 self._connection.rollback()
                 self._own().execute("select pg_advisory_unlock_all()")
             with suppress(*self.errors):
+                self._connection.invalidate()  # else the pool would reset it, and log a traceback if it is broken
                 self._connection.close()
             self._connection = None
         if self._engine is not None:

@@ -1,0 +1,238 @@
+"""Several processes of one node on a real PostgreSQL: killed, frozen, stopped, and without their database."""
+
+import asyncio
+import json
+import signal
+import sys
+import time
+from collections.abc import AsyncIterator, Callable
+from contextlib import AsyncExitStack
+from pathlib import Path
+from typing import Any
+
+import aiohttp
+import pytest
+from sqlalchemy import make_url
+
+from bench.postgres import Postgres, Unavailable
+from nodes.config import Limits, NodeConfig
+from nodes.documents import DocumentError
+from nodes.errors import ConfigError, NotServing
+from nodes.runtime.assembly import Settings
+from nodes.runtime.process import running
+from sim.worlds._postgres import replicated
+from sim.worlds.process import free_port
+from tests import refusing
+from tests.nodes.contracts.playing import until
+from tests.nodes.node_process import started
+from tests.nodes.running import POINT, running_node
+
+NOWHERE = f"postgresql+psycopg://ana@{refusing.ADDRESS}/x"
+PLACED = POINT | {"location": {"lat": -8.0, "lon": -34.9}}
+START_MS = (int(time.time()) + 7_200) * 1000
+
+
+class Process:
+    def __init__(self, process: asyncio.subprocess.Process, url: str, http: aiohttp.ClientSession) -> None:
+        self.process, self.url, self.http = process, url, http
+
+    async def ready(self) -> int:
+        """Wait until it serves, and return its epoch."""
+        assert self.process.stdout is not None
+        said = json.loads(await asyncio.wait_for(self.process.stdout.readline(), 90))
+        assert said["event"] == "ready", said
+        return int(said["epoch"])
+
+    async def ask(self, method: str, path: str, body: Any = None, key: str = "k") -> tuple[int, Any]:
+        async with self.http.request(method, self.url + path, json=body, headers={"Idempotency-Key": key}) as response:
+            return response.status, await response.json(content_type=None)
+
+    async def reserve(self, hour: int) -> tuple[int, Any]:
+        start_ms = START_MS + hour * 3_600_000
+        body = {"point_id": "server1.a", "driver_id": "ana", "start_ms": start_ms, "end_ms": start_ms + 1_800_000}
+        return await self.ask("POST", "/v1/reservations", body, f"hour-{hour}")
+
+    async def ended(self) -> tuple[int | None, str]:
+        _, errors = await asyncio.wait_for(self.process.communicate(), 90)
+        assert b"Traceback" not in errors, errors.decode()
+        return self.process.returncode, errors.decode()
+
+
+@pytest.fixture
+async def start() -> AsyncIterator[Callable[[str], Any]]:
+    """Starts a process with ``--standby``, which listens when this returns."""
+    async with AsyncExitStack() as stack, aiohttp.ClientSession() as http:
+
+        async def start_one(url: str) -> Process:
+            command = [sys.executable, "-m", "nodes", "node", "--id", "server1", "--port", "0", "--json"]
+            env = {"RECARGA_DATABASE_URL": url, "RECARGA_STANDBY": "1"}
+            return Process(*await stack.enter_async_context(started(command, env)), http)
+
+        yield start_one
+
+
+async def first_ready(*processes: Process) -> tuple[Process, Process]:
+    """Return the one of two that takes over, and the other."""
+    async with asyncio.timeout(90):
+        while True:
+            for one, other in (processes, processes[::-1]):
+                if (await one.ask("GET", "/readyz"))[0] == 200:
+                    await one.ready()
+                    return one, other
+            await asyncio.sleep(0.05)
+
+
+async def test_it_is_refused_without_postgresql(tmp_path: Path) -> None:
+    with pytest.raises(ConfigError, match="--standby needs PostgreSQL"):
+        async with running(Settings(NodeConfig("server1"), port=0, data=tmp_path, standby=True)):
+            pass
+
+
+async def test_a_bad_points_file_is_an_error_before_it_waits(tmp_path: Path) -> None:
+    (points := tmp_path / "points.json").write_text('{"points": [{"id": "a", "max_power_w": "much"}]}')
+    with pytest.raises(DocumentError):
+        async with running(
+            Settings(NodeConfig("server1"), port=0, database=make_url(NOWHERE), points=points, standby=True)
+        ):
+            pass
+
+
+@pytest.mark.long
+async def test_it_waits_for_a_database_that_is_down_and_ends_when_told(start: Callable[[str], Any]) -> None:
+    waiting: Process = await start(NOWHERE)
+    assert (await waiting.ask("GET", "/healthz"))[0] == 200
+    status, body = await waiting.ask("GET", "/readyz")
+    assert (status, body["status"]) == (503, "standby")
+    async with waiting.http.get(f"{waiting.url}/metrics") as response:
+        assert "recarga_standby 1.0" in await response.text()
+    async with waiting.http.post(f"{waiting.url}/v1/reservations", json={}) as response:
+        assert (response.status, response.headers["Retry-After"]) == (503, "1")
+        assert (await response.json(content_type=None))["outcome"] == "none"
+    with pytest.raises(aiohttp.WSServerHandshakeError, match="503"):
+        await waiting.http.ws_connect(f"{waiting.url}/ocpp/CP1", protocols=["ocpp1.6"])
+    waiting.process.terminate()
+    code, errors = await waiting.ended()
+    assert (code, errors.count("the standby keeps trying")) == (0, 1), errors
+
+
+@pytest.mark.long
+async def test_processes_take_over_after_a_kill_a_freeze_and_a_stop(
+    new_database: Callable[[], str], start: Callable[[str], Any]
+) -> None:
+    """Nothing is lost, and the one that wakes answers neither a driver nor a station."""
+    url = new_database()
+    first: Process = await start(url)
+    assert await first.ready() == 1
+    others = await asyncio.gather(start(url), start(url))
+    assert (await first.ask("POST", "/v1/points", {"id": "a", **POINT}))[0] == 201
+    granted = [await first.reserve(0)]
+    assert [(await each.reserve(1))[0] for each in others] == [503, 503]
+
+    first.process.kill()
+    second, third = await first_ready(*others)
+    granted.append(await second.reserve(1))
+    station = await second.http.ws_connect(f"{second.url}/ocpp/CP1", protocols=["ocpp1.6"])
+    boot = ["BootNotification", {"chargePointVendor": "a", "chargePointModel": "b"}]
+    await station.send_json([2, "1", *boot])
+    assert (await station.receive_json())[:2] == [3, "1"]
+
+    second.process.send_signal(signal.SIGSTOP)
+    fourth: Process = await start(url)
+    third, fourth = await first_ready(third, fourth)
+    granted.append(await third.reserve(2))
+    late = [
+        second.reserve(1),
+        second.reserve(9),
+        second.ask("GET", "/v1/points/server1.a"),
+        second.ask("GET", "/readyz"),
+    ]
+    answers = asyncio.gather(*late, return_exceptions=True)
+    await station.send_json([2, "2", "Authorize", {"idTag": "ANA1"}])
+    assert (await third.ask("GET", "/readyz"))[0] == 200  # meanwhile those have been sent
+    second.process.send_signal(signal.SIGCONT)
+    assert all(isinstance(each, aiohttp.ClientError) or each[0] == 503 for each in await answers)  # type: ignore[index]
+    assert (await station.receive()).type is not aiohttp.WSMsgType.TEXT
+    await station.close()
+    assert (await second.ended())[0] == 1
+
+    async with third.http.get(f"{third.url}/v1/events") as stream:
+        assert stream.status == 200
+        third.process.terminate()
+        assert await fourth.ready() == 4
+    assert (await third.ended())[0] == 0
+    assert [status for status, _ in granted] == [201] * 3
+    assert [await fourth.reserve(hour) for hour in range(3)] == granted
+    assert (await fourth.reserve(9))[0] == 201
+    async with fourth.http.get(f"{fourth.url}/metrics") as response:
+        assert "recarga_standby 0.0" in await response.text()
+
+
+@pytest.mark.long
+async def test_a_failover_of_the_database_loses_nothing(start: Callable[[str], Any]) -> None:
+    with replicated(shared_buffers="32MB") as pair:
+        if isinstance(pair, Unavailable):
+            pytest.skip(pair.reason)
+        url = pair.new_database("failover")
+        first: Process = await start(url)
+        await first.ready()
+        assert (await first.ask("POST", "/v1/points", {"id": "a", **POINT}))[0] == 201
+        granted = await first.reserve(0)
+        pair.primary.crash()
+        assert (await first.ended())[0] == 1
+        second: Process = await start(url)
+        assert (await second.ask("GET", "/readyz"))[0] == 503
+        pair.promote()
+        assert await second.ready() == 2
+        assert await second.reserve(0) == granted
+        assert (await second.reserve(1))[0] == 201
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("edit", "name"), [("Renamed", "Renamed"), (["a list"], "Centro 1")], ids=["valid", "invalid"])
+async def test_a_handover_takes_the_present_points_file_and_waits_for_no_peer(
+    postgres_server: Postgres, new_database: Callable[[], str], tmp_path: Path, edit: object, name: str
+) -> None:
+    points = tmp_path / "points.json"
+    points.write_text(json.dumps({"points": [{"id": "a", **PLACED}]}))
+    limits = Limits(lease_renewal_s=0.05, fork_check_ms=600_000)
+    hanging: list[asyncio.StreamWriter] = []
+    silent = await asyncio.start_server(lambda _, writer: hanging.append(writer), "127.0.0.1", 0)
+    peers = {"server3": f"http://127.0.0.1:{silent.sockets[0].getsockname()[1]}"}
+    shared: dict[str, Any] = {"database": make_url(new_database()), "points": points, "standby": True, "limits": limits}
+    async with AsyncExitStack() as successor:
+        successor.callback(lambda: [each.close() for each in (silent, *hanging)])
+        async with running_node(tmp_path, **shared) as first:
+            lease = first.node._lease
+            assert lease is not None
+            await until(
+                lambda: postgres_server.sql("select 1 from pg_stat_activity where application_name ~ 'serving$'")
+            )
+            taking_over = asyncio.create_task(
+                successor.enter_async_context(running_node(tmp_path, **shared, peers=peers))
+            )
+            await until(
+                lambda: postgres_server.sql("select 1 from pg_stat_activity where query ~ '^select pg_try_advisory'")
+            )
+            await until(lambda: lease.lock.has_standby)
+            points.write_text(json.dumps({"points": [{"id": "a", **PLACED, "name": edit}]}))
+        second = await asyncio.wait_for(taking_over, 60)
+        assert not first.node.failed.done()
+        assert (await second.get("/v1/points/server1.a")).body["name"] == name
+        await until(lambda: hanging)  # it is asked all the same
+
+
+@pytest.mark.long
+async def test_a_peer_tries_its_open_circuit_breaker_when_the_successor_greets_it(tmp_path: Path) -> None:
+    """The node never seemed down to it, because the old process said no farewell."""
+    port, patient = free_port(), Limits(breaker_failures=1, breaker_pause_ms=600_000, breaker_pause_ms_max=600_000)
+    at = {"server1": f"http://127.0.0.1:{port}"}
+    async with running_node(tmp_path, "server2", limits=patient, peers=at) as peer:
+        async with running_node(tmp_path, port=port, peers={"server2": peer.url}) as first:
+            await first.create()
+            await until(lambda: peer.node.membership.met("server1") == 1)
+            first.node.fencing.refuse(NotServing("it hands over"))
+        assert (await peer.get("/v1/points/server1.centro-01/calendar")).status >= 500
+        assert [state for _, state, *_ in peer.node.peers.states()] == ["open"]
+        async with running_node(tmp_path, port=port, peers={"server2": peer.url}):
+            await until(lambda: peer.node.membership.met("server1") == 2)
+            assert (await peer.get("/v1/points/server1.centro-01/calendar")).status == 200
