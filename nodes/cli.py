@@ -27,6 +27,7 @@ app.add_typer(auth_commands.keys, name="keys")
 app.command()(auth_commands.token)
 app.command()(store_commands.backup)
 app.command()(store_commands.restore)
+app.command()(store_commands.check)
 
 WebBroker = Annotated[
     str | None,

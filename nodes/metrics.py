@@ -183,6 +183,12 @@ class _State(Collector):
         yield _gauge(
             "recarga_bills_due", "Sessions that are over and wait for their bill", len(node.billing.issuer.due)
         )
+        yield _gauge(
+            "recarga_bills_failed",
+            "Sessions that have no bill because of an error, which the log shows; the next start tries again",
+            len(node.billing.issuer.failed),
+        )
+        yield from self._space()
         yield from self._sites()
         yield from self._alerts()
         yield from self._retention()
@@ -212,6 +218,17 @@ class _State(Collector):
                 "recarga_gossip_published", "Gossip messages acknowledged by the broker", node.publisher.published
             )
             yield _counter("recarga_gossip_failed", "Failed attempts to publish gossip", node.publisher.failed)
+
+    def _space(self) -> Iterable[Metric]:
+        space = self._node.alerts.space
+        free = GaugeMetricFamily("recarga_disk_free_bytes", "Free space on the disk of a folder", labels=["folder"])
+        size = GaugeMetricFamily("recarga_disk_size_bytes", "Size of the disk of a folder", labels=["folder"])
+        for name, disk in space.disks.items():
+            free.add_metric([name], disk.free_bytes)
+            size.add_metric([name], disk.total_bytes)
+        yield from (free, size)
+        if space.database_bytes is not None:
+            yield _gauge("recarga_database_bytes", "Size of the database, with SQLite's log", space.database_bytes)
 
     def _alerts(self) -> Iterable[Metric]:
         alerts = GaugeMetricFamily("recarga_alerts", "Open alerts", labels=["kind"])

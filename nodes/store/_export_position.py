@@ -21,6 +21,8 @@ class ExportPosition:
     schema_version: int = SCHEMA_VERSION
     ver: int = 0
     """The last event when the export began. Its journal ends there."""
+    removed_ver: int = 0
+    """How far retention had come then."""
     table: str = ""
     key: tuple[int | str, ...] = ()
     """With ``table``: the last row so far."""
@@ -36,7 +38,7 @@ class ExportPosition:
 
 def position_of(cursor: str, export: str, node_id: str, ver: int) -> ExportPosition:
     """Return where that export resumes at a node whose last event is ``ver``. Raises ``ValueError`` with the reason."""
-    fields = TypeAdapter(tuple[str, str, int, int, str, tuple[int | str, ...], int, bool])
+    fields = TypeAdapter(tuple[str, str, int, int, int, str, tuple[int | str, ...], int, bool])
     try:
         position = ExportPosition(*fields.validate_json(urlsafe_b64decode(cursor + "=="), strict=True))
     except ValueError:

@@ -59,27 +59,26 @@ def export_lines(
             "ver": node.ver,
             "at_ms": now_ms,
         }
-        if removed_ver := connection.scalar(select(RetentionRow.removed_ver)):
+        if removed_ver := connection.scalar(select(RetentionRow.removed_ver)) or 0:
             head["removed_ver"] = removed_ver
         if is_resumed:
             names = names[names.index(position.table) :]
-            position.is_consistent &= position.table == _JOURNAL or node.ver == position.ver
+            if position.table == _JOURNAL:
+                position.is_consistent &= removed_ver <= max(position.removed_ver, int(position.key[0]))
+            else:
+                position.is_consistent &= (node.ver, removed_ver) == (position.ver, position.removed_ver)
         else:
-            position.export, position.node, position.ver = wanted.value, node.id, node.ver
-        # Where the journal goes on, unless old events have been removed since.
-        expected_ver = int(position.key[0]) if position.table == _JOURNAL else None
+            position.export, position.node = wanted.value, node.id
+            position.ver, position.removed_ver = node.ver, removed_ver
         before = _lines([head])
         for name in names:
             for rows, key in _pages(connection, name, position.key if name == position.table else (), position.ver):
                 position.table, position.key, position.rows = name, key, position.rows + len(rows)
-                if expected_ver is not None:
-                    expected_ver += len(rows)
-                    position.is_consistent &= key == (expected_ver,)
                 yield before + _lines([{"table": name, "row": row} for row in rows])
                 before = b""
         end: dict[str, object] = {"end": wanted.value, "rows": position.rows}
         if is_resumed:
-            end["consistent"] = position.is_consistent and expected_ver in (None, position.ver)
+            end["consistent"] = position.is_consistent
         position.is_complete = True
         yield before + _lines([end])
 

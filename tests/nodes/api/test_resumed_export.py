@@ -17,7 +17,7 @@ from nodes.store.schema_version import SCHEMA_VERSION
 from sim.worlds.remote import RemoteError, save_export
 from tests.nodes.contracts.playing import until
 from tests.nodes.running import Client, running_node
-from tests.nodes.store.older_databases import connected
+from tests.nodes.store.trimmed import trim
 
 ONE_PAGE = Limits(export_s=0.0)
 
@@ -57,19 +57,17 @@ async def test_the_parts_have_every_row_once(tmp_path: Path, kind: str, request:
 
 
 @pytest.mark.parametrize(
-    ("table", "is_trimmed", "count", "is_consistent"),
-    [("journal", False, 5, True), ("journal", True, 4, False), ("reservation", False, 5, False)],
+    ("table", "removed_ver", "count", "is_consistent"),
+    [("journal", 2, 5, True), ("journal", 3, 4, False), ("reservation", 0, 5, False)],
 )
 async def test_the_last_part_says_whether_changes_show(
-    tmp_path: Path, table: str, is_trimmed: bool, count: int, is_consistent: bool
+    tmp_path: Path, table: str, removed_ver: int, count: int, is_consistent: bool
 ) -> None:
     async with running_node(tmp_path, limits=ONE_PAGE) as client:
         await book(client, 1, 2, 3, 4)
         _, last = await part(client, table, {})
         await book(client, 5)
-        if is_trimmed:
-            with connected(tmp_path) as connection:
-                connection.exec_driver_sql("delete from journal where ver <= 3")
+        trim(tmp_path, removed_ver)
         while "end" not in last:
             _, last = await part(client, table, last)
     assert last == {"end": table, "rows": count, "consistent": is_consistent}
@@ -77,7 +75,7 @@ async def test_the_last_part_says_whether_changes_show(
 
 async def test_a_cursor_that_does_not_fit_is_refused(client: Client) -> None:
     await book(client, 1)
-    right = ["journal", "server1", SCHEMA_VERSION, 2, "journal", [1], 1, True]
+    right = ["journal", "server1", SCHEMA_VERSION, 2, 0, "journal", [1], 1, True]
 
     async def ask(place: int, value: object) -> Any:
         cursor = urlsafe_b64encode(orjson.dumps([*right[:place], value, *right[place + 1 :]])).decode()
@@ -89,8 +87,8 @@ async def test_a_cursor_that_does_not_fit_is_refused(client: Client) -> None:
         (1, "server2", "another export"),
         (2, 1, "upgraded or restored"),
         (3, 3, "upgraded or restored"),
-        *((4, table, "expected") for table in ("card", "none", None)),
-        *((5, key, "expected") for key in ([], ["1"], [2**63], [1, 2], [True])),
+        *((5, table, "expected") for table in ("card", "none", None)),
+        *((6, key, "expected") for key in ([], ["1"], [2**63], [1, 2], [True])),
     ]:
         refused = await ask(place, value)
         assert (refused.status, words in str(refused.body)) == (422, True), value

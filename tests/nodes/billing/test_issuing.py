@@ -231,3 +231,21 @@ def test_unassigned_energy_is_billed_once(tmp_path: Path, to_session: bool) -> N
         assert (await bills(place, "point_id"))[-1] == (POINT,)
 
     play(tmp_path, story)
+
+
+def test_a_session_that_cannot_be_billed_is_counted_until_the_next_start_bills_it(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def story(place: VirtualSite) -> None:
+        await unreported(place)
+        with monkeypatch.context() as broken:
+            broken.setattr("nodes.domain._bill_rules.session_bill", lambda *_: 1 / 0)
+            await asyncio.sleep(2 * DAY_S)
+        assert await bills(place) == []
+        assert b"recarga_bills_failed 1.0" in place.node.metrics.text()
+        await place.restart()
+        await asyncio.sleep(3_600)
+        assert len(await bills(place)) == 1
+        assert b"recarga_bills_failed 0.0" in place.node.metrics.text()
+
+    play(tmp_path, story)

@@ -1,0 +1,38 @@
+"""The metrics of disks and of the database's size, and the alert of the archive's disk."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+from sqlalchemy import make_url
+
+from nodes.alerts._disks import Disk
+from tests.nodes.contracts.playing import until
+from tests.nodes.ocpp.virtual_site import VirtualSite, play
+from tests.nodes.running import running_node
+
+
+@pytest.mark.parametrize("kind", ["sqlite", pytest.param("postgres", marks=pytest.mark.long)])
+async def test_metrics_show_what_is_known(tmp_path: Path, kind: str, request: pytest.FixtureRequest) -> None:
+    url = None if kind == "sqlite" else make_url(request.getfixturevalue("new_database")())
+    async with running_node(tmp_path, database=url) as client:
+        space = client.node.alerts.space
+        await until(lambda: space.database_bytes is not None)
+        await space.measure(client.node.store, {"archive": tmp_path / "not" / "yet"})
+        lines = (await client.get("/metrics")).body.splitlines()
+        on_disk = 0 if url else sum((tmp_path / name).stat().st_size for name in ("server1.db", "server1.db-wal"))
+    metrics = {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if line[0] != "#")}
+    total = shutil.disk_usage(tmp_path).total
+    assert 0 < metrics['recarga_disk_free_bytes{folder="archive"}'] < total
+    assert metrics.get('recarga_disk_size_bytes{folder="data"}') == (total if url is None else None)
+    assert metrics["recarga_database_bytes"] == on_disk if url is None else metrics["recarga_database_bytes"] > 100_000
+
+
+def test_an_archive_has_an_alert_of_its_own_only_on_another_disk(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        for device, subjects in ((1, ["server1"]), (2, ["server1", "server1/archive"])):
+            place.node.alerts.space.disks = {"data": Disk(1, 100, 1), "archive": Disk(1, 100, device)}
+            alerts = await place.node.alerts.read()
+            assert [each["subject"] for each in alerts if each["kind"] == "disk_filling"] == subjects
+
+    play(tmp_path, story)
