@@ -209,7 +209,7 @@ class Node:
 
         # Observation
         self.alerts = AlertMonitor(
-            self.actor, Conditions(self.actor, self.stations, self.power, self.started_ms), clock
+            self.actor, Conditions(self.actor, self.stations, self.power, self.started_ms, self.retention), clock
         )
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
         self.bus_listener = NodeBusListener(

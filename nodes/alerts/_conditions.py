@@ -10,6 +10,7 @@ from nodes.domain.station import Registration, Station
 from nodes.ocpp.gateway import StationGateway
 from nodes.power._control import PowerControl
 from nodes.responses.record_json import public_fault
+from nodes.retention._archiver import Archiver
 
 Key = tuple[AlertKind, str]
 """Kind and subject: each has at most one alert."""
@@ -29,13 +30,16 @@ class Condition(NamedTuple):
 class Conditions:
     """Reads the problems from memory."""
 
-    def __init__(self, node_actor: NodeActor, stations: StationGateway, power: PowerControl, started_ms: int) -> None:
+    def __init__(
+        self, node_actor: NodeActor, stations: StationGateway, power: PowerControl, started_ms: int, archiver: Archiver
+    ) -> None:
         self.space = Space()
         self._node_actor = node_actor
         self._limits = node_actor.config.limits
         self._stations = stations
         self._power = power
         self._started_ms = started_ms
+        self._archiver = archiver
 
     def present(self, known: Container[Key], now_ms: int) -> Iterator[Condition]:
         """Yield all problems. Those that have an alert (``known``) last until they are certainly over."""
@@ -46,6 +50,11 @@ class Conditions:
                 details = AlertDetails(station_id=station.id, reports=len(reports), energy_wh=energy_wh)
                 yield Condition(AlertKind.UNBILLED_ENERGY, station.id, now_ms, details)
         yield from self._of_points(known, now_ms)
+        state, failure = self._archiver.state, self._archiver.failure
+        if failure is not None:
+            yield Condition(AlertKind.ARCHIVE_UNWRITABLE, state.id, now_ms, AlertDetails(fault=failure))
+        if state.jumped_ms is not None:
+            yield Condition(AlertKind.CLOCK_JUMPED, state.id, state.jumped_ms, AlertDetails())
         yield from self._of_disks(known, now_ms)
 
     def _of_disks(self, known: Container[Key], now_ms: int) -> Iterator[Condition]:
@@ -107,5 +116,9 @@ def described(alert: Alert) -> str:
             return f"Station {subject} has reported {energy} that nobody is billed for"
         case AlertKind.POWER_LIMIT_IGNORED:
             return f"Point {subject} doesn't keep its power limit in site {details.site_id}"
+        case AlertKind.ARCHIVE_UNWRITABLE:
+            return f"The archive of {subject} cannot be written, so no history is removed ({details.fault})"
+        case AlertKind.CLOCK_JUMPED:
+            return f"The clock of {subject} has jumped ahead, or the node was off for days: archiving pauses"
         case AlertKind.DISK_FILLING:
             return f"The disk of {subject} has only {(details.free_bytes or 0) // 10**6:,} MB free"

@@ -8,7 +8,7 @@ from nodes.domain.fields import IN_MEMORY, Millis, Value
 
 
 class AlertKind(StrEnum):
-    """What is wrong. The subject is a station, a point, a station, a point and a node, in this order. That of an
+    """What is wrong. The subject is a station, a point, a station and a point, in this order, and else a node. That of an
     archive on a disk of its own is `NODE/archive`.
     """
 
@@ -17,6 +17,8 @@ class AlertKind(StrEnum):
     UNBILLED_ENERGY = "unbilled_energy"
     POWER_LIMIT_IGNORED = "power_limit_ignored"
     DISK_FILLING = "disk_filling"
+    ARCHIVE_UNWRITABLE = "archive_unwritable"
+    CLOCK_JUMPED = "clock_jumped"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
