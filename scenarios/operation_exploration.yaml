@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Takeovers by standbys under all faults, for recarga explore.
+# Takeovers by standbys and trimmed history under all faults, for recarga explore.
 # Meant for many short runs: recarga explore operation_exploration --seeds 1..100
 # Each seed draws its takeovers, its other faults, and the stations' quirks (sim/faults/swarm.py).
 name: operation_exploration
 description: >-
   Serving processes are killed, stopped and frozen, and standbys take over, while stations share a fuse, drivers plan trips and
-  bills are issued. A frozen process wakes beside its successor, and must grant nothing.
+  bills are issued. A frozen process wakes beside its successor, and must grant nothing. History moves to the archive after
+  two minutes.
 seed: 1
 time:
   start: 2026-05-31T23:52:00Z
@@ -25,6 +26,7 @@ tariffs:
 network:
   nodes: 2
   points_per_node: 3
+  keep_history_s: 120
   currency: EUR
   tariff: public
   area: {radius_m: 2000}

@@ -32,6 +32,8 @@ shared power        if stations share ``network.power``: its schedule and its re
                     their clocks are wrong by up to 50 s, and they have fewer quirks
 tariffs             if the scenario names any, an operator publishes versions and corrects bills 15 or 40 times an hour; in
                     three quarters of the seeds a bill waits only 1 or 10 minutes for its station
+retention           if the scenario has ``network.keep_history_s``: in two thirds of the seeds the node is killed, or finds the
+                    disk full, at 1 or 4 % of its writes to the archive; steps and files are small in some
 client timeout      the scenario's in half of the seeds, else at most 1 s or 0.6 s
 overload            in a tenth of the seeds mailboxes and batches hold one or two requests, disks are slow, and crowds
                     are frequent and large
@@ -115,6 +117,8 @@ _TOLD_LIMITS_PER_HOUR = {"meter_values_per_hour": 30.0, "grid_limits_per_hour": 
 _TOLD_LIMITS_SHARE = 0.25
 _BILLING_ACTS_PER_HOUR = (15.0, 40.0)
 _BILL_WAITS_S = (60, 60, 600, 86_400)
+_ARCHIVE_FAULT_SHARES = (0.0, 0.01, 0.04)
+_ARCHIVE_LIMITS = {"history_step_rows": (20, 200), "archive_events": (30, 1_000_000)}
 _FINAL_CRASHES_SHARE = 0.15
 _FINAL_CRASHES_S = 60.0
 _OLD_BACKUP_SHARE = 0.04
@@ -173,6 +177,10 @@ def swarm(data: Json, seed: int) -> Json:
     if scenario.tariffs:
         world["billing_acts_per_hour"] = randomness.stream("swarm", "billing_acts").choice(_BILLING_ACTS_PER_HOUR)
         world["limits"]["bill_wait_s"] = randomness.stream("swarm", "bill_wait").choice(_BILL_WAITS_S)
+    if scenario.network.keep_history_s:
+        world["archive_fault_share"] = randomness.stream("swarm", "archive_faults").choice(_ARCHIVE_FAULT_SHARES)
+        for name, values in _ARCHIVE_LIMITS.items():
+            world["limits"][name] = randomness.stream("swarm", name).choice(values)
     for name, value in world.items():
         virtual.setdefault(name, value)
     if scenario.virtual.cores is None:
@@ -202,6 +210,7 @@ def _old_backup(randomness: Randomness, scenario: Scenario, virtual: Json) -> li
     if at_s + age_s > end_s:
         return []
     virtual |= {"latency_ms": _LATENCIES_MS[0], "links": [], "buggify": [], "crash_at_commit_share": 0.0}
+    virtual.pop("archive_fault_share", None)
     virtual["limits"] = {**virtual.get("limits", {}), "attest_events": 1}
     return [{"at_s": round(at_s, 3), "kind": "restore", "for_s": round(age_s, 3), "node": node}]
 

@@ -11,6 +11,7 @@
     terms: {cancel_until_s: 3600, no_show_s: 600, horizon_s: 604800, max_reservations: 3, max_reserved_s: 28800}
     area: {lat: 38.7369, lon: -9.1427, radius_m: 3000}
     strategy: row_lock
+    keep_history_s: 600
     points_files: {north: north.yaml}
     stations:
       {delivery_s: 300, storms: [{at_s: 600, share: 0.5, restart: true}],
@@ -79,6 +80,7 @@
     limits: {mailbox_capacity: 64}
     through_api: true
     crash_at_commit_share: 0.001
+    archive_fault_share: 0.01
     repeat_share: 0.01
     operator_acts_per_hour: 6
     retirements_per_hour: 4

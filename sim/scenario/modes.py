@@ -53,7 +53,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network", "points_per_node terms currency tariff", _OWN_POINTS),
     **_each("", "tariffs", _OWN_POINTS),
     **_each("network.sites[]", "tariff", _OWN_POINTS),
-    **_each("network", "strategy", _WITH_NODES - {"remote"}),
+    **_each("network", "strategy keep_history_s", _WITH_NODES - {"remote"}),
     **_each("network", "stations", _WITH_NODES),
     **_each("network.power", f"{_POWER_KEYS} per_node", _ALL),
     **_each("network.power", "reserved_w", _WITH_NODES),
@@ -78,6 +78,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each(
         "virtual", "meter_values_per_hour grid_limits_per_hour billing_acts_per_hour retirements_per_hour", _VIRTUAL
     ),
+    **_each("virtual", "archive_fault_share", _VIRTUAL),
     **_each("virtual", "view_reads_per_hour point_reads_per_hour settle_s cpu cores", _VIRTUAL),
     **_each("client", "timeout_ms retries_max", _WITH_NODES),
     **_each("client", "connections_max", _REAL),
@@ -168,6 +169,7 @@ def ignored_without_nodes(scenario: Scenario) -> list[str]:
         "virtual": scenario.virtual != Virtual(),
         "client": scenario.client != Client(),
         "network.strategy": scenario.network.strategy != "mailbox",
+        "network.keep_history_s": scenario.network.keep_history_s,
         "network.stations": scenario.network.stations.per_node > 0,
         "ocpp of chargers": any(kind.ocpp is not None for _, kind in scenario.network.charger_kinds()),
         "power.reserved_w": any(power.reserved_w for _, power in scenario.network.power_sections()),

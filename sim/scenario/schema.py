@@ -282,7 +282,7 @@ class Scenario(ScenarioModel):
     def _may_end_nodes(self) -> bool:
         """Whether a node may be restarted or stop because of a fault."""
         at_random = any(rate.per_hour for _, rate in self.random_faults.rates())
-        return bool(self.faults or at_random or self.virtual.crash_at_commit_share)
+        return bool(self.faults or at_random or self.virtual.crash_at_commit_share or self.virtual.archive_fault_share)
 
     def _named_hosts(self) -> Iterator[tuple[str, str, bool]]:
         """Yield ``(path, host, whether it may be broker or vehicles)`` for every host in the scenario."""

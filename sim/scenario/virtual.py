@@ -68,6 +68,9 @@ class Virtual(ScenarioModel):
     Five times this share also applies right after a response that is sent during a commit: it might depend on that
     commit.
     """
+    archive_fault_share: Share = 0.0
+    """With ``network.keep_history_s``: share of the writes to the archive that find its disk full, or soon after which the node
+    is killed and restarted."""
     repeat_share: Share = 0.0
     """Share of the vehicles' requests that are sent twice at once, as if the network duplicated them."""
     crowds_per_hour: PerHour = 0

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from random import Random
 from typing import Any, TypeVar
 
@@ -19,6 +20,7 @@ from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.engine.simulated_process import SimulatedProcess
 from sim.scenario.virtual import Virtual
+from sim.worlds.virtual._archive import VirtualArchive
 from sim.worlds.virtual._lock import SupersededAdapter, VirtualLock
 from sim.worlds.virtual.broker import VirtualBroker, VirtualBus
 from sim.worlds.virtual.clock import VirtualClock
@@ -176,6 +178,7 @@ class Host:
         self._bus: VirtualBus | None = None
         self._adapter: NodeAdapter | None = None
         self._gauges: Gauges | None = None
+        self._archive: VirtualArchive | None = None
 
     @property
     def adapter(self) -> NodeAdapter:
@@ -232,6 +235,8 @@ class Host:
         self._shared.loop.kill(self._process)
         self._clean_up()
         self.disk.crash()
+        if self._archive is not None:
+            self._archive.crash()
 
     def terminate(self) -> None:
         """Let the process stop in order (SIGTERM)."""
@@ -324,6 +329,8 @@ class Host:
             lease=self.lease,
         )
         self.node, self._gauges = node, Gauges(node)
+        if config.archive is not None:
+            node.retention.folder = self._archive = self._new_archive(config.archive, node.actor.epoch, process)
         shared.on_boot(node)
         node.failed.add_done_callback(lambda _: self._stop_process(process), context=shared.network.context)
         for host in shared.hosts.values():
@@ -339,6 +346,20 @@ class Host:
         self._adapter = adapter(node, self._gauges.update)
         self.is_listening = True
         node.start_probing()
+
+    def _new_archive(self, root: Path, epoch: int, process: SimulatedProcess) -> VirtualArchive:
+        shared, network = self._shared, self._shared.network
+        rng = shared.randomness.stream("archive", process.name)
+        archive = VirtualArchive(root, self.id, epoch, rng, self.disk.counts)
+        archive.fault_share = lambda: 0.0 if network.is_healed else shared.virtual.archive_fault_share
+        archive.is_detached = lambda: self.is_retired and not self.is_superseded
+
+        def crash() -> None:
+            if not (self.is_retired or self.is_superseded):
+                self._end_process(process)
+
+        archive.crash_in = lambda delay_s: shared.loop.call_later(delay_s, crash, context=network.context)
+        return archive
 
     def _on_booted(self, process: SimulatedProcess, booting: "asyncio.Task[None]") -> None:
         """Retry later if the store could not be opened. Any other exception during the start ends the run."""

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from shutil import rmtree
 
@@ -10,6 +11,7 @@ import orjson
 from nodes.config import NodeConfig, Strategy
 from nodes.documents import parse_document
 from nodes.points.points_file import points_file_of
+from sim._archives import FOLDER
 from sim.fleet._power_setup import own_schedulers
 from sim.fleet.city import City
 from sim.scenario.quantities import BROKER
@@ -197,6 +199,8 @@ class Machines:
         strategy = Strategy.MAILBOX if wanted == "none" else Strategy(wanted)
         schedulers = own_schedulers(self._city, node_id)
         config = NodeConfig(node_id, cluster=CLUSTER, limits=limits, strategy=strategy, schedulers=schedulers)
+        if (keep_s := scenario.network.keep_history_s) is not None:
+            config = replace(config, keep_history_s=keep_s, archive=self._folder / FOLDER)
         document = parse_document(orjson.dumps(self._city.files[node_id]).decode(), f"{node_id}.points.json")
         file = points_file_of(document)
         entries = [(entry.slug, entry.spec) for entry in file.entries]
