@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+from nodes.store.models import RetentionRow
 from tests.nodes.store.older_databases import connected
 
 
@@ -9,4 +10,6 @@ def trim(folder: Path, removed_ver: int) -> None:
     """Remove events as retention does."""
     with connected(folder) as connection:
         connection.exec_driver_sql(f"delete from journal where ver <= {removed_ver} and type <> 'point.created'")
-        connection.exec_driver_sql(f"insert into retention values ('', {removed_ver}, {removed_ver}, '', 0, 0, 0)")
+        table = RetentionRow.__table__
+        empty = {column.name: column.type.python_type() for column in table.c if not column.nullable}
+        connection.execute(table.insert().values(empty | {"removed_ver": removed_ver, "archived_ver": removed_ver}))
