@@ -20,6 +20,7 @@ from bench.result import Options, Result
 BENCHMARKS = {
     "node": "a node compared with an empty POST, with itself under load on one point, and with row locks (4 min)",
     "size": "memory and start time of a node with up to 10,000 points and 200,000 reservations (1 min)",
+    "history": "start, memory and latency with a year of 100 chargers, beside an empty node; with retention (5 min)",
     "charges": "lists and totals of 1.5 million charges by each filter, and reservations meanwhile (3 min)",
     "stations": "OCPP messages a second, compared with a server that only answers; 1,000 stations (2 min)",
     "generator": "requests per CPU second of the load generator, beside Locust and k6 (1 min)",
@@ -119,7 +120,8 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
         type=lambda text: tuple(text.split(",")),
         default=defaults.cases,
         help="prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations; "
-        "charges: some of sqlite,postgres; growth: some of runs,site,trips,files,node,keys; profiles: some of none,1.6,2.0.1 (default: all)",
+        "charges: some of sqlite,postgres; history: postgres instead of SQLite; "
+        "growth: some of runs,site,trips,files,node,keys; profiles: some of none,1.6,2.0.1 (default: all)",
     )
     parser.add_argument(
         "--install",
