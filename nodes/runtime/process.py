@@ -162,6 +162,8 @@ async def running(
             standby.serve(node, app)
         node.start_probing()
         folders = {"data": settings.data} if settings.database is None else {}
+        if settings.config.archive is not None:
+            folders["archive"] = settings.config.archive
         node.alerts.start(receivers, partial(node.alerts.space.measure, node.store, folders))
         if address is not None and address.password is not None:
             stack.push_async_callback(end, asyncio.create_task(republish_new_points(node)))

@@ -7,19 +7,22 @@ import pytest
 from sqlalchemy import make_url
 
 from nodes.alerts._disks import Disk
+from nodes.config import NodeConfig
+from nodes.runtime.assembly import Settings
+from nodes.runtime.process import running
 from tests.nodes.contracts.playing import until
 from tests.nodes.ocpp.virtual_site import VirtualSite, play
-from tests.nodes.running import running_node
 
 
 @pytest.mark.parametrize("kind", ["sqlite", pytest.param("postgres", marks=pytest.mark.long)])
 async def test_metrics_show_what_is_known(tmp_path: Path, kind: str, request: pytest.FixtureRequest) -> None:
     url = None if kind == "sqlite" else make_url(request.getfixturevalue("new_database")())
-    async with running_node(tmp_path, database=url) as client:
-        space = client.node.alerts.space
-        await until(lambda: space.database_bytes is not None)
-        await space.measure(client.node.store, {"archive": tmp_path / "not" / "yet"})
-        lines = (await client.get("/metrics")).body.splitlines()
+    config = NodeConfig("server1", keep_history_s=30 * 86_400, archive=tmp_path / "not" / "yet")
+    async with running(Settings(config, port=0, data=tmp_path, database=url)) as node:
+        await until(lambda: "archive" in node.alerts.space.disks)
+        await node.actor.flushed()
+        await node.alerts.space.measure(node.store, {})
+        lines = node.metrics.text().decode().splitlines()
         on_disk = 0 if url else sum((tmp_path / name).stat().st_size for name in ("server1.db", "server1.db-wal"))
     metrics = {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if line[0] != "#")}
     total = shutil.disk_usage(tmp_path).total
