@@ -27,7 +27,7 @@ from nodes.node import Node
 from nodes.ocpp.endpoint import StationEndpoint
 from nodes.points import PointsFile, read_points_file
 from nodes.runtime.assembly import Settings, _holder_of, assemble, broker_address, traces_of
-from nodes.util.process import allow_open_files, check_exposure, stop_signals
+from nodes.util.process import _allow_connections, check_exposure, stop_signals
 from nodes.util.tasks import end
 
 if TYPE_CHECKING:
@@ -62,8 +62,6 @@ async def republish_new_points(node: Node) -> None:
 _GC_THRESHOLDS = (3_000, 400, 100)
 """The young generation is collected often, so that each pause is under a millisecond, but not for the objects of the requests
 in flight alone; the older ones seldom, because the many cached responses are never garbage."""
-_OTHER_FILES = 1_024
-"""Open files beside clients' connections: those to other nodes, to the broker and to the database."""
 _FOLLOWER_ASKS_S = 0.1
 """How long a standby that has taken over waits for its peers, if its database is known to be current."""
 _UPTIME_SAVE_S = 5.0
@@ -86,7 +84,7 @@ async def serve(
         _freeze_gc()
         waiting(url)
 
-    allow_open_files(settings.config.limits.connections_max + _OTHER_FILES)
+    _allow_connections(settings.config.limits.connections_max)
     with contextlib.ExitStack() as signals:
         stop_requested = signals.enter_context(stop_signals()) if settings.standby else None
         try:
