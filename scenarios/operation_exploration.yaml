@@ -25,11 +25,12 @@ tariffs:
     tax_included: true
 network:
   nodes: 2
-  points_per_node: 3
   keep_history_s: 120
   currency: EUR
   tariff: public
-  area: {radius_m: 2000}
+  sites:  # their vehicles report over HTTP
+    - {name: North, node: server1, chargers: {count: 3, max_power_w: 11000, connector: IEC_62196_T2}}
+    - {name: South, node: server2, chargers: {count: 3, max_power_w: 11000, connector: IEC_62196_T2}}
   kinds:
     - {share: 1, max_power_w: 11000, connector: IEC_62196_T2}
   terms: {no_show_s: 180, early_start_s: 180, late_stop_s: 120, cancel_until_s: 0, min_window_s: 60, max_window_s: 14400}
@@ -46,7 +47,7 @@ network:
       rejects-profiles, ignores-profiles, loses-profiles, early-current, profile-times-out, only-amperes, sleeping-cars]
 fleet:
   vehicles: 16
-  look_radius_m: 4000
+  look_radius_m: 20000
   meter_every_s: 90
   classes:
     - name: traveller
