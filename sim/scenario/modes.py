@@ -17,8 +17,6 @@ from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Client, Scenario
 from sim.scenario.virtual import Virtual
 
-_OTHER_CONNECTIONS = 64
-"""To a node, besides those of stations and vehicles: of other nodes on the same machine, and of the run itself."""
 _ONLY_VIRTUAL = "happens in virtual runs only"
 _NO_REMOTE_FAULTS = "a remote run injects no faults: it has no control over the nodes"
 _NO_REMOTE_LIMITS = (
@@ -264,16 +262,14 @@ def _ocpp_problems(loaded: LoadedScenario) -> list[Problem]:
 
 
 def _stations_problems(loaded: LoadedScenario) -> list[Problem]:
-    """Return the problem of more stations than a real node lets connect from one machine."""
+    """Return the problem of more stations than a real node takes."""
     if not (per_node := loaded.scenario.network.stations.per_node):
         return []
-    from nodes.config import Limits
+    from nodes.ocpp.registry import STATIONS_MAX
 
-    allowed = Limits().connections_per_address_max
-    room = allowed - loaded.scenario.client.connections_max - _OTHER_CONNECTIONS
-    if per_node <= room:
+    if per_node <= STATIONS_MAX:
         return []
-    message = f"expected at most {room}, as a node takes {allowed} connections from one address; use more nodes"
+    message = f"expected at most {STATIONS_MAX}, as a node takes no more stations; use more nodes"
     return [loaded.problem(("network", "stations", "per_node"), message)]
 
 

@@ -42,11 +42,11 @@ def test_the_strategy_none_is_rejected(tmp_path: Path) -> None:
         check_local(load_scenario(path))
 
 
-def test_more_charging_stations_than_a_node_takes_from_one_machine_are_rejected(tmp_path: Path) -> None:
+def test_more_charging_stations_than_a_node_takes_are_rejected(tmp_path: Path) -> None:
     path = tmp_path / "stations.yaml"
-    path.write_text("name: ocpp\ntime: {duration_s: 600}\nnetwork: {nodes: 2, stations: {per_node: 1921}}\n")
-    check_local(load_scenario(path, ["network.stations.per_node=1920"]))
-    with pytest.raises(DocumentError, match=r"stations\.yaml:3:42: network\.stations\.per_node: expected at most 1920"):
+    path.write_text("name: ocpp\ntime: {duration_s: 600}\nnetwork: {nodes: 2, stations: {per_node: 5001}}\n")
+    check_local(load_scenario(path, ["network.stations.per_node=5000"]))
+    with pytest.raises(DocumentError, match=r"stations\.yaml:3:42: network\.stations\.per_node: expected at most 5000"):
         check_local(load_scenario(path))
 
 
