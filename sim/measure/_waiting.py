@@ -10,7 +10,7 @@ _DECIDED = (Outcome.ACCEPTED, Outcome.REFUSED)
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """The requests that needed a node during a fault, each with its retries. Durations are in the history's time."""
+    """The requests that needed a node from a fault until it served again, each with its retries. Durations are in the history's time."""
 
     requests: int
     """Sent to the node, or about one of its points."""
@@ -47,14 +47,16 @@ def waiting(operations: Operations, rows: Iterable[int], node: str | None, begin
         return None if first_ns is None else first_ns - begin_ns
 
     needing = [row for row in rows if node in (None, nodes[operations.node[row]], decider(row))]
+    first_failed = {node or decider(row): row for row in reversed(needing) if not is_decided(row)}
+    served_ns = [found for each in first_failed.items() if (found := served_after_ns(*each)) is not None]
+    if served_ns and len(served_ns) == len(first_failed):  # what fails later has another cause
+        needing = [row for row in needing if operations.sent_ns[row] < begin_ns + max(served_ns)]
     failed = [row for row in needing if not is_decided(row)]
     attempts = {_follow(operations.retry_of, row): _follow(retry, row) for row in needing}
     waits_ns = [
         max(operations.done_ns[last], operations.sent_ns[last]) - operations.sent_ns[first]
         for first, last in attempts.items()
     ]
-    first_failed = {node or decider(row): row for row in reversed(failed)}
-    served_ns = [found for each in first_failed.items() if (found := served_after_ns(*each)) is not None]
     return Waiting(
         requests=len(attempts),
         failed=len({_follow(operations.retry_of, row) for row in failed}),

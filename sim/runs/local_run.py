@@ -36,6 +36,7 @@ from sim.runs.workers import Worker
 from sim.scenario.faults import Fault, OneWay, Partition
 from sim.scenario.load import LoadedScenario
 from sim.scenario.quantities import NOT_NODES, VEHICLES
+from sim.worlds._standbys import StandbyWorld
 from sim.worlds.http_target import HttpTarget
 from sim.worlds.local import LocalWorld
 from sim.worlds.local_convergence import wait_for_convergence
@@ -109,7 +110,7 @@ class LocalRun:
                 "unused_points": sorted(set(point_ids).difference(point.id for point in self._points())),
                 "ignored": list(ignored),
             }
-        self._world = remote or LocalWorld(
+        self._world = remote or (StandbyWorld if loaded.scenario.has_standbys else LocalWorld)(
             self._fleet.city,
             folder.nodes,
             broker=broker,

@@ -71,11 +71,8 @@ class LocalWorld:
                 node_id: f"http://{self._address(node_id)}:{port}"
                 for node_id, port in zip(self._city.node_ids, chosen, strict=True)
             }
-            for node_id, port in zip(self._city.node_ids, chosen, strict=True):
-                self._nodes[node_id] = self._create_node(
-                    node_id, port, f"mqtt://{self._address('broker')}:{broker_port}"
-                )
-            await _gather_all(child.start() for child in self._nodes.values())
+            ports_by_node = dict(zip(self._city.node_ids, chosen, strict=True))
+            await self._start_nodes(ports_by_node, f"mqtt://{self._address('broker')}:{broker_port}")
         except BaseException:
             await self.stop()
             raise
@@ -176,13 +173,21 @@ class LocalWorld:
             raise ChildError("mosquitto is not installed")
         return Mosquitto(program, address, port, self._folder, prefix)
 
-    def _create_node(self, node_id: str, port: int, broker: str) -> Child:
+    async def _start_nodes(self, ports: dict[str, int], broker: str) -> None:
+        for node_id, port in ports.items():
+            arguments = [*self._prepare_node(node_id, broker), "--port", str(port)]
+            log = self._folder / f"{node_id}.log"
+            self._nodes[node_id] = Child(node_id, arguments, log, self._command_prefix(node_id))
+        await _gather_all(child.start() for child in self._nodes.values())
+
+    def _prepare_node(self, node_id: str, broker: str) -> list[str]:
+        """Write a node's points file, and return its arguments, without the port."""
         points, log = self._folder / f"{node_id}.points.json", self._folder / f"{node_id}.log"
         if points.exists() and not log.exists():
             raise ChildError(f"{points}: is not from an earlier start of this node; choose another folder")
         log.touch()
         points.write_bytes(orjson.dumps(self._city.files[node_id], option=orjson.OPT_INDENT_2))
-        arguments = ["node", "--id", node_id, "--host", self._address(node_id), "--port", str(port)]
+        arguments = ["node", "--id", node_id, "--host", self._address(node_id)]
         arguments += ["--data", str(self._folder), "--broker", broker]
         arguments += ["--points", str(points), "--cluster", self._cluster, "--strategy", self._strategy]
         for name, source in own_schedulers(self._city, node_id).items():
@@ -192,7 +197,7 @@ class LocalWorld:
                 arguments += ["--peer", f"{peer_id}={url}"]
         if self._civil_time.exists():
             arguments += ["--civil-time", str(self._civil_time)]
-        return Child(node_id, arguments, log, self._command_prefix(node_id))
+        return arguments
 
 
 async def _gather_all(steps: Iterable[Awaitable[T]]) -> list[T]:

@@ -30,6 +30,7 @@ def test_a_process_that_still_answers_after_the_signal_is_not_the_successor(tmp_
     run.request(10.0, 0.125)
     run.request(10.25, 0.25, kind="fail", error="draining", status=503)
     run.request(10.5, 0.25)
+    run.request(12.5, 9.0, kind="info", error="timeout")  # after the takeover
     assert _waiting(run, tmp_path) == [Waiting(requests=3, failed=1, undecided=1, longest_s=0.25, served_after_s=0.75)]
 
 
