@@ -42,6 +42,7 @@ from nodes.points.index import Filters, PointIndex, PointSearch
 from nodes.ports import Buggify, Bus, Clock, Peers, Store, never
 from nodes.power._control import PowerControl
 from nodes.power._registry import SiteRegistry
+from nodes.privacy._eraser import Eraser
 from nodes.requests.request import Claim, NodeState, Request
 from nodes.responses.answer import Answer
 from nodes.retention._archiver import Archiver
@@ -192,11 +193,9 @@ class Node:
         )
         self.trips = self.dispatcher.trips
         self.drivers = Blocks(self.actor, self.view, clock, self.dispatcher.ask)
-        self.dispatcher.check_driver = self.drivers.check_request
         self.stations = StationGateway(
             self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes, lease
         )
-        self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
         self.actor.is_offline = self.stations.is_offline
         self.power = PowerControl(self.sites, self.actor, clock, self.stations.profiles, has_threads=has_threads)
         self.stations.share_power(self.power)
@@ -215,6 +214,22 @@ class Node:
         self.bus_listener = NodeBusListener(
             self.actor, self.view, self.membership, self.publisher, self.point_index, self.event_stream, clock
         )
+
+        self.eraser = Eraser(
+            self.actor,
+            store,
+            clock,
+            self.dispatcher.ask,
+            random_bytes,
+            blocks=self.drivers,
+            stations=self.stations,
+            tariffs=self.tariffs,
+            issuer=self.billing.issuer,
+            trips=self.trips,
+            alerts=self.alerts,
+            pause_archiving=self.retention.paused,
+        )
+        self._enforce_notices()
 
         self._stopping_trips: asyncio.Task[None] | None = None
         self._disconnecting: asyncio.Task[None] | None = None
@@ -269,6 +284,7 @@ class Node:
         self.stations.start()
         self.power.start()
         self.billing.issuer.start()
+        self.eraser.start()
         self.retention.start()
         if self.publisher is not None and self.bus is not None:
             self.publisher.start()
@@ -302,6 +318,7 @@ class Node:
         self.stations.history.save()
         self.stations.close()
         await self.retention.stop()
+        await self.eraser.stop()
         await self.billing.issuer.stop()
         await self.drivers.stop()
         await self.trips.stop()
@@ -348,6 +365,13 @@ class Node:
         item = None if owner_of(point_id) == self.id else self.point_index.foreign(point_id)
         return None if item is None else Answer(200, orjson.dumps(item), item["witness"])
 
+    def _enforce_notices(self) -> None:
+        """Let blocks and erasures count for requests, cards and groups."""
+        self.dispatcher.check_driver = self.drivers.check_request
+        self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
+        self.drivers.observers += (self.eraser.on_notices, self.stations.withdrawals.review)
+        self.tariffs.was_erased = self.drivers.erasure_of
+
     def _observe(self, events: NodeEvents, points_summary: PointsSummary) -> None:
         """Add the observers of each event, in the order in which they are called."""
         events.durable.add(self.trips.in_doubt.on_durable)
@@ -367,7 +391,6 @@ class Node:
         events.store_failed.add(self._on_store_failed)
         events.fenced.add(self._on_fenced)
         events.forked.add(self._on_forked)
-        self.drivers.observers.append(self.stations.withdrawals.review)
         self.replication.removed_ver = lambda: self.retention.state.removed_ver
 
     def _on_member_changed(self, node: NodeView) -> None:
@@ -405,6 +428,7 @@ class Node:
         self.alerts.stop()
         self.power.stop()
         self.billing.issuer.halt()
+        self.eraser.halt()
         self.retention.halt()
         self.actor.timers.stop()
         if self._stopping_trips is None:

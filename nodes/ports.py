@@ -14,6 +14,7 @@ from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
 from nodes.domain._company import Company
 from nodes.domain._drivers import DriverNotice, DriverQuery, Invitation
+from nodes.domain._erasure import Erasure, Person, Rewrite
 from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
@@ -113,6 +114,8 @@ Registered = (
     | DueBill
     | Invitation
     | DriverNotice
+    | Erasure
+    | Rewrite
     | Company
     | RetentionState
     | ArchivedReadings
@@ -194,6 +197,7 @@ class Recovered:
     messages: list[WebhookMessage] = field(default_factory=list)
     """Oldest first."""
     company: Company | None = None
+    erasures: list[Erasure] = field(default_factory=list)
 
 
 class Store(Protocol):
@@ -291,6 +295,20 @@ class Store(Protocol):
 
     async def list_old_station_events(self, after_id: int, until_ms: int, limit: int) -> Rows:
         """Return events of stations that last happened before a time, in order of id."""
+
+    async def export_driver(
+        self, driver_id: str, table: str, after: str | int | None, limit: int
+    ) -> tuple[list[dict[str, Any]], str | int | None]:
+        """Return some of a driver's rows in a table, and the key to go on after; None: there are no more."""
+
+    async def find_person(self, erasure: Erasure) -> Person:
+        """Return whom an unfinished erasure is about."""
+
+    async def next_rewrite(self, person: Person, table: str, after: str | int | None, limit: int) -> Rewrite:
+        """Return what takes a person out of up to ``limit`` rows of a table that follow a key."""
+
+    async def wipe(self, position: int) -> int | None:
+        """Overwrite some of what is left of former rows in the store's files, from 0 on. Returns the next position, if any."""
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order, without archived ones."""

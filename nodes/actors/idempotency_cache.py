@@ -95,6 +95,12 @@ class IdempotencyCache:
             del recent[oldest]
             self._note_evicted(oldest)
 
+    def forget(self, keys: Iterable[str]) -> None:
+        """Evict responses that have been changed in the store."""
+        for key in keys:
+            if self._recent.pop(key, None) is not None:
+                self._note_evicted(key)
+
     def _note_evicted(self, key: str) -> None:
         self.evicted += 1
         self._evicted.pop(key, None)

@@ -80,7 +80,7 @@ class NodeActor:
         self.recovered_alerts, self.recovered_messages = recovered.alerts, recovered.messages
         self.recovered_sites, self.recovered_allotments = recovered.sites, recovered.allotments
         self.recovered_invitations, self.recovered_notices = recovered.invitations, recovered.notices
-        self.tariffs = Catalog(recovered.tariffs, recovered.groups)
+        self.recovered_erasures, self.tariffs = recovered.erasures, Catalog(recovered.tariffs, recovered.groups)
         self.recovered_company, self.recovered_withdrawals = recovered.company, recovered.withdrawals
         self.tariffs.company = None if recovered.company is None else recovered.company.name
         self.recovered_bill_number, self.recovered_due_bills = recovered.bill_number, recovered.due_bills
@@ -142,6 +142,10 @@ class NodeActor:
         """Return a point, if it exists. Its state may not be durable yet: see ``flushed``."""
         actor = self.actors.get(point_id)
         return None if actor is None or actor.point.seq == 0 else actor.point
+
+    def reservations_of(self, driver_id: str) -> list[Reservation]:
+        """Return a driver's reservations in force."""
+        return list(self._holdings.get(driver_id, {}).values())
 
     async def flushed(self) -> None:
         """Wait until the present state of all points is durable. Raises ``StoreError`` if the store has failed."""

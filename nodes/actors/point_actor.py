@@ -132,6 +132,10 @@ class PointActor:
         ended = self._ended.get(identifier)
         return None if ended is None else ended[1]
 
+    def forget_ended(self) -> None:
+        """Read from the store from now on what has ended durably: an erasure changes it there."""
+        self._remember_ended([])
+
     def abandon(self, error: StoreError) -> None:
         """Fail all waiting requests, after the store has failed."""
         for message in self.mailbox.empty():

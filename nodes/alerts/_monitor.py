@@ -51,6 +51,13 @@ class AlertMonitor:
         """Return the open alerts as of the last check."""
         return [each for each in self._alerts.values() if each.closed_ms is None]
 
+    def rewrite_faults(self, change: Callable[[str], str]) -> None:
+        """Change the descriptions of faults in the alerts, and in the messages that wait."""
+        for alert in list(self._alerts.values()):
+            if alert.details.fault is not None:  # also if it stays: the stored one may be older
+                self._save(replace(alert, details=replace(alert.details, fault=change(alert.details.fault))))
+        self.webhooks.rewrite_faults(change)
+
     async def read(self) -> list[Json]:
         """Check now, and return the open alerts when they are durable. Raises ``StoreError``."""
         self._check()

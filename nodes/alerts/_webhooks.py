@@ -3,7 +3,7 @@
 import asyncio
 import logging
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple, Protocol
@@ -103,6 +103,23 @@ class Webhooks:
             outbox.wake.set()
         while len(outbox.messages) > self._limits.webhook_messages_max:
             self._drop(outbox, next(iter(outbox.messages.values())), "too many wait")
+
+    def rewrite_faults(self, change: Callable[[str], str]) -> None:
+        """Change the descriptions of faults in the messages that wait."""
+
+        def changed(message: WebhookMessage) -> WebhookMessage:
+            body = message.body
+            for alert in orjson.loads(body)["data"]["alerts"]:
+                if (fault := alert["details"].get("fault")) and change(fault) != fault:
+                    old, new = (orjson.dumps(each).decode()[1:-1] for each in (fault, change(fault)))
+                    body = body.replace(f'"fault":"{old}"', f'"fault":"{new}"').replace(f"({old})", f"({new})")
+            if body != message.body:
+                self._journal.register(replace(message, body=body))
+            return replace(message, body=body)
+
+        self._recovered[:] = map(changed, self._recovered)
+        for outbox in self.receivers.values():
+            outbox.messages.update({key: changed(each) for key, each in outbox.messages.items()})
 
     async def test(self) -> list[Json]:
         """Send a test event to each receiver, once, and return the outcomes. Raises ``NodeBusy``."""

@@ -25,6 +25,7 @@ from nodes.api.routes._company import company_router
 from nodes.api.routes._drivers import drivers_router
 from nodes.api.routes._figures import figures_router
 from nodes.api.routes._groups import groups_router
+from nodes.api.routes._privacy import privacy_router
 from nodes.api.routes._quotes import quotes_router
 from nodes.api.routes._readings import readings_router
 from nodes.api.routes._sites import sites_router
@@ -72,6 +73,7 @@ _ROUTERS = (
     readings_router,
     alerts_router,
     drivers_router,
+    privacy_router,
 )
 """The busiest routes first, because they are tried in order."""
 

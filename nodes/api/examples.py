@@ -42,6 +42,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "inviteDriver": _DRIVER,
     "openInvitation": {"code": "server1.what-the-link-ends-with"},
     "blockDriver": {**_DRIVER, "blocked": False},
+    "eraseDriver": {"driver_id": "a-former-driver"},
     "takeNotices": {"items": []},
     "putStation": {"registration": "ACCEPTED", "connectors": {"1": _POINT}},
     "changeConfiguration": {"key": "HeartbeatInterval", "value": "300"},
@@ -66,7 +67,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "reservar": {"server_id": "server1", "nome_posto": "Boa Vista", "nome_cliente": "ana"},
 }
 """Bodies without times, by operation."""
-_LISTS = ("listReservations", "listSessions", "listTrips")
+_LISTS = ("listReservations", "listSessions", "listTrips", "exportDriver", "exportDriverPage")
 """Operations that need a driver or a point, unless the caller is a driver."""
 _KEY = "example-"
 """Begins the idempotency keys. ``/docs`` replaces them by new ones (``docs_page``)."""

@@ -114,6 +114,10 @@ _TABLE: dict[str, tuple[Role, ...]] = {
     "inviteDriver":      (        _O,                        ),
     "signOutDevice":     (        _O,                        ),
     "blockDriver":       (        _O,                        ),
+    "exportDriver":      (_D,     _O,                        ),
+    "exportDriverPage":  (_D,     _O,                        ),
+    "eraseDriver":       (        _O,                        ),
+    "getErasure":        (        _O,                        ),
     "takeNotices":       (                          _N,      ),  # each needs an operator's signature
     "listNotices":       (                          _N,      ),
     "getMetrics":        (        _O,       _R,     _N,      ),

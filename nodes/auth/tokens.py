@@ -170,4 +170,4 @@ def _principal(claims: dict[str, Any], now_ms: int) -> Principal:
         raise Unauthenticated("the token's role is unknown")
     if not is_sub(Role(role), sub):
         raise Unauthenticated("the token's subject is invalid")
-    return Principal(Role(role), sub, expires_ms)
+    return Principal(Role(role), sub, expires_ms, issued_ms=int(issued_s * 1000))

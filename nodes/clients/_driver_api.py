@@ -31,3 +31,19 @@ class Notice(ApiObject):
     """The result of a block or a sign-out."""
 
     pending: list[str]
+
+
+class NodeErasure(ApiObject):
+    """How far one node is with an erasure."""
+
+    node: str
+    state: str
+    waits_for: list[str]
+    stations: list[str]
+
+
+class Erasure(ApiObject):
+    """How far an erasure is."""
+
+    is_done: bool
+    nodes: list[NodeErasure]

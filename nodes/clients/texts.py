@@ -538,13 +538,53 @@ TEXTS: dict[str, tuple[str, str]] = {
     "device_until": ("valid until", "válido até"),
     "device_invited": ("not yet", "ainda não"),
     "device_signed_out": ("signed out", "desconectado"),
+    "export_missing": ("the export lacks {node}: {detail}", "falta {node} na exportação: {detail}"),
+    "erase_ask": (
+        "This erases {name} for good: bills will no longer say whose they are. Type the name to go on",
+        "Isto exclui {name} de vez: as contas não dirão mais de quem são. Digite o nome para continuar",
+    ),
+    "bad.erase_unconfirmed": (
+        "erasing can't be undone: confirm it with --yes",
+        "a exclusão não pode ser desfeita: confirme com --yes",
+    ),
+    "bad.erase_other_name": ("that is another name; nothing was erased", "esse é outro nome; nada foi excluído"),
+    "erasure_follow": (
+        "It goes on in the background; 'recarga driver erasure' shows how far it is.",
+        "A exclusão continua em segundo plano; 'recarga driver erasure' mostra o andamento.",
+    ),
+    "erasure.done": ("erased", "excluído"),
+    "erasure.working": ("erasing", "excluindo"),
+    "erasure.not-received": (
+        "hasn't got the request yet; if this lasts, erase again",
+        "ainda não recebeu o pedido; se continuar assim, exclua de novo",
+    ),
+    "erasure.unreachable": (
+        "doesn't answer; if it hasn't erased yet, it does when it is back",
+        "não responde; se ainda não excluiu, exclui quando voltar",
+    ),
+    "erasure.too-old": ("not erased until it is upgraded", "só exclui depois de atualizado"),
+    "erasure.not-asked": ("not asked to erase", "exclusão não solicitada"),
+    "erasure.charge": ("waits for the end of a charge", "aguarda o fim de uma recarga"),
+    "erasure.reservation": (
+        "waits for the end of a reservation that can no longer be cancelled",
+        "aguarda o fim de uma reserva que não pode mais ser cancelada",
+    ),
+    "erasure.trip": (
+        "waits for another node's answer about a trip",
+        "aguarda outro servidor responder sobre uma viagem",
+    ),
+    "erasure.stations": (
+        "keeps only the cards' numbers, until these stations have dropped them: {stations}",
+        "guarda só os números dos cartões, até que estas estações os removam: {stations}",
+    ),
+    "erasure.error": ("has failed and tries again; see its log", "falhou e vai tentar de novo; veja o log"),
     "notice_pending": (
         "not confirmed by {nodes}: it is sent again until then",
         "sem confirmação de {nodes}: o envio será repetido",
     ),
     "bad.similar_name": (
-        "there is no driver {typed}, but {known}: use that name, or --new to invite or block another driver",
-        "não existe {typed}, mas existe {known}: use esse nome, ou --new para convidar ou bloquear outro motorista",
+        "there is no driver {typed}, but {known}: use that name, or --new if you mean another driver",
+        "não existe {typed}, mas existe {known}: use esse nome, ou --new se for outro motorista",
     ),
     "no_groups": ("no groups", "nenhum grupo"),
     "tariff_version": ("tariff", "tarifa"),

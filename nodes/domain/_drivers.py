@@ -1,8 +1,9 @@
-"""Invitations, the devices that they sign in, and the notices that block a driver or a device."""
+"""Invitations, the devices that they sign in, and the notices that block a driver or a device, or erase a driver."""
 
 from dataclasses import dataclass
+from typing import Annotated
 
-from nodes.domain.fields import Millis
+from nodes.domain.fields import IN_MEMORY, Millis
 
 LINK_S = 7 * 86_400
 """How long a driver's invitation can be used: messages are read late."""
@@ -39,12 +40,12 @@ class Invitation:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DriverNotice:
-    """An operator's decision that a driver or a device is blocked, or no longer. At each node the latest counts."""
+    """An operator's decision that a driver or a device is blocked, or no longer, or erased. At each node the latest counts."""
 
     id: str
     """The subject and the nodes. A later notice replaces the one that has its id."""
     subject: str
-    """``driver:`` and a hash of the name, or ``device:`` and an invitation's id."""
+    """``driver:`` or ``erasure:`` and a hash of the name, or ``device:`` and an invitation's id."""
     is_blocked: bool
     at_ms: Millis
     nodes: tuple[str, ...]
@@ -53,6 +54,13 @@ class DriverNotice:
     """As nodes pass it on: signed by the operator, where there are keys."""
     driver_id: str | None = None
     """The name, which only the node knows that the operator has asked."""
+    cards: Annotated[tuple[str, ...], IN_MEMORY] = ()
+    """Of an erasure: hashes of the cards that the operator's nodes knew."""
+
+    @property
+    def is_erasure(self) -> bool:
+        """Whether it erases a driver."""
+        return self.subject.startswith("erasure:")
 
     def is_for(self, node_id: str) -> bool:
         """Whether it counts at that node."""

@@ -7,13 +7,13 @@ Without notices nothing is sent, and no timer runs.
 import asyncio
 from collections.abc import Callable, Iterable
 from dataclasses import replace
-from hashlib import sha256
 
 import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.domain._drivers import DriverNotice
+from nodes.domain._erasure import name_digest
 from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveNow, StartReservation
 from nodes.errors import DriverBlocked, NodeBusy, Unauthenticated
 from nodes.ports import Clock
@@ -33,7 +33,12 @@ _BEGINNINGS = (Reserve, ReserveNow, PlugIn, PrepareStop, PlanTrip)
 
 def driver_subject(driver_id: str) -> str:
     """Return what notices call a driver."""
-    return f"driver:{sha256(driver_id.encode()).hexdigest()[:32]}"
+    return f"driver:{name_digest(driver_id)}"
+
+
+def erasure_subject(driver_id: str) -> str:
+    """Return what notices call a driver's erasure."""
+    return f"erasure:{name_digest(driver_id)}"
 
 
 def device_subject(invitation_id: str) -> str:
@@ -48,6 +53,8 @@ class Blocks:
         self.notices: dict[str, DriverNotice] = {}
         self.observers: list[Callable[[], None]] = []
         """Called when somebody has been blocked or unblocked."""
+        self.erasing: set[str] = set()
+        """Hashes of the names that this node is erasing. They are blocked meanwhile."""
         self._node_actor = node_actor
         self._view = view
         self._clock = clock
@@ -64,7 +71,28 @@ class Blocks:
 
     def is_blocked(self, driver_id: str) -> bool:
         """Whether a driver is blocked."""
-        return bool(self._latest) and self._blocks(driver_subject(driver_id))
+        if not self._latest:
+            return False
+        digest = name_digest(driver_id)
+        block, erasure = self._latest.get(f"driver:{digest}"), self._latest.get(f"erasure:{digest}")
+        is_blocked = block is not None and block.is_blocked and (erasure is None or erasure.at_ms < block.at_ms)
+        return is_blocked or digest in self.erasing
+
+    def erasure_of(self, driver_id: str) -> DriverNotice | None:
+        """Return the last notice that erases a driver of this name."""
+        return self._latest.get(erasure_subject(driver_id)) if self._latest else None
+
+    def is_erased(self, driver_id: str, issued_ms: int) -> bool:
+        """Whether a token or an invitation of that time is of a driver who has been erased since."""
+        erasure = self.erasure_of(driver_id)
+        return erasure is not None and issued_ms <= erasure.at_ms
+
+    def forget_name(self, driver_id: str | None, until_ms: int) -> None:
+        """Take an erased driver's name out of the notices up to a time."""
+        for notice in list(self.notices.values()):
+            if driver_id is not None and notice.driver_id == driver_id and notice.at_ms < until_ms:
+                self.notices[notice.id] = replace(notice, driver_id=None)
+                self._node_actor.journal.register(self.notices[notice.id])
 
     def is_signed_out(self, invitation_id: str) -> bool:
         """Whether an invitation is withdrawn, or its device signed out."""
@@ -78,6 +106,8 @@ class Blocks:
     def check_principal(self, principal: Principal) -> None:
         """Raise ``DriverBlocked`` or ``Unauthenticated`` if a valid token no longer counts."""
         if self._latest and principal.role is Role.DRIVER:
+            if self.is_erased(principal.sub, principal.issued_ms):
+                raise Unauthenticated("this token is no longer valid; ask the operator for a new invitation")
             self.check_driver(principal.sub)
             if principal.device is not None and self.is_signed_out(principal.device):
                 raise Unauthenticated("an operator has signed this device out")
@@ -99,8 +129,8 @@ class Blocks:
 
     def next_ms(self, subject: str) -> int:
         """Return the time of a new notice: after the last one, also if another node's clock is ahead."""
-        latest = self._latest.get(subject)
-        return max(self._clock.now_ms(), 0 if latest is None else latest.at_ms + 1)
+        related = (self._latest.get(f"{kind}:{subject.partition(':')[2]}") for kind in ("driver", "device", "erasure"))
+        return max([self._clock.now_ms(), *(each.at_ms + 1 for each in related if each is not None)])
 
     async def take(self, notices: Iterable[DriverNotice]) -> None:
         """Keep those of verified notices that are new. Returns when that is durable."""
@@ -111,7 +141,7 @@ class Blocks:
                 if not notice.is_for(self._node_actor.config.node_id) or (known and _order(known) >= _order(notice)):
                     continue
                 if known is None and len(self.notices) >= _NOTICES_MAX:
-                    raise NodeBusy(f"this node has {_NOTICES_MAX} blocks and sign-outs, which is its limit")
+                    raise NodeBusy(f"this node has {_NOTICES_MAX} blocks, sign-outs and erasures, which is its limit")
                 named = replace(notice, driver_id=notice.driver_id or (known.driver_id if known else None))
                 self._index(named)
                 journal.register(named)

@@ -83,6 +83,8 @@ class Invitations:
             if not is_repeated or now_ms >= invitation.used_ms + _REPEAT_MS:
                 raise InvitationUsed("a device has signed in with this link; ask the operator for a new one")
         if invitation.role == Role.DRIVER:
+            if self._blocks.is_erased(invitation.holder, invitation.created_ms):
+                raise InvitationInvalid(_INVALID)
             self._blocks.check_driver(invitation.holder)
         return invitation
 

@@ -4,6 +4,7 @@ import asyncio
 import logging
 from collections.abc import Sequence
 from contextlib import suppress
+from typing import Annotated
 
 from pydantic import BaseModel, Field, ValidationError
 
@@ -17,13 +18,17 @@ from nodes.errors import RequestError, Unauthenticated
 from nodes.ports import Peers
 from nodes.requests.request import CallApi, Request
 
+CARDS_MAX = 20
+"""In an erasure's notice, whose length is limited. Each node also finds the cards that are registered there."""
+
 _log = logging.getLogger(__name__)
 
 
 class _Statement(Signed):
-    subject: str = Field(pattern=r"^(driver|device):[0-9a-f]{32}$")
+    subject: str = Field(pattern=r"^(driver|device|erasure):[0-9a-f]{32}$")
     is_blocked: bool
     at_ms: int = Field(ge=0, le=MS_MAX)
+    cards: tuple[Annotated[str, Field(pattern=r"^[0-9a-f]{16}$")], ...] | None = Field(None, max_length=CARDS_MAX)
 
 
 class NoticePage(BaseModel):
@@ -40,10 +45,16 @@ class Notices:
         self._blocks = blocks
         self._authenticator = authenticator
 
-    def write(self, subject: str, authority: Authority | None, *, is_blocked: bool) -> DriverNotice:
+    def write(
+        self, subject: str, authority: Authority | None, *, is_blocked: bool, cards: tuple[str, ...] = ()
+    ) -> DriverNotice:
         """Return a new notice."""
-        statement = _Statement(subject=subject, is_blocked=is_blocked, at_ms=self._blocks.next_ms(subject))
-        return self._read(statement.model_dump_json() if authority is None else authority.sign(statement))
+        statement = _Statement(
+            subject=subject, is_blocked=is_blocked, at_ms=self._blocks.next_ms(subject), cards=cards or None
+        )
+        return self._read(
+            statement.model_dump_json(exclude_none=True) if authority is None else authority.sign(statement)
+        )
 
     async def receive(self, texts: Sequence[str]) -> list[int]:
         """Keep another node's notices, durably. Returns the places of those that no operator has signed."""
@@ -55,7 +66,7 @@ class Notices:
                 verified.append(self._read(text))
             except (Unauthenticated, ValidationError) as error:
                 reason = error if isinstance(error, Unauthenticated) else "it is malformed"
-                _log.warning("a block or sign-out that another node has passed on is ignored: %s", reason)
+                _log.warning("a block, sign-out or erasure that another node has passed on is ignored: %s", reason)
                 refused.append(place)
         await self._blocks.take(verified)
         return refused
@@ -88,5 +99,11 @@ class Notices:
                 raise Unauthenticated("the operator's token had expired")
         key = " ".join((said.subject, *nodes))
         return DriverNotice(
-            id=key, subject=said.subject, is_blocked=said.is_blocked, at_ms=said.at_ms, nodes=nodes, text=text
+            id=key,
+            subject=said.subject,
+            is_blocked=said.is_blocked,
+            at_ms=said.at_ms,
+            nodes=nodes,
+            text=text,
+            cards=said.cards or (),
         )

@@ -4,6 +4,7 @@ Nothing waits for these writes, and a start reads none of them. A new event is w
 Stations that no operator has stored have a short history in memory, so that strangers can't fill the database.
 """
 
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import count
@@ -135,6 +136,13 @@ class StationHistory:
         """A station is gone. The store deletes its history with it."""
         if self._stations.pop(station_id, None) is not None and station_id in self._registry.stations:
             self._repeated = {key: each for key, each in self._repeated.items() if each.station_id != station_id}
+
+    def rewrite(self, change: Callable[[StationEvent], StationEvent]) -> None:
+        """Change the events that are in memory."""
+        self._repeated = {key: change(each) for key, each in self._repeated.items()}
+        for known in self._stations.values():
+            known.last = {kind: change(each) for kind, each in known.last.items()}
+            known.unstored = {key: change(each) for key, each in known.unstored.items()}
 
     def start(self) -> None:
         """Note every minute that the node runs, while it has stations."""

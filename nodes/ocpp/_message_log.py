@@ -51,6 +51,10 @@ class MessageLog:
         while len(entries) > MESSAGES_MAX or (self._bytes > bytes_max and len(entries) > 1):
             self._bytes -= len(entries.pop(0)[3]) + _ENTRY_BYTES
 
+    def clear(self) -> None:
+        """Forget all messages."""
+        self._entries, self._bytes = [], 0
+
     def shown(self) -> list[Json]:
         """Return the messages without their secrets, newest first."""
         return list(self._shown())[::-1]

@@ -191,7 +191,8 @@ class Recorder:
         connector = connector if connector is not None and 0 <= connector <= _CONNECTOR_MAX else None
         is_start = "meterStart" in payload or "eventType" in payload
         why = self._why_refused(id_tag, status, self._connectors.point(connector), is_start=is_start)
-        shown = None if is_app_tag(id_tag) or token.get("type") == "KeyCode" else canonical_tag(id_tag)
+        is_hidden = is_app_tag(id_tag) or token.get("type") == "KeyCode" or self._registry.is_erased(id_tag)
+        shown = None if is_hidden else canonical_tag(id_tag)
         self._history.add(self._connectors.id, EventKind.CARD, why, connector=connector, id_tag=shown)
 
     def _why_refused(self, id_tag: str, status: str | None, point: Point | None, *, is_start: bool) -> str:

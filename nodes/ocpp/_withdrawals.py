@@ -1,10 +1,11 @@
 """Takes cards that may no longer charge out of the stations' authorization caches and local lists."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from functools import partial
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain._erasure import card_digest
 from nodes.domain.station import Card, CardStatus, Registration, _Withdrawal
 from nodes.ocpp._calls import CALL_TIMEOUT_S, StationCalls
 from nodes.ocpp.connection import Disconnected
@@ -77,6 +78,23 @@ class CardWithdrawals:
             return 0
         accepted = (each for each in self._registry.stations.values() if each.registration is Registration.ACCEPTED)
         return sum(each.withdrawal < number for each in accepted)
+
+    def stations_with(self, card_digests: Collection[str]) -> list[str]:
+        """Return the accepted stations that may still have one of these erased cards."""
+        last = max(map(self._numbers.__getitem__, self._erased(card_digests)), default=0)
+        seen = (each for each in self._registry.stations.values() if each.last_seen_ms is not None)
+        return sorted(each.id for each in seen if each.registration is Registration.ACCEPTED and each.withdrawal < last)
+
+    def forget(self, card_digests: Collection[str]) -> None:
+        """Keep these erased cards no longer."""
+        for id_tag in self._erased(card_digests):
+            del self._numbers[id_tag]
+            self._node_actor.journal.register(_Withdrawal(id=id_tag, number=0, is_deleted=True))
+
+    def _erased(self, card_digests: Collection[str]) -> list[str]:
+        return [
+            each for each in self._numbers if each not in self._registry.cards and card_digest(each) in card_digests
+        ]
 
     def on_ready(self, station_id: str) -> None:
         """Tell a station what it has missed, if it takes calls."""

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from itertools import chain
 
+from nodes.domain._erasure import Person, card_digest
 from nodes.domain.station import Card, CardDeletion, CardStatus, Registration, Station, canonical_tag
 from nodes.errors import NodeBusy
 from nodes.ocpp.messages import CardAnswer
@@ -41,6 +42,8 @@ class StationRegistry:
         """Stations that nobody has accepted, in the order in which they came."""
         self.cards: dict[str, Card] = {}
         self._deletions: dict[str, tuple[CardDeletion, ...]] = {}
+        self.erased_cards: set[str] = set()
+        """Hashes of the cards of erased drivers."""
         self.connectors: dict[str, tuple[str, int]] = {}
         """Station and connector of each point that has one."""
         self.closed: set[str] = set()
@@ -143,6 +146,32 @@ class StationRegistry:
         for card in [each for each in self.cards.values() if each.is_app]:
             del self.cards[card.id_tag]
             self._journal.register(replace(card, is_deleted=True))
+
+    def erase(self, person: Person) -> None:
+        """Forget a person's cards, also that they were theirs. The erasure changes their rows."""
+        self.erased_cards.update(map(card_digest, person.cards))
+        for id_tag in sorted(person.cards):
+            self.cards.pop(id_tag, None)
+            self._deletions.pop(id_tag, None)
+            self.on_card(Card(id_tag=id_tag, driver_id="", created_ms=0, is_deleted=True), True)
+        for id_tag, deletions in self._deletions.items():
+            self._deletions[id_tag] = tuple(
+                CardDeletion(each.at_ms, person.driver(each.driver_id, is_early=each.at_ms < person.until_ms) or "")
+                for each in deletions
+            )
+        self._by_driver = {name: id_tag for name, id_tag in self._by_driver.items() if id_tag in self.cards}
+        for card in self.cards.values():
+            if card.deletions or person.parent(card.parent) != card.parent:
+                deletions = self._deletions.get(card.id_tag, ())
+                self.cards[card.id_tag] = replace(card, parent=person.parent(card.parent), deletions=deletions)
+            if card.driver_id == person.name:  # a new driver's
+                self._by_driver.setdefault(card.driver_id, card.id_tag)
+
+    def is_erased(self, id_tag: str | None) -> bool:
+        """Whether a card was an erased driver's, and hasn't been registered again. Then it must not be stored."""
+        if id_tag is None or not self.erased_cards:
+            return False
+        return canonical_tag(id_tag) not in self.cards and card_digest(canonical_tag(id_tag)) in self.erased_cards
 
     def former_driver(self, id_tag: str, at_ms: int) -> str | None:
         """Return whose card it was at that time, if it has been deleted since."""

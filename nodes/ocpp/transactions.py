@@ -9,6 +9,7 @@ from dataclasses import replace
 import orjson
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain._erasure import ERASED_CARD
 from nodes.domain.commands import BeginTransaction, ReportTransaction
 from nodes.domain.decide import point_time_ms
 from nodes.domain.point import Point
@@ -74,6 +75,8 @@ class Transactions:
 
         Without ``may_begin`` it can only complete a session; anything else is kept as unassigned.
         """
+        if self._registry.is_erased(report.id_tag):
+            report = replace(report, id_tag=ERASED_CARD, signed=())
         first, *others = await self._matcher.match(report)
         answer = await self._record(first, may_begin)
         for each in others:
@@ -96,6 +99,8 @@ class Transactions:
         name, report, session = match.name, match.report, match.session
         before = next((each for each in self._connectors.record.pending if each.id == name), None)
         known = joined(before, name, report)
+        if known.id_tag == ERASED_CARD:
+            known = replace(known, signed=())
         if session is None and (match.cause is not None or not may_begin):
             cause = match.cause or UnassignedCause.NOT_ACCEPTED
             if report.phase is Phase.STARTED:
@@ -148,7 +153,7 @@ class Transactions:
         """Add a report's readings and signed values to the journal, with those that were pending. Returns their segment."""
         readings = readings_for(session, report, known.readings, is_new=is_new)
         signed = []
-        if known.signed:
+        if known.signed and not (session.id_tag or "").startswith(ERASED_CARD):  # they would hold the card
             values = dict.fromkeys((*known.signed, *report.signed))
             signed = signed_for(session, values, self._connectors.record.meter_keys)
         return self._node_actor.journal.add_readings(session, readings, signed, is_end=report.phase is Phase.ENDED)

@@ -2,7 +2,7 @@
 
 import json
 import logging
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
@@ -104,6 +104,8 @@ class TariffCatalog:
     def __init__(self, node_actor: "NodeActor", store: "Store", clock: "Clock", sites: SiteRegistry) -> None:
         self.catalog = node_actor.tariffs
         self.catalog.site_of = sites.site_of
+        self.was_erased: Callable[[str], object] = lambda _driver_id: None
+        """Whether a driver of this name has been erased. The node sets it."""
         self._node_actor = node_actor
         self._company = node_actor.recovered_company or Company(node_actor.config.node_id)
         self._store = store

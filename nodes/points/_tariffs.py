@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import logging
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path as FilePath
@@ -31,6 +32,8 @@ _PRICE = "price_per_kwh_minor"
 _FILE_SUFFIXES = (".json", ".yaml", ".yml")
 _DRIVER_CHARS_MAX = 100
 _Place = tuple[Document, Path]
+
+_log = logging.getLogger(__name__)
 
 
 @dataclass(slots=True)
@@ -74,8 +77,15 @@ class CatalogEntries:
             raise DocumentError(problems)
         for name, drivers in self.groups.items():
             digest, group = _digest(drivers), tariffs.catalog.group(name)
+            # A new driver with the name of an erased one is added through the API, and then stays.
+            erased = {each for each in drivers if tariffs.was_erased(each) and (group is None or each not in group)}
+            if erased:
+                advice = "delete that from the file; add a new driver of such a name with 'recarga group add'"
+                _log.warning(
+                    "groups.%s: %s has been erased, and is left out; %s", name, ", ".join(sorted(erased)), advice
+                )
             if group is None or group.file_digest != digest:
-                tariffs.put_group(name, drivers, file_digest=digest)
+                tariffs.put_group(name, set(drivers) - erased, file_digest=digest)
         tariffs.put(changed.values())
 
 

@@ -39,6 +39,8 @@ class Principal:
     """The only nodes that their token is for; None: all. At others it reads what every role may read."""
     device: str | None = field(default=None, compare=False)
     """The id of their token's grant, by which an operator signs an invited device out."""
+    issued_ms: int = field(default=0, compare=False)
+    """When their token was made."""
 
     def check_node(self, node_id: str) -> None:
         """Raise ``TokenForOtherNodes`` unless their token is for that node."""

@@ -14,6 +14,7 @@ from sqlalchemy import BigInteger, Table
 from sqlalchemy.types import TypeEngine
 
 from nodes.domain._alerts import Alert, WebhookMessage
+from nodes.domain._erasure import Rewrite
 from nodes.domain._readings import Reading
 from nodes.domain._retention import Removal
 from nodes.domain._station_events import EVENTS_KEPT, SPANS_KEPT, EventKind, NodeRun, OnlineSpan, StationEvent
@@ -94,14 +95,14 @@ def _upsert(table: Table, columns: Sequence[str]) -> Statement:
     return _insert(table, columns, f'on conflict ("{key}") do update set {assigned}')
 
 
-def _update(table: Table, *columns: str) -> Statement:
-    """Set columns of the row whose id is the last parameter."""
+def _update(table: Table, *columns: str, key: str = "id") -> Statement:
+    """Set columns of the row whose key is the last parameter."""
     from_one = ", ".join(f"{name} = ?" for name in columns)
     from_all = ", ".join(f"{name} = given.{name}" for name in columns)
     return Statement(
-        {name: table.c[name].type for name in (*columns, "id")},
-        f"update {table.name} set {from_one} where id = ?",
-        f"update {table.name} set {from_all} from given where {table.name}.id = given.id",
+        {name: table.c[name].type for name in (*columns, key)},
+        f"update {table.name} set {from_one} where {key} = ?",
+        f"update {table.name} set {from_all} from given where {table.name}.{key} = given.{key}",
     )
 
 
@@ -187,6 +188,32 @@ _REMOVE_READINGS = _delete_where(ReadingRow.__table__, "session_id = {}", sessio
 _REMOVE_STATION_EVENTS = _delete_where(
     StationEventRow.__table__, "id = {} and last_ms = {}", event=BigInteger(), event_ms=BigInteger()
 )
+REWRITTEN = {
+    "card": ("id", "parent", "deletions"),
+    "invitation": ("id",),
+    "driver_group": ("id", "drivers", "file_digest"),
+    "reservation": ("id", "driver_id", "idempotency_key"),
+    "trip": ("id", "driver_id", "idempotency_key", "fingerprint"),
+    "session": ("id", "driver_id", "id_tag", "start_key"),
+    "old_charge": ("id", "driver_id", "folded_driver", "id_tag"),
+    "bill": ("number", "driver_id", "folded_driver", "id_tag", "reason", "corrections"),  # after what they are made of
+    "station_event": ("id", "id_tag", "detail"),
+    "idempotency_key": ("id", "key", "fingerprint", "body"),
+    "journal": ("ver", "data"),
+}
+"""The tables that an erasure goes through, in this order: each with its key, and the columns that may change."""
+_REWRITE = {
+    name: _update(Row.metadata.tables[name], *columns, key=key)
+    for name, (key, *columns) in REWRITTEN.items()
+    if columns
+}
+_ERASE = {name: _delete(Row.metadata.tables[name]) for name in ("card", "invitation")}
+_ERASE_SIGNED_VALUES = Statement(
+    {"id": SessionRow.__table__.c.id.type},
+    "delete from signed_value where session_id = ?",
+    "delete from signed_value where session_id in (select id from given)",
+)
+"""They hold the card in any encoding, and their signature wouldn't survive a change."""
 
 STATEMENTS = (
     _ADD_EVENT,
@@ -201,6 +228,9 @@ STATEMENTS = (
     _TRIM_RUNS,
     _ADD_READING,
     _ADD_SIGNED_VALUE,
+    *_REWRITE.values(),
+    *_ERASE.values(),
+    _ERASE_SIGNED_VALUES,
     _REMOVE_EVENTS,
     _REMOVE_READINGS,
     _REMOVE_STATION_EVENTS,
@@ -224,6 +254,8 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
             rows[_REMOVE_EVENTS] += [record.vers] if record.vers else []
             rows[_REMOVE_READINGS] += [(session_id,) for session_id in record.session_ids]
             rows[_REMOVE_STATION_EVENTS] += record.station_events
+        elif isinstance(record, Rewrite):
+            _add_rewrite(rows, record)
         elif isinstance(record, Bill):
             rows[_SAVE[Bill]].append((*row_format(Bill).row(snapshot(record)[1]), folded(record.driver_id)))
             rows[_DELETE_OLD_CHARGE].append((record.session_id,))
@@ -254,6 +286,15 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
         rows[_SAVE_ANSWER] = [_answer_row(cached) for cached in last_of_keys.values()]
         rows[_PRUNE_ANSWERS] = [(_PRUNE_FACTOR * len(batch.answers), expired_ms)]
     return rows
+
+
+def _add_rewrite(rows: Rows, step: Rewrite) -> None:
+    if step.changed:
+        rows[_REWRITE[step.table]] += step.changed
+    if step.deleted:
+        rows[_ERASE[step.table]] += [(key,) for key in step.deleted]
+    if step.table == "session":
+        rows[_ERASE_SIGNED_VALUES] += [row[-1:] for row in step.changed]
 
 
 def _trims(records: Iterable[object]) -> Iterator[tuple[Statement, Sequence[Any]]]:

@@ -7,12 +7,10 @@ from sqlalchemy import Connection, Table
 from sqlmodel import col, func, select
 
 from nodes.domain._drivers import DEVICE_S, DriverNotice, DriverQuery, Invitation
+from nodes.domain._erasure import UNKNOWN_DRIVER, Erasure
 from nodes.store._rows import row_reader
-from nodes.store.models import BillRow, DriverNoticeRow, InvitationRow, ReservationRow, SessionRow
+from nodes.store.models import BillRow, DriverNoticeRow, ErasureRow, InvitationRow, ReservationRow, SessionRow
 from nodes.util._names import folded
-
-_UNKNOWN_DRIVER = "card:"
-"""Begins what stands for the driver of a card that nobody has registered."""
 
 
 def load_invitations(connection: Connection, now_ms: int) -> dict[str, Invitation]:
@@ -25,14 +23,19 @@ def load_invitations(connection: Connection, now_ms: int) -> dict[str, Invitatio
 
 def load_notices(connection: Connection, now_ms: int) -> list[DriverNotice]:
     """Return the notices, except those about devices that have expired."""
-    is_needed = col(DriverNoticeRow.subject).startswith("driver:") | (DriverNoticeRow.at_ms > now_ms - DEVICE_S * 1000)
+    is_needed = ~col(DriverNoticeRow.subject).startswith("device:") | (DriverNoticeRow.at_ms > now_ms - DEVICE_S * 1000)
     return list(map(row_reader(DriverNotice), connection.execute(select(DriverNoticeRow).where(is_needed))))
+
+
+def load_erasures(connection: Connection) -> list[Erasure]:
+    """Return all erasures."""
+    return list(map(row_reader(Erasure), connection.execute(select(ErasureRow).order_by(ErasureRow.id))))
 
 
 def list_drivers(connection: Connection, query: DriverQuery, others: Collection[str]) -> list[str]:
     """See ``Store.list_drivers``."""
     booked = {name for model in (ReservationRow, SessionRow, BillRow) for name in _names(connection, model.__table__)}
-    names = {name for name in booked if not name.startswith(_UNKNOWN_DRIVER)}.union(others)
+    names = {name for name in booked if not name.startswith(UNKNOWN_DRIVER)}.union(others)
     part, like = folded(query.part or ""), None if query.like is None else folded(query.like)
     after = ("", "") if query.after is None else (folded(query.after), query.after)
     places = ((folded(name), name) for name in names)

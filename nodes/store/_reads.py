@@ -6,6 +6,7 @@ from typing import TypeVar, TypeVarTuple
 
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
 from nodes.domain._drivers import DriverQuery
+from nodes.domain._erasure import Erasure, Json, Person, Rewrite
 from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
@@ -143,6 +144,25 @@ class DatabaseReads(ABC):
     async def list_old_station_events(self, after_id: int, until_ms: int, limit: int) -> Rows:
         """See ``Store.list_old_station_events``."""
         return await self._read_many(self._database.list_old_station_events, after_id, until_ms, limit)
+
+    async def export_driver(
+        self, driver_id: str, table: str, after: str | int | None, limit: int
+    ) -> tuple[list[Json], str | int | None]:
+        """See ``Store.export_driver``."""
+        return await self._read_many(self._database.export_driver, driver_id, table, after, limit)
+
+    async def find_person(self, erasure: Erasure) -> Person:
+        """See ``Store.find_person``."""
+        return await self._read_many(self._database.find_person, erasure)
+
+    async def next_rewrite(self, person: Person, table: str, after: str | int | None, limit: int) -> Rewrite:
+        """See ``Store.next_rewrite``."""
+        return await self._read_many(self._database.next_rewrite, person, table, after, limit)
+
+    async def wipe(self, position: int) -> int | None:
+        """See ``Store.wipe``. Only a store with a writer process can."""
+        del position
+        return None
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

@@ -5,7 +5,7 @@ import secrets
 import shutil
 import sqlite3
 from collections.abc import Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
@@ -118,6 +118,7 @@ def _replace(database: Path, draft: Path, time: str, *, discards_newer: bool) ->
             if present_ver > ver and not discards_newer:
                 raise StoreFurther(str(database), present_ver, ver)
             _raise_epoch_of_copy(epoch, draft)
+            _pass_erasures_on(database, draft)
         kept = database.with_name(f"{database.stem}.before-{time}.db")
         _keep(database, kept)
     draft.replace(database)
@@ -181,6 +182,19 @@ def _raise_epoch_of_copy(epoch: int, draft: Path) -> None:
     with _opened(draft, "mode=rw") as connection, connection:
         connection.execute("PRAGMA synchronous = FULL")
         connection.execute("UPDATE node SET epoch = max(epoch, ?)", (epoch,))
+
+
+def _pass_erasures_on(database: Path, draft: Path) -> None:
+    """Give the copy the notices of erasures, so that a node without peers carries them out again, too."""
+    columns = "id, subject, is_blocked, at_ms, nodes, text"
+    with (
+        suppress(sqlite3.DatabaseError),  # one of them is damaged there, or from before there were notices
+        _opened(database, "mode=ro") as present,
+        _opened(draft, "mode=rw") as copy,
+        copy,
+    ):
+        notices = present.execute(f"SELECT {columns} FROM driver_notice WHERE subject LIKE 'erasure:%'")  # noqa: S608 - constants
+        copy.executemany(f"INSERT OR REPLACE INTO driver_notice ({columns}) VALUES (?, ?, ?, ?, ?, ?)", notices)  # noqa: S608
 
 
 def _opened(path: Path, how: str) -> closing[sqlite3.Connection]:

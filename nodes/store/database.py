@@ -14,6 +14,7 @@ from sqlmodel import col, func, insert, select, update
 
 from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
 from nodes.domain._drivers import DriverQuery
+from nodes.domain._erasure import Erasure, Json, Person, Rewrite
 from nodes.domain._figures import Figures
 from nodes.domain._ocmf import SignedValue
 from nodes.domain._readings import Reading
@@ -29,7 +30,16 @@ from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, St
 from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
-from nodes.store import _bills, _charges, _drivers, _retention, _station_queries, _tariff_queries, queries
+from nodes.store import (
+    _bills,
+    _charges,
+    _drivers,
+    _personal_data,
+    _retention,
+    _station_queries,
+    _tariff_queries,
+    queries,
+)
 from nodes.store._batch import BatchWriter, rows_of
 from nodes.store._export_position import ExportPosition
 from nodes.store._figures import read_figures
@@ -238,6 +248,20 @@ class Database:
         """See ``Store.list_old_station_events``."""
         return self._read(lambda connection: _retention.old_station_events(connection, after_id, until_ms, limit))
 
+    def export_driver(
+        self, driver_id: str, table: str, after: str | int | None, limit: int
+    ) -> tuple[list[Json], str | int | None]:
+        """See ``Store.export_driver``."""
+        return self._read(lambda connection: _personal_data.export_page(connection, driver_id, table, after, limit))
+
+    def find_person(self, erasure: Erasure) -> Person:
+        """See ``Store.find_person``."""
+        return self._read(lambda connection: _personal_data.find_person(connection, erasure))
+
+    def next_rewrite(self, person: Person, table: str, after: str | int | None, limit: int) -> Rewrite:
+        """See ``Store.next_rewrite``."""
+        return self._read(lambda connection: _personal_data.next_rewrite(connection, person, table, after, limit))
+
     def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""
         return self._read(lambda connection: queries.journal_after(connection, after_ver, limit))
@@ -286,6 +310,7 @@ class Database:
             recovered.groups = _tariff_queries.load_groups(connection)
             recovered.invitations = _drivers.load_invitations(connection, now_ms)
             recovered.notices = _drivers.load_notices(connection, now_ms)
+            recovered.erasures = _drivers.load_erasures(connection)
             recovered.withdrawals = queries.load_withdrawals(connection)
             recovered.alerts, recovered.messages = queries.load_alerts(connection)
             recovered.company = _tariff_queries.load_company(connection)

@@ -15,6 +15,7 @@ from sqlmodel import Field, SQLModel
 from nodes.domain._alerts import Alert, WebhookMessage
 from nodes.domain._company import Company
 from nodes.domain._drivers import DriverNotice, Invitation
+from nodes.domain._erasure import Erasure
 from nodes.domain._retention import ArchivedReadings, RetentionState
 from nodes.domain._station_events import NodeRun, OnlineSpan, StationEvent
 from nodes.domain.allotment import Allotment
@@ -601,6 +602,21 @@ class DriverNoticeRow(Row, table=True):
     nodes: str = Field(sa_type=_JSON)
     text: str = Field(sa_type=_STRING)
     driver_id: str | None = Field(default=None, sa_type=_STRING)
+
+
+class ErasureRow(Row, table=True):
+    """The erasure of a driver at this node. Once it is done, it has only hashes."""
+
+    record = Erasure
+    __tablename__ = "erasure"
+
+    id: str = Field(sa_type=_STRING, primary_key=True)
+    until_ms: int = Field(sa_type=BigInteger)
+    card_digests: str = Field(sa_type=_JSON)
+    secret: str | None = Field(default=None, sa_type=_STRING)
+    name: str | None = Field(default=None, sa_type=_STRING)
+    cards: str = Field(sa_type=_JSON)
+    done_ms: int | None = Field(default=None, sa_type=BigInteger)
 
 
 OF_SETTINGS = text("type in ('point.created', 'point.changed')")

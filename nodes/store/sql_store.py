@@ -91,6 +91,13 @@ class SqlStore(DatabaseReads):
         """Return what the database takes on disk."""
         return await self._read_many(self._database.size_bytes)
 
+    async def wipe(self, position: int) -> int | None:
+        """See ``Store.wipe``. PostgreSQL's files are its own."""
+        try:
+            return None if self._process is None else await self._process.wipe(position)
+        except self._database.medium.errors as error:
+            raise self._database.medium.error(error) from error
+
     async def export(
         self, wanted: ExportedTable, now_ms: int, within_s: float, position: ExportPosition | None = None
     ) -> AsyncGenerator[bytes, None]:

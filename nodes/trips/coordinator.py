@@ -98,6 +98,10 @@ class Coordinator:
         """Return the number of trips in flight."""
         return len(self._trip_store.active_trips)
 
+    def under_way(self, driver_id: str | None) -> list[Trip]:
+        """Return a driver's trips in flight."""
+        return [each.trip for each in self._trip_store.active_trips.values() if each.trip.driver_id == driver_id]
+
     def start(self, recovered: Sequence[Trip]) -> None:
         """Resume the trips of the previous process: abort those without a decision, deliver the decisions of the
         others.

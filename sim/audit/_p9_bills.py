@@ -21,6 +21,7 @@ from typing import NamedTuple
 
 from sim.audit._bill_rows import FILE, BillRow, Json, parsed, read_operator_log
 from sim.audit._calculator import Calculator, Slice, Usage, exact, rounded
+from sim.audit._erasures import ERASED
 from sim.audit._p9_tariffs import check_tariffs
 from sim.audit._usage import Stage, stages_of
 from sim.audit.audit_input import AuditInput
@@ -288,6 +289,8 @@ class _Node:
                 self._findings.violated("bill-lost", told["point_id"], message)
                 continue
             kept = bill._asdict() | {name: parsed(bill.id, getattr(bill, name)) for name in _JSON_COLUMNS}
+            if ERASED in (bill.reason or ""):
+                del kept["reason"]
             changes = [f"{name} {told.get(name)} to {now}" for name, now in kept.items() if told.get(name) != now]
             problems = [("bill-changed", f"has changed since it was shown: {', '.join(changes)}")] if changes else []
             self._report(bill, iter(problems))
@@ -296,6 +299,8 @@ class _Node:
         """Each bill has the corrections of the one before, and those of at most one request, which no other bill has."""
         for bill in (each for each in self._bills.values() if each.kind == "bill"):
             former = self._bills.get(bill.replaces or "")
+            if ERASED in (bill.reason or ""):  # the reason is what tells its request
+                continue
             due = dict(_UNCORRECTED if former is None else _corrections(former))
             request = {} if bill.issued_by is None else asked.pop(bill.reason or "", None)
             if request is None:

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from sim.audit._erasures import with_names
 from sim.audit._sites import Site, read_sites
 from sim.audit.databases import Database, read_databases
 from sim.audit.history import History, OnLine, Operation, read_operations
@@ -95,6 +96,7 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
             raise AuditError(
                 f"{folder / 'nodes' / owner}.db: missing, but {where} is a request about {operation.point}"
             )
+    databases = {node_id: with_names(found, history, folder) for node_id, found in databases.items()}
     if history.metadata.mode == "remote":  # elsewhere nodes have no keys, and know a client's as it was sent
         sent = {operation.key for operation in history.operations if operation.key is not None}
         databases = {node_id: under_clients_keys(found, sent) for node_id, found in databases.items()}

@@ -1,23 +1,27 @@
-"""``recarga driver``: invite drivers, see their devices, and block them."""
+"""``recarga driver``: invite drivers, see their devices, block, export and erase them."""
 
+import json
 import sys
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Annotated, Any
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 import typer
 from rich.table import Table
 from rich.text import Text
 
-from nodes.clients.commands.command import CommandContext, add_command
+from nodes.clients.commands.command import CommandContext, ExitCode, add_command
 from nodes.clients.commands.station import _group
 from nodes.clients.commands.tables import _table
-from nodes.clients.errors import BadInput, ClientError, Unreachable
+from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Unreachable
 from nodes.clients.output import Localizer, plain
+from nodes.clients.texts import find_text
 
 if TYPE_CHECKING:
-    from nodes.clients._driver_api import Device, Driver
+    from nodes.clients._driver_api import Device, Driver, Erasure
 
+_SILENCE_S = 30.0
+"""A node that is exporting sends something every few seconds."""
 _Name = Annotated[str, typer.Argument(metavar="DRIVER", help="The driver's name.")]
 _New = Annotated[bool, typer.Option("--new", help="Also if the name differs from a known one only in case or accents.")]
 
@@ -81,6 +85,79 @@ async def _unblock(context: CommandContext, name: _Name) -> None:
     await _notify(context, "driver_unblocked", "POST", "/v1/blocks", {"driver_id": name, "blocked": False})
 
 
+async def _export(
+    context: CommandContext,
+    name: Annotated[str | None, typer.Argument(metavar="[DRIVER]", help="Default: yourself.")] = None,
+) -> None:
+    """Print all that the nodes hold about a driver, as JSON. The exit code is 6 if a node is missing."""
+    import aiohttp
+
+    client, query = context.network.client, urlencode({"driver_id": name or await context.driver()})
+    await client.ask("GET", "/healthz")  # finds a node that is up
+    try:
+        async with await client.stream(
+            client.url, f"/v1/driver-data?{query}", {"Accept": "application/json"}, _SILENCE_S
+        ) as response:
+            document = json.loads(await response.read())
+    except (aiohttp.ClientError, TimeoutError) as error:
+        raise Unreachable(f"{client.url}: the export broke off") from error
+    except ValueError as error:
+        raise InvalidResponse(f"{client.url}: the export is not valid JSON") from error
+    context.print_line(json.dumps(document, indent=None if context.json else 2))
+    if not any(rows for tables in document["nodes"].values() for rows in tables.values()):
+        context.warn(context.localizer("driver_unknown", name=plain(document["driver_id"])))
+    for each in document["missing"]:
+        context.warn(context.localizer("export_missing", node=plain(each["node"]), detail=plain(each["detail"])))
+    if document["missing"]:
+        raise typer.Exit(ExitCode.UNREACHABLE)
+
+
+async def _erase(
+    context: CommandContext,
+    name: _Name,
+    yes: Annotated[bool, typer.Option("--yes", help="Don't ask.")] = False,
+    new: _New = False,
+) -> None:
+    """Erase a driver at all nodes, for good. Bills keep their amounts under a pseudonym.
+
+    Cards and devices stop working, reservations are cancelled, and a running charge is waited for.
+    """
+    from nodes.clients._driver_api import Erasure
+
+    drivers, errors = await _check_name(context, name, is_new=new)
+    if not drivers and not errors and not new:
+        context.warn(context.localizer("driver_unknown", name=plain(name)))
+    if not yes:
+        if not sys.stdin.isatty():
+            raise BadInput("bad.erase_unconfirmed")
+        if typer.prompt(context.localizer("erase_ask", name=plain(name)), err=True) != name:
+            raise BadInput("bad.erase_other_name")
+    reply = await context.network.client.ask("POST", "/v1/erasures", body={"driver_id": name})
+    _print_erasure(context, Erasure.read(reply.data))
+
+
+async def _erasure(context: CommandContext, name: _Name) -> None:
+    """Show which nodes have erased a driver, and what the others wait for."""
+    from nodes.clients._driver_api import Erasure
+
+    reply = await context.network.client.ask("GET", "/v1/erasures", query={"driver_id": name})
+    _print_erasure(context, Erasure.read(reply.data))
+
+
+def _print_erasure(context: CommandContext, erasure: "Erasure") -> None:
+    def said(word: str, **values: str) -> str:
+        return context.localizer(key, **values) if find_text(key := f"erasure.{word}") else plain(word)
+
+    lines = []
+    for each in erasure.nodes:
+        words = each.waits_for if each.state == "waiting" else [each.state]
+        stations = plain(", ".join(each.stations))
+        lines.append(f"{plain(each.node)}: {'; '.join(said(word, stations=stations) for word in words)}")
+    if any(each.state not in ("done", "not-asked") for each in erasure.nodes):
+        lines.append(context.localizer("erasure_follow"))
+    context.print_object(erasure, "\n".join(lines))
+
+
 async def _notify(
     context: CommandContext, key: str, method: str, path: str, body: dict[str, Any] | None = None
 ) -> None:
@@ -136,6 +213,6 @@ def _devices_table(devices: "Iterable[Device]", localizer: Localizer, now_ms: in
     return table
 
 
-driver = _group("Drivers: invite them, see their devices, block them. For operators, at any node.")
-for _function in (_list, _invite, _devices, _sign_out, _block, _unblock):
+driver = _group("Drivers: invite them, see their devices, block, export and erase them. For operators, at any node.")
+for _function in (_list, _invite, _devices, _sign_out, _block, _unblock, _export, _erase, _erasure):
     add_command(driver, _function, _function.__name__.lstrip("_").replace("_", "-"))

@@ -9,6 +9,7 @@ from nodes.store.migrations._types import JSON_TEXT, STRING
 def upgrade(op: Operations) -> None:
     """Upgrade schema 10 to 11."""
     _index_what_a_start_loads(op)
+    _add_erasures(op)
     _add_retention(op)
 
 
@@ -37,3 +38,16 @@ def _index_what_a_start_loads(op: Operations) -> None:
     op.create_index("reservation_in_force", "reservation", ["created_ms"], sqlite_where=where, postgresql_where=where)
     op.create_index("session_ended", "session", ["ended_ms"])
     op.create_index("session_point", "session", ["point_id", "started_ms", "id"])
+
+
+def _add_erasures(op: Operations) -> None:
+    op.create_table(
+        "erasure",
+        Column("id", STRING, primary_key=True),
+        Column("until_ms", BigInteger, nullable=False),
+        Column("card_digests", JSON_TEXT, nullable=False),
+        Column("secret", STRING),
+        Column("name", STRING),
+        Column("cards", JSON_TEXT, nullable=False),
+        Column("done_ms", BigInteger),
+    )

@@ -19,6 +19,7 @@ DURABLE = (
     "PRAGMA busy_timeout = 5000",  # ms; people may open the file with other tools
     "PRAGMA cache_size = -16384",  # KiB; the working set of a busy node
     "PRAGMA wal_autocheckpoint = 2000",  # pages; the writer process makes its own checkpoints
+    "PRAGMA secure_delete = ON",  # overwrite what is deleted; not every build of SQLite does by default
     "PRAGMA journal_size_limit = 20000000",  # bytes; what the log shrinks to after a long reader has made it grow
     "PRAGMA cell_size_check = ON",  # check the structure of each page when it is read
 )

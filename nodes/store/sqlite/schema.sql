@@ -168,6 +168,17 @@ CREATE TABLE driver_notice (
   PRIMARY KEY (id)
 );
 
+CREATE TABLE erasure (
+  id VARCHAR NOT NULL,
+  until_ms BIGINT NOT NULL,
+  card_digests TEXT NOT NULL,
+  secret VARCHAR,
+  name VARCHAR,
+  cards TEXT NOT NULL,
+  done_ms BIGINT,
+  PRIMARY KEY (id)
+);
+
 CREATE TABLE idempotency_key (
   id INTEGER NOT NULL,
   "key" VARCHAR NOT NULL,

@@ -43,7 +43,7 @@ class WriterProcess:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._sending = asyncio.Lock()
         self._batch: list[tuple[str, list[object]]] = []
-        self._waiting: deque[asyncio.Future[None]] = deque()
+        self._waiting: deque[asyncio.Future[int | None]] = deque()
         """The commits that were sent and aren't answered, in order."""
         self._received = b""
         self._on_lost: Callable[[], None] = lambda: None
@@ -87,16 +87,23 @@ class WriterProcess:
     async def commit(self) -> None:
         """Execute the batch. Returns when it is on disk. Raises ``sqlite3.Error`` or ``OSError``."""
         batch, self._batch = orjson.dumps(self._batch), []
+        await self._ask(batch)
+
+    async def wipe(self, position: int) -> int | None:
+        """Do one step of ``_free_space.wipe``, between two batches. Raises as ``commit``."""
+        return await self._ask(orjson.dumps(position))
+
+    async def _ask(self, batch: bytes) -> int | None:
         if self._socket is None:
             raise ConnectionError("the writer process has not been started")
         if self._loop is None:
             self.watch(self._on_lost)
         loop = asyncio.get_running_loop()
-        committed: asyncio.Future[None] = loop.create_future()
+        committed: asyncio.Future[int | None] = loop.create_future()
         async with self._sending:
             self._waiting.append(committed)
             await loop.sock_sendall(self._socket, len(batch).to_bytes(LENGTH_BYTES, "little") + batch)
-        await committed
+        return await committed
 
     def end(self) -> None:
         """Let the process end after the batches that it has, and wait for that."""
@@ -129,9 +136,9 @@ class WriterProcess:
             end = LENGTH_BYTES + int.from_bytes(self._received[:LENGTH_BYTES], "little")
             if len(self._received) < end:
                 break
-            failure = orjson.loads(self._received[LENGTH_BYTES:end])
+            result = orjson.loads(self._received[LENGTH_BYTES:end])
             self._received = self._received[end:]
-            _complete(self._waiting.popleft(), None if failure is None else _error(*failure))
+            _complete(self._waiting.popleft(), _error(*result) if isinstance(result, list) else result)
 
     def _lose(self) -> None:
         """The process has ended."""
@@ -152,10 +159,10 @@ def _error(code: int | None, message: str) -> sqlite3.Error:
     return error
 
 
-def _complete(committed: asyncio.Future[None], error: Exception | None) -> None:
+def _complete(committed: asyncio.Future[int | None], result: Exception | int | None) -> None:
     if committed.done():  # its waiter was cancelled
         return
-    if error is None:
-        committed.set_result(None)
+    if isinstance(result, Exception):
+        committed.set_exception(result)
     else:
-        committed.set_exception(error)
+        committed.set_result(result)

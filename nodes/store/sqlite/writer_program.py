@@ -14,11 +14,12 @@ import sys
 import time
 from collections.abc import Sequence
 from contextlib import suppress
+from functools import cache
 from threading import Thread
 from typing import Any
 
 LENGTH_BYTES = 8
-"""Each message is JSON text, after its length (little-endian)."""
+"""Each message is JSON text, after its length (little-endian): a batch, or the position of a step of ``wipe``."""
 _PR_SET_PDEATHSIG = 1
 _CHECKPOINT_ROWS = 2_000
 """Changed rows between two checkpoints: about 6 MB of log under load."""
@@ -42,10 +43,11 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
             batch = incoming.read(size)
             if len(batch) < size:
                 break  # the node has ended while it sent this
-            failure = _execute(connection, json.loads(batch))
-            answer = json.dumps(failure).encode()
+            asked = json.loads(batch)
+            result = checkpoints.wipe(asked) if isinstance(asked, int) else _execute(connection, asked)
+            answer = json.dumps(result).encode()
             node.sendall(len(answer).to_bytes(LENGTH_BYTES, "little") + answer)
-            if failure is None:
+            if result is None and not isinstance(asked, int):
                 checkpoints.after_commit()
     checkpoints.close()
 
@@ -65,7 +67,7 @@ class Checkpoints:
         writer.execute("PRAGMA wal_autocheckpoint = 0")
         self._writer = writer
         self._copier = _connect(path, settings)
-        self._file = os.open(path, os.O_RDONLY)
+        self._file = os.open(path, os.O_RDWR)
         self._thread: Thread | None = None
         self._last_step_at = 0
         """The writer's ``total_changes`` at the last step."""
@@ -84,6 +86,17 @@ class Checkpoints:
             self._thread, self._last_step_at = None, self._writer.total_changes
             _checkpoint(self._writer)
 
+    def wipe(self, position: int) -> int | tuple[int | None, str] | None:
+        """Do a step of ``_free_space.wipe``; return its result, or SQLite's error code and message."""
+        if self._thread is not None:
+            self._thread.join()
+            self._thread = None
+        try:
+            following: int | None = _free_space()["wipe"](self._writer, self._copier, self._file, position)
+        except (sqlite3.Error, OSError) as error:
+            return getattr(error, "sqlite_errorcode", None), str(error)
+        return following
+
     def close(self) -> None:
         """Close both connections."""
         if self._thread is not None:
@@ -96,6 +109,14 @@ class Checkpoints:
         _checkpoint(self._copier)
         with suppress(OSError):  # it only saves the writer time
             os.fsync(self._file)
+
+
+@cache
+def _free_space() -> dict[str, Any]:
+    """Return the names of that module, which this program can't import: it runs outside its package."""
+    import runpy
+
+    return runpy.run_path(__file__.replace("writer_program.py", "_free_space.py"))
 
 
 def _checkpoint(connection: sqlite3.Connection) -> None:

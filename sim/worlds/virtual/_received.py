@@ -11,6 +11,8 @@ from collections import defaultdict, deque
 from collections.abc import Callable
 from pathlib import Path
 
+import orjson
+
 from nodes.actors.answers import POINT_COMMANDS
 from nodes.cluster._event_reader import read_events
 from nodes.cluster.event_stream import StreamItem
@@ -22,6 +24,7 @@ from nodes.ports import JournalEvent, Message
 from nodes.requests.principal import Principal, Role
 from nodes.requests.request import BookingKind, ReadBookings, ReadReservation, ReadSession, ReadTrip, Request
 from nodes.responses.answer import Answer
+from nodes.store._personal_data import EXPORTED
 from sim.fleet.client import LONG_TIMEOUT_MS
 from sim.worlds.virtual.node_adapter import NodeAdapter
 
@@ -87,10 +90,12 @@ class ReceivedLog:
             return None
 
         requests: defaultdict[type, deque[Request]] = defaultdict(lambda: deque(maxlen=_TRIED_MAX))
+        last_driver = None
         async for item in read_events(node.actor, node.store, Principal(Role.DRIVER, _STRANGER), 0, no_more):
             self._add(b"replay", node.id, _STRANGER, item.data, if_rare=True)
             if item.source is not None and (request := _read_of(item.source)) is not None:
                 requests[type(request.action)].append(request)
+                last_driver = getattr(item.source.event, "driver_id", None)
         for request in (each for newest in requests.values() for each in newest):
             answer = await adapter.ask(request, LONG_TIMEOUT_MS, None)
             # A refusal repeats the id that was asked for, which tells the stranger nothing.
@@ -103,6 +108,9 @@ class ReceivedLog:
         charges = ChargeQuery(BillQuery(is_by_end=True, driver_id=_STRANGER, limit=_TRIED_MAX), 0, has_totals=False)
         answer = await node.catch_errors(node.billing.charges.page(charges, [node.id], None))
         self._add(b"response", node.id, _STRANGER, answer.body)
+        for table in EXPORTED if last_driver else ():  # the beginning of what a driver's export has of each
+            rows, _ = await node.store.export_driver(last_driver or "", table, None, _TRIED_MAX)
+            self._add(b"response", node.id, last_driver or "", orjson.dumps(rows))
 
     def close(self) -> None:
         """Write what is left."""

@@ -20,6 +20,7 @@ putSite getSite getSitePower listSites pushSiteMeter putGridLimit deleteGridLimi
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices
+exportDriver exportDriverPage eraseDriver getErasure
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""

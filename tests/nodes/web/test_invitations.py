@@ -1,5 +1,6 @@
-"""From the first operator's link to a blocked driver, in real browsers."""
+"""From the first operator's link to an erased driver, in real browsers."""
 
+import json
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -56,7 +57,7 @@ def started(tmp_path: Path) -> Iterator[tuple[Process, str]]:
         server.stop()
 
 
-def test_a_driver_is_invited_blocked_and_signed_out(started: tuple[Process, str], user: BrowserUser) -> None:
+def test_a_driver_is_invited_blocked_signed_out_and_erased(started: tuple[Process, str], user: BrowserUser) -> None:
     server, first_link = started
     url = first_link.partition("#")[0]
     page = user.open(url, waits_for="dialog[open]", expects=is_refusal)
@@ -88,3 +89,10 @@ def test_a_driver_is_invited_blocked_and_signed_out(started: tuple[Process, str]
     phone.wait_for_selector(".light.live")
     press_and_confirm(page.get_by_role("button", name="Sign out", exact=True))
     phone.wait_for_selector("dialog >> text=Open the invitation")
+
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Export data").click()
+    assert json.loads(Path(download.value.path()).read_bytes())["nodes"]["server1"]["invitation"]
+    press_and_confirm(page.get_by_role("button", name="Erase driver"))
+    page.wait_for_selector("text=Erased on")
+    assert [rule["id"] for rule in axe.Axe().run(page).response["violations"]] == []

@@ -1,8 +1,9 @@
-// The operator's page of drivers: their list, and one driver with devices, cards and block.
+// The operator's page of drivers: their list, and one driver with devices, cards, block and data.
 
 import { call, get, query as queryText } from "./api.js";
 import { driverCards } from "./card_list.js";
 import { confirm } from "./dialog.js";
+import { dataSection } from "./driver_erasure.js";
 import { h, setChildren } from "./dom.js";
 import { date } from "./drivers_texts.js";
 import { t } from "./i18n.js";
@@ -72,6 +73,7 @@ function driverView(root, name) {
   const note = statusNote();
   const about = h("div", { class: "note", role: "status", hidden: true });
   const cards = h("div", {});
+  const data = h("div", {});
   const charges = h("a", { class: "button", href: address("charges", null, { driver: name, period: "all" }) }, icon("list"), t("page.charges"));
   const blocking = h("button", { type: "button", disabled: true, onclick: switchBlock }, t("drivers.block"));
   const inviting = h("button", { type: "button", class: "primary", onclick: () => invite(name).then(read) }, icon("link"), t("drivers.invite_device"));
@@ -129,7 +131,7 @@ function driverView(root, name) {
 
   const header = pageHeader({ title: name, back: [address("drivers"), t("page.drivers")], actions: [charges, blocking, inviting] });
   const open = identity.authentication ? null : h("p", { class: "soft small" }, t("drivers.no_keys"));
-  setChildren(root, header, note.element, about, section(t("drivers.devices"), {}, devices.element, open), cards);
-  const ends = [poll(read, POLL_MS), driverCards(cards, name)];
+  setChildren(root, header, note.element, about, section(t("drivers.devices"), {}, devices.element, open), cards, data);
+  const ends = [poll(read, POLL_MS), driverCards(cards, name), dataSection(data, name, read)];
   return () => ends.forEach((end) => end());
 }

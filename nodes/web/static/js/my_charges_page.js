@@ -3,6 +3,7 @@
 import { get, query } from "./api.js";
 import { amounts, chargeList, costOf, dateTime, energyOf, monthOf, monthSpan, pointName, stateTag, sum } from "./charge_parts.js";
 import { h, keyed, setChildren, setText } from "./dom.js";
+import { exportButton } from "./driver_export.js";
 import { capital, energy } from "./format.js";
 import { language, t } from "./i18n.js";
 import { driver, onIdentity } from "./identity.js";
@@ -20,10 +21,12 @@ export function view(root) {
   const months = h("div", { class: "charge-results" });
   const empty = h("div", { hidden: true }, emptyState("bolt", t("charges.none_yet")));
   const older = olderButton(async () => (await list.older()) && draw());
-  setChildren(root, h("div", { class: "page" }, pageHeader({ title: t("charges.mine"), back: ["#/mine", t("mine.title")] }), total, status.element, empty, months, older));
+  const exporting = h("p", {}, exportButton(driver, t("export.mine")));
+  setChildren(root, h("div", { class: "page" }, pageHeader({ title: t("charges.mine"), back: ["#/mine", t("mine.title")] }), total, status.element, empty, months, older, exporting));
 
   async function read() {
     months.replaceChildren();
+    exporting.hidden = driver() === "";
     setText(total, driver() === "" ? t("mine.nobody") : "");
     try {
       if (driver() !== "" && (await list.first({ driver_id: driver() }))) draw();

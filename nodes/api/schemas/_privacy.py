@@ -1,0 +1,57 @@
+"""Requests and responses about the export and the erasure of a driver's data."""
+
+from typing import Any, Literal
+
+from pydantic import Field
+
+from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId
+from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+
+
+class DriverData(AnswerModel):
+    """All that the nodes hold about a driver."""
+
+    driver_id: DriverId
+    at_ms: Millis
+    nodes: dict[str, dict[str, list[dict[str, Any]]]] = Field(
+        description="rows by node and table; a session has its `readings` and `signed_values`"
+    )
+    missing: list[MissingAnswer]
+
+
+class DataPage(AnswerModel):
+    """Some of a driver's rows in one table of one node."""
+
+    table: str
+    rows: list[dict[str, Any]]
+    next_cursor: str | None
+
+
+class ErasureBody(Body):
+    """Whom to erase."""
+
+    driver_id: DriverId
+
+
+class NodeErasure(AnswerModel):
+    """How far one node is."""
+
+    node: NodeId
+    state: Literal["done", "working", "waiting", "not-received", "unreachable", "too-old", "not-asked"] = Field(
+        description="`not-received`: the notice is under way, or its operator's key is no longer valid there;"
+        " `too-old`: the node erases once it is upgraded; `not-asked`: no erasure of that name is for it"
+    )
+    waits_for: list[str] = Field(
+        default=[], description="`charge`, `reservation`, `trip`, `stations`; `error`: see its log"
+    )
+    stations: list[str] = Field(default=[], description="those that have yet to drop the cards")
+    asked_ms: Millis | None = None
+    asked_of: list[NodeId] | None = Field(default=None, description="the nodes of the operator's token; null: all")
+    done_ms: Millis | None = None
+
+
+class ErasureAnswer(AnswerModel):
+    """How far an erasure is."""
+
+    is_done: bool = Field(description="at all nodes that are listed")
+    nodes: list[NodeErasure] = Field(min_length=1)

@@ -1,0 +1,1 @@
+"""A driver's data as a whole: its erasure (docs/history.md)."""
