@@ -33,6 +33,7 @@ BENCHMARKS = {
     "profiles": "energy and charging profiles of a site through OCPP, compared with the optimum (15 min)",
     "trip": "a trip of three stops on three nodes, compared with a single reservation (2 min)",
     "rough": "bookings while the broker, nodes and links of a real network fail (3 min)",
+    "takeover": "time until a standby serves after kill -9, a freeze and a planned stop (6 min)",
     "gossip": "gossip traffic by size of the network and rate of requests (5 min)",
     "growth": "time and memory for ten times the vehicles, points, reservations and lines (10 min)",
     "scale": "CPU time and memory per vehicle, by number of vehicles (7 min)",
@@ -120,7 +121,7 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
         type=lambda text: tuple(text.split(",")),
         default=defaults.cases,
         help="prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations; "
-        "charges: some of sqlite,postgres; history: postgres instead of SQLite; "
+        "takeover: some of 1000,20000; charges: some of sqlite,postgres; history: postgres instead of SQLite; "
         "growth: some of runs,site,trips,files,node,keys; profiles: some of none,1.6,2.0.1 (default: all)",
     )
     parser.add_argument(

@@ -300,23 +300,24 @@ class Node:
 
         A standby that waits takes over as soon as the journal is flushed. Then nobody is told that the node leaves.
         """
+        self.alerts.stop()
+        self.power.stop()
+        self.stations.history.save()
         lease = self._lease
         if lease is not None and (lease.lock.has_standby or not lease.is_valid):
             finishing = asyncio.get_running_loop().create_task(self._finish_work())
             await asyncio.wait([finishing], timeout=self.config.limits.handover_s)
             await lease.release()  # as safe as a kill, whatever is still in flight
+            self.stations.close()  # only now: closing a thousand connections takes a quarter of a second
             await finishing
         else:
+            self.stations.close()
             await self._finish_work()
         await self._disconnect(says_farewell=lease is None or lease.is_valid)
         if lease is not None:
             await lease.release()
 
     async def _finish_work(self) -> None:
-        self.alerts.stop()
-        self.power.stop()
-        self.stations.history.save()
-        self.stations.close()
         await self.retention.stop()
         await self.eraser.stop()
         await self.billing.issuer.stop()

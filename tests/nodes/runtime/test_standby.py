@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import aiohttp
+import psycopg
 import pytest
 from sqlalchemy import make_url
 
@@ -20,6 +21,7 @@ from nodes.documents import DocumentError
 from nodes.errors import ConfigError, NotServing
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
+from nodes.store.postgres.url import _parameters
 from sim.worlds._postgres import replicated
 from sim.worlds.process import free_port
 from tests import refusing
@@ -29,6 +31,8 @@ from tests.nodes.running import POINT, running_node
 
 NOWHERE = f"postgresql+psycopg://ana@{refusing.ADDRESS}/x"
 PLACED = POINT | {"location": {"lat": -8.0, "lon": -34.9}}
+PATIENT = Limits(lease_renewal_s=0.05, lease_s=500, takeover_silence_s=600, fork_check_ms=600_000)
+"""For standbys in the process of the tests, which would exit if one were replaced."""
 START_MS = (int(time.time()) + 7_200) * 1000
 
 
@@ -194,11 +198,15 @@ async def test_a_handover_takes_the_present_points_file_and_waits_for_no_peer(
 ) -> None:
     points = tmp_path / "points.json"
     points.write_text(json.dumps({"points": [{"id": "a", **PLACED}]}))
-    limits = Limits(lease_renewal_s=0.05, fork_check_ms=600_000)
     hanging: list[asyncio.StreamWriter] = []
     silent = await asyncio.start_server(lambda _, writer: hanging.append(writer), "127.0.0.1", 0)
     peers = {"server3": f"http://127.0.0.1:{silent.sockets[0].getsockname()[1]}"}
-    shared: dict[str, Any] = {"database": make_url(new_database()), "points": points, "standby": True, "limits": limits}
+    shared: dict[str, Any] = {
+        "database": make_url(new_database()),
+        "points": points,
+        "standby": True,
+        "limits": PATIENT,
+    }
     async with AsyncExitStack() as successor:
         successor.callback(lambda: [each.close() for each in (silent, *hanging)])
         async with running_node(tmp_path, **shared) as first:
@@ -236,3 +244,28 @@ async def test_a_peer_tries_its_open_circuit_breaker_when_the_successor_greets_i
         async with running_node(tmp_path, port=port, peers={"server2": peer.url}):
             await until(lambda: peer.node.membership.met("server1") == 2)
             assert (await peer.get("/v1/points/server1.centro-01/calendar")).status == 200
+
+
+@pytest.mark.long
+async def test_a_slow_start_keeps_its_lease_and_answers_probes(
+    postgres_server: Postgres, new_database: Callable[[], str], tmp_path: Path
+) -> None:
+    """Here it waits for a lock, as a migration may."""
+    url, port = make_url(new_database()), free_port()
+    async with running_node(tmp_path, database=url):
+        pass
+    renewed = "select state_change from pg_stat_activity where application_name = 'recarga server1 starting'"
+    async with AsyncExitStack() as stack, aiohttp.ClientSession(f"http://127.0.0.1:{port}") as http:
+        with psycopg.connect(**_parameters(url)) as other:  # type: ignore[arg-type]
+            other.execute("lock table recarga_server1.reservation")
+            slow = running_node(tmp_path, database=url, port=port, standby=True, limits=PATIENT)
+            starting = asyncio.create_task(stack.enter_async_context(slow))
+            await until(lambda: postgres_server.sql("select 1 from pg_stat_activity where wait_event = 'relation'"))
+            before = postgres_server.sql(renewed)
+            await until(lambda: postgres_server.sql(renewed) not in ("", before))
+            for path, status in (("/healthz", 200), ("/readyz", 503)):
+                async with http.get(path) as response:
+                    assert response.status == status
+        await starting
+        async with http.get("/readyz") as response:  # on the same connection
+            assert response.status == 200

@@ -84,9 +84,12 @@ async def test_a_refused_login_is_an_error_at_once(postgres_server: Postgres, co
 
 
 @pytest.mark.long
-async def test_a_silent_holder_loses_all_its_sessions(new_database: Callable[[], str], compete: Compete) -> None:
-    """And it cannot open the database again."""
-    url = new_database()
+async def test_a_silent_holder_loses_all_its_sessions(
+    postgres_server: Postgres, new_database: Callable[[], str], compete: Compete
+) -> None:
+    """And it cannot open the database again. An ordinary role may do all that."""
+    url = new_database().replace("//bench@", "//elected@")
+    postgres_server.sql(f"create role elected login; grant create on database {make_url(url).database} to elected")
     first = await compete(url)
     first.is_serving = lambda: True
     await first.renew()
