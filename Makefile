@@ -91,12 +91,13 @@ schemas: $(VENV)/.dev ## write the generated documents: JSON and SQL schemas, Op
 explore: $(VENV)/.run ## run 2,000 seeds with random faults (or SEEDS=A..B), on all cores
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds $(SEEDS)
 
-nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power and tariffs, every planted bug, 200 seeds twice, long queueing tests
+nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power, tariffs and takeovers, every planted bug, 200 seeds twice, long queueing tests
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/stations.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/power_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS)
+	$(BIN)/recarga explore scenarios/operation_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/exploration.yaml --planted all
@@ -104,6 +105,7 @@ nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power
 	$(BIN)/recarga explore scenarios/stations.yaml --planted all
 	$(BIN)/recarga explore scenarios/power_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --planted all
+	$(BIN)/recarga explore scenarios/operation_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds 1..200 --twice
 	RECARGA_QUEUEING_VEHICLES=8000 $(BIN)/python -m pytest -q tests/sim/queueing/test_formulae.py
 
