@@ -152,6 +152,10 @@ class Transactions:
     ) -> int:
         """Add a report's readings and signed values to the journal, with those that were pending. Returns their segment."""
         readings = readings_for(session, report, known.readings, is_new=is_new)
+        keep_s = self._node_actor.config.keep_history_s
+        closed_ms = None if is_new or session.is_open else session.ended_ms
+        if keep_s is not None and closed_ms is not None and closed_ms < self._clock.now_ms() - keep_s * 1000:
+            readings = []  # a repetition of those that may be in the archive
         signed = []
         if known.signed and not (session.id_tag or "").startswith(ERASED_CARD):  # they would hold the card
             values = dict.fromkeys((*known.signed, *report.signed))

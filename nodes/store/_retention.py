@@ -7,6 +7,7 @@ from sqlalchemy import Connection, Executable, bindparam
 from sqlmodel import col, func, select
 
 from nodes.domain._retention import Period, PeriodQuery, Piece, Rows
+from nodes.domain.events import SessionMetered
 from nodes.domain.session import SessionStatus
 from nodes.store.models import JournalRow, ReadingRow, SessionRow, StationEventRow
 
@@ -41,7 +42,7 @@ def old_period(connection: Connection, query: PeriodQuery) -> Period | None:
 def piece(connection: Connection, first_ver: int, last_ver: int, rows_max: int) -> Piece:
     """See ``Store.read_piece``."""
     events = _rows(connection, _EVENTS, first=first_ver, last=min(last_ver, first_ver + rows_max - 1))
-    session_ids = [orjson.loads(each["data"]).get("session_id") for each in events]
+    session_ids = [_session_id(each) for each in events]
     named = sorted({each for each in session_ids if each is not None})
     last_seqs = {row.id: row.seq for row in connection.execute(_CLOSED, {"ids": named})} if named else {}
     found, count = Piece([], {}), 0
@@ -49,7 +50,7 @@ def piece(connection: Connection, first_ver: int, last_ver: int, rows_max: int) 
         found.events.append(event)
         count += 1
         is_last = last_seqs.get(session_id) == event["point_seq"]
-        if is_last and (readings := _rows(connection, _READINGS, id=session_id)):
+        if session_id and is_last and (readings := _rows(connection, _READINGS, id=session_id)):
             found.readings[session_id] = readings
             count += len(readings)
         if count >= rows_max:
@@ -61,6 +62,12 @@ def old_station_events(connection: Connection, after_id: int, until_ms: int, lim
     """See ``Store.list_old_station_events``."""
     query = select(StationEventRow).where(StationEventRow.id > after_id, StationEventRow.last_ms < until_ms)
     return _rows(connection, query.order_by(col(StationEventRow.id)).limit(limit))
+
+
+def _session_id(event: dict[str, Any]) -> str | None:
+    """Return the session of which an event may be the last. Most are readings of a running one, and need no parsing."""
+    may_be_last = event["type"].startswith("session.") and event["type"] != SessionMetered.type
+    return orjson.loads(event["data"])["session_id"] if may_be_last else None
 
 
 def _rows(connection: Connection, query: Executable, **parameters: Any) -> Rows:
