@@ -116,6 +116,7 @@ class LocalRun:
             broker=broker,
             namespaces=self._namespaces,
             strategy=loaded.scenario.network.strategy,
+            keep_history_s=loaded.scenario.network.keep_history_s,
         )
 
     @property

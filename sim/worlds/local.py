@@ -13,6 +13,7 @@ import aiohttp
 import orjson
 
 from nodes.util.clocks import ClockRate
+from sim._archives import FOLDER
 from sim.fleet._power_setup import own_schedulers
 from sim.fleet.city import City
 from sim.scenario.faults import Fault, OneWay, Partition
@@ -40,6 +41,7 @@ class LocalWorld:
         broker: BrokerKind = BrokerKind.EMBEDDED,
         namespaces: Namespaces | None = None,
         strategy: str = "mailbox",
+        keep_history_s: int | None = None,
     ) -> None:
         self.urls: dict[str, str] = {}
         self._city = city
@@ -49,6 +51,7 @@ class LocalWorld:
         self._kind = broker
         self._namespaces = namespaces
         self._strategy = strategy
+        self._keep_history_s = keep_history_s
         self._broker: Child | None = None
         self._nodes: dict[str, Child] = {}
         self._watchers: list[asyncio.Task[None]] = []
@@ -195,6 +198,8 @@ class LocalWorld:
         for peer_id, url in self.urls.items():
             if peer_id != node_id:
                 arguments += ["--peer", f"{peer_id}={url}"]
+        if self._keep_history_s is not None:
+            arguments += ["--keep-history", f"{self._keep_history_s}s", "--archive", str(self._folder / FOLDER)]
         if self._civil_time.exists():
             arguments += ["--civil-time", str(self._civil_time)]
         return arguments
