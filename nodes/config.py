@@ -90,19 +90,6 @@ class Limits:
     """How long a stopping node waits for requests in flight. The journal's flush comes after, so a supervisor has to wait
     longer before it kills the process (in Docker, ``stop_grace_period``)."""
 
-    # Standbys: docs/standby.md has the rules
-
-    lease_renewal_s: float = 1.0
-    """Interval between two renewals of the serving process's lease, each a small commit."""
-    lease_s: float = 8.0
-    """How long a process acts after it has sent a renewal that was confirmed. Longer than a busy machine stalls."""
-    takeover_silence_s: float = 10.0
-    """How long the serving process is silent before a standby replaces it. Must be longer than ``lease_s``."""
-    lease_patience_s: float = 60.0
-    """How long a renewal may wait for the database; then the process exits, and after its restart looks for another primary."""
-    handover_s: float = 0.3
-    """How long a stopping process waits for requests in flight if a standby waits. Later ones are repeated by their clients."""
-
     # Gossip
 
     gossip_flush_ms: int = 250
@@ -327,6 +314,19 @@ class Limits:
 
     trusted_proxies: tuple[IPv4Network | IPv6Network, ...] = ()
     """Proxies whose ``X-Forwarded-For`` says which address a request counts for, in every limit of an address."""
+
+    # Standbys: docs/standby.md has the rules
+
+    lease_renewal_s: float = 1.0
+    """Interval between two renewals of the serving process's lease, each a small commit."""
+    lease_s: float = 8.0
+    """How long a process acts after it has sent a renewal that was confirmed. Longer than a busy machine stalls."""
+    takeover_silence_s: float = 10.0
+    """How long the serving process is silent before a standby replaces it. Must be longer than ``lease_s``."""
+    lease_patience_s: float = 60.0
+    """How long a renewal may wait for the database; then the process exits, and after its restart looks for another primary."""
+    handover_s: float = 0.3
+    """How long a stopping process waits for requests in flight if a standby waits. Later ones are repeated by their clients."""
 
     def wait_ms(self, timeout_ms: int | None) -> int:
         """Return how long to wait for a request with that timeout; None: the default."""
