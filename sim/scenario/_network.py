@@ -92,7 +92,7 @@ class Network(ScenarioModel):
     comparison. ``none`` has no concurrency control; it works in virtual runs without faults only, because a node
     that has sold a window twice can't be restarted."""
     keep_history_s: Annotated[int, Field(ge=1, le=10**9)] | None = None
-    """Age at which nodes move their history to ``nodes/archive`` (docs/history.md). Default: never."""
+    """Age at which nodes move their history to an archive in the run's folder (docs/history.md). Default: never."""
     points_files: dict[NodeId, str] = {}
     """Points files by node, instead of generated points. Paths are relative to the scenario file."""
     stations: Stations = Stations()
