@@ -28,14 +28,24 @@ def access(
     cluster: Annotated[str, typer.Option(envvar="RECARGA_CLUSTER", help="The network's name.")] = "recarga",
     every_s: Annotated[float, typer.Option(min=0.1, help="Seconds between two queries of each node.")] = 1.0,
     once: Annotated[bool, typer.Option("--once", help="Write the files and exit.")] = False,
+    secret: Annotated[
+        list[str] | None,
+        typer.Option(help="FOLDER=SECRET: in a Kubernetes pod, keep the files of a folder in this existing Secret."),
+    ] = None,
+    service_account: Annotated[
+        Path, typer.Option(help="With --secret: the folder with the pod's token, ca.crt and namespace.")
+    ] = Path("/var/run/secrets/kubernetes.io/serviceaccount"),
 ) -> None:
     """Write Mosquitto's access list, passwords and tokens, and keep them up to date with the nodes' points."""
+    from nodes.broker_acl._secrets import SecretMirror
     from nodes.broker_acl.service import keep_access
     from nodes.documents import DocumentError
 
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
     try:
-        asyncio.run(keep_access(folder, node, points or (), keys, token or (), cluster, None if once else every_s))
+        mirror = SecretMirror(secret, service_account) if secret else None
+        pause_s = None if once else every_s
+        asyncio.run(keep_access(folder, node, points or (), keys, token or (), cluster, pause_s, mirror))
     except (ConfigError, DocumentError, OSError) as error:
         typer.echo(f"recarga: {error}", err=True)
         raise typer.Exit(2) from error

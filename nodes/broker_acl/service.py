@@ -9,6 +9,7 @@ from nodes._redaction import is_http_url, redacted, redacted_url
 from nodes.auth.algorithm import Algorithm
 from nodes.auth.key_file import KeyFile, write_key_file
 from nodes.auth.keys import new_key
+from nodes.broker_acl._secrets import SecretMirror
 from nodes.broker_acl.files import AccessFolder
 from nodes.broker_acl.sync import ACL_SYNC_ROLE, AclSync, NodeKeys, ServiceTokens
 from nodes.domain.ids import is_node_id, point_id
@@ -27,6 +28,7 @@ async def keep_access(
     tokens: Sequence[str],
     cluster: str,
     every_s: float | None,
+    mirror: SecretMirror | None = None,
 ) -> None:
     """Write all files; with ``every_s``, keep them up to date until a stop signal."""
     clock, access = LiveClock(), AccessFolder(folder, cluster)
@@ -35,6 +37,8 @@ async def keep_access(
         if not is_http_url(url):
             raise ConfigError(f"--node: expected id=http://host:port, got {redacted_url(url)[:100]!r}")
     roles = {name: _role(role) for name, role in (_named(text, "--token", "ROLE") for text in tokens)}
+    if mirror is not None:
+        await mirror.sync()  # first, or existing keys would be replaced by new ones
     token = _nothing if keys is None else _tokens(keys, clock, access, cluster, roles, list(urls))
     acl_sync = AclSync(access, urls, token)
     for node_id, file in (_points(text, urls) for text in points):
@@ -42,8 +46,10 @@ async def keep_access(
     token()
     access.write_passwords(urls)
     acl_sync.write()
+    if mirror is not None:
+        await mirror.sync()
     if every_s is not None:
-        await _until_stopped(acl_sync, every_s)
+        await _until_stopped([acl_sync] if mirror is None else [acl_sync, mirror], every_s)
 
 
 def _tokens(
@@ -84,15 +90,16 @@ def _nothing() -> None:
     """Return no token: nodes without keys don't require one."""
 
 
-async def _until_stopped(acl_sync: AclSync, every_s: float) -> None:
-    following = asyncio.ensure_future(acl_sync.follow(every_s))
+async def _until_stopped(followers: Sequence[AclSync | SecretMirror], every_s: float) -> None:
+    following = [asyncio.ensure_future(each.follow(every_s)) for each in followers]
     with stop_signals() as stop_requested:
-        stopping = asyncio.ensure_future(stop_requested.wait())
-        await asyncio.wait((following, stopping), return_when=asyncio.FIRST_COMPLETED)
-    following.cancel()
-    stopping.cancel()
-    with suppress(asyncio.CancelledError):
-        await following
+        tasks = [*following, asyncio.ensure_future(stop_requested.wait())]
+        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+    for task in tasks:
+        task.cancel()
+    for task in following:
+        with suppress(asyncio.CancelledError):
+            await task
 
 
 def _named(text: str, option: str, what: str) -> tuple[str, str]:

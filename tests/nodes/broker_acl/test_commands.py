@@ -12,6 +12,7 @@ from nodes.auth.key_file import KeyFile, read_key_file, signing_key, write_key_f
 from nodes.auth.keys import read_keys
 from nodes.auth.revocations import Revocation
 from nodes.auth.tokens import Grant, sign, verify
+from nodes.broker_acl._secrets import SecretMirror
 from nodes.errors import ConfigError
 from nodes.requests.principal import Role
 from nodes.util.clocks import LiveClock
@@ -105,3 +106,16 @@ async def test_invalid_options_are_reported_in_one_line(tmp_path: Path, more: li
     assert code == 2
     assert words in errors
     assert "Traceback" not in errors
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [("recarga-keys", "expected FOLDER=SECRET"), ("/keys=recarga-keys", "in a Kubernetes pod only")],
+)
+def test_secrets_need_a_folder_and_a_pod(
+    text: str, message: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """tests/deploy/test_chart.py has them in a cluster."""
+    monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
+    with pytest.raises(ConfigError, match=message):
+        SecretMirror([text], tmp_path)
