@@ -1,6 +1,16 @@
-# Base services of compose.duo.yaml and compose.trio.yaml, which use them with `extends`.
+# Base services of the compose files, which use them with `extends`.
 services:
+  restricted:
+    restart: unless-stopped
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    logging: &logging
+      driver: json-file
+      options: {max-size: 10m, max-file: "3"}
+
   program:
+    extends: {service: restricted}
     image: recarga:${RECARGA_TAG:-dev}
     build:
       context: ..
@@ -9,14 +19,7 @@ services:
         REVISION: ${RECARGA_REVISION:-unknown} # the commit; `make` sets it
         BASE: ${RECARGA_PYTHON_IMAGE:-python:3.12-slim}
       labels: {recarga.tag: "${RECARGA_TAG:-dev}"} # finds images whose tag a newer build has taken
-    restart: unless-stopped
-    read_only: true
     tmpfs: [/tmp]
-    cap_drop: [ALL]
-    security_opt: ["no-new-privileges:true"]
-    logging: &logging
-      driver: json-file
-      options: {max-size: 10m, max-file: "3"}
 
   node:
     extends: {service: program}

@@ -50,6 +50,7 @@ class Driver:
     points: Sequence[str]
     ledger: Ledger
     rng: random.Random
+    pause_s: float = 0
 
     async def work(self, over: asyncio.Event) -> None:
         """Reserve until it is over; nothing is left open then."""
@@ -60,6 +61,7 @@ class Driver:
             start_ms = first_ms + self.rng.randrange(_SLOTS) * _SLOT_MS // 2
             wish = {"point_id": self.rng.choice(self.points), "start_ms": start_ms, "end_ms": start_ms + _SLOT_MS}
             await self._reserve(wish, f"{self.name}-{number}")
+            await asyncio.sleep(self.pause_s)
 
     async def _reserve(self, wish: dict[str, object], key: str) -> None:
         until_s = time.monotonic() + _PATIENCE_S

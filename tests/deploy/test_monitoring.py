@@ -18,6 +18,7 @@ from tests.nodes.running import running_node
 MONITORING = ROOT / "docker" / "monitoring"
 DASHBOARD: dict[str, Any] = json.loads((MONITORING / "dashboards" / "recarga.json").read_text())
 EXPRESSIONS = [target["expr"] for panel in DASHBOARD["panels"] for target in panel.get("targets", ())]
+ALERTS = MONITORING / "alerts.yaml"
 _SUFFIXES = {"counter": ("_total",), "histogram": ("_bucket", "_count", "_sum"), "gauge": ("",)}
 
 
@@ -66,7 +67,9 @@ async def test_every_metric_of_the_dashboard_is_one_of_a_real_node(tmp_path: Pat
     there = {
         f"{family.name}{suffix}" for family in text_string_to_metric_families(told) for suffix in _SUFFIXES[family.type]
     }
-    asked = set(re.findall(r"\brecarga_\w+", " ".join(EXPRESSIONS)))
+    asked = set(re.findall(r"\brecarga_\w+", " ".join([*EXPRESSIONS, ALERTS.read_text()]))) - {
+        "recarga_node"
+    }  # a label
     assert len(asked) > 10
     assert asked <= there, asked - there
 
@@ -77,6 +80,58 @@ def test_every_expression_is_promql(tmp_path: Path) -> None:
     file = tmp_path / "rules.json"  # which is YAML, too
     file.write_text(json.dumps({"groups": [{"name": "dashboard", "rules": rules}]}))
     promtool("check", "rules", str(file))
+
+
+def test_prometheus_asks_both_processes_of_the_pair(tmp_path: Path) -> None:
+    """And finds the rules beside its configuration."""
+    services = read_yaml(ROOT / "docker" / "compose.standby.yaml")["services"]
+    for source, target, _ in (each.split(":") for each in services["prometheus"]["volumes"] if each.startswith("./")):
+        shutil.copy(ROOT / "docker" / source, tmp_path / Path(target).name)
+    config = tmp_path / "prometheus.yml"
+    [found] = read_yaml(config)["scrape_configs"][0]["static_configs"]
+    processes = [name for name, each in services.items() if "RECARGA_STANDBY" in each.get("environment", {})]
+    assert found["targets"] == [f"{name}:9000" for name in processes]
+    (tmp_path / "token").write_text("a token")
+    config.write_text(config.read_text().replace("/run/recarga", str(tmp_path)))
+    promtool("check", "config", str(config))
+
+
+def test_alerts_fire_for_the_nodes_in_trouble_only(tmp_path: Path) -> None:
+    """By Prometheus' own evaluation of 30 minutes."""
+    series = []
+    for node, metrics in {
+        "well": {"recarga_standby": ["0x10 1x19", "1x10 0x19"], "recarga_epoch": ["1x10 stale", "_x11 2x19"]},
+        "alone": {"recarga_standby": ["0x30", "1x5 stale"]},
+        "waiting": {"recarga_standby": ["1x30", "1x30"]},
+        "gone": {"recarga_standby": ["0x5 stale", "1x5 stale"], "up": ["1x5 stale", "1x5 stale"]},
+        "flapping": {"recarga_epoch": ["1+1x30"]},
+        "full": {"recarga_disk_free_bytes": ["9x30"]},
+        "refused": {"recarga_broker_refused": ["1x30"]},
+    }.items():
+        usual = {"up": ["1x30", "1x30"], "recarga_standby": ["0x30", "1x30"], "recarga_broker_refused": ["0x30"]}
+        usual |= {"recarga_disk_free_bytes": ["11x30"], "recarga_disk_size_bytes": ["100x30"]}
+        for name, processes in (usual | metrics).items():
+            for number, values in enumerate(processes):
+                labels = f'job="recarga",recarga_node="{node}",instance="{node}-{number}"'
+                series.append({"series": f"{name}{{{labels}}}", "values": values})
+    expected = {
+        "alone": "RecargaNoStandby",
+        "waiting": "RecargaNodeNotServing",
+        "gone": "RecargaNodeNotServing",
+        "flapping": "RecargaFrequentTakeovers",
+        "full": "RecargaDiskAlmostFull",
+        "refused": "RecargaBrokerRefuses",
+    }
+    firing = {
+        "expr": 'count by (alertname, recarga_node) (ALERTS{alertstate="firing"})',
+        "eval_time": "30m",
+        "exp_samples": [
+            {"labels": f'{{alertname="{alert}",recarga_node="{node}"}}', "value": 1} for node, alert in expected.items()
+        ],
+    }
+    test = {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}
+    (tmp_path / "test.json").write_text(json.dumps({"rule_files": [str(ALERTS)], "tests": [test]}))
+    promtool("test", "rules", str(tmp_path / "test.json"))
 
 
 def test_grafana_finds_dashboard_and_data_source() -> None:
