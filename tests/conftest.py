@@ -13,7 +13,13 @@ import pytest
 from bench.postgres import Postgres, Unavailable, postgres
 from tests import speedups
 
-_MAY_SKIP = ("does not apply", "not allowed here", "no Docker engine", "names no folder of ACN-Data")
+_MAY_SKIP = (
+    "does not apply",
+    "not allowed here",
+    "no Docker engine",
+    "no Kubernetes programs",
+    "names no folder of ACN-Data",
+)
 """What a test may be skipped for even in CI: the reason has one of these texts. ``.ci/run`` fails without an engine where it
 could have one."""
 
