@@ -1,9 +1,11 @@
 """Keeps the history of a node's stations: bounds it, writes it and reads it.
 
-Nothing waits for these writes, and a start reads none of them. A new event is written at once, its repetitions within a minute.
+Nothing waits for these writes, and a start reads none of them. A new event is written as soon as the journal has room, its
+repetitions within a minute.
 Stations that no operator has stored have a short history in memory, so that strangers can't fill the database.
 """
 
+from collections import OrderedDict
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -27,7 +29,11 @@ _SPAN_MS = 3_600_000
 _SAVE_S = 60.0
 """After a crash, at most that much of the node's last run counts as its downtime."""
 _UNSTORED_MAX = 20
+_WAITING_MAX = 50_000
+"""Records that wait for a slow disk. Beyond that, the oldest are dropped."""
 _CODE_CHARS, _DETAIL_CHARS = 50, 300
+
+_Record = StationEvent | OnlineSpan | NodeRun
 
 
 @dataclass(slots=True)
@@ -51,6 +57,8 @@ class StationHistory:
         self._stations: dict[str, _OfStation] = {}
         self._repeated: dict[int, StationEvent] = {}
         """Events whose count is still to be written."""
+        self._waiting: OrderedDict[tuple[type, int], _Record] = OrderedDict()
+        """Records for which the journal has no room yet, oldest first."""
         self._rates = RateLimiter(clock, names_max=STATIONS_MAX)
         self._timer: Timer | None = None
         self._is_closed = False
@@ -100,7 +108,7 @@ class StationHistory:
         elif is_repeated:
             self._repeated[event.id] = event
         else:
-            self._journal.register(event)
+            self._write(event)
 
     def on_connected(self, station_id: str) -> None:
         """A station's time online begins, or goes on."""
@@ -126,7 +134,7 @@ class StationHistory:
         if (known := self._of(station_id)) is None:
             return
         for event in known.unstored.values():
-            self._journal.register(event)
+            self._write(event)
         known.unstored.clear()
         if known.span is not None:
             self._keep_span(known, known.span)
@@ -136,10 +144,16 @@ class StationHistory:
         """A station is gone. The store deletes its history with it."""
         if self._stations.pop(station_id, None) is not None and station_id in self._registry.stations:
             self._repeated = {key: each for key, each in self._repeated.items() if each.station_id != station_id}
+            for key, each in list(self._waiting.items()):
+                if not isinstance(each, NodeRun) and each.station_id == station_id:
+                    del self._waiting[key]
 
     def rewrite(self, change: Callable[[StationEvent], StationEvent]) -> None:
         """Change the events that are in memory."""
         self._repeated = {key: change(each) for key, each in self._repeated.items()}
+        for key, each in list(self._waiting.items()):
+            if isinstance(each, StationEvent):
+                self._waiting[key] = change(each)
         for known in self._stations.values():
             known.last = {kind: change(each) for kind, each in known.last.items()}
             known.unstored = {key: change(each) for key, each in known.unstored.items()}
@@ -156,11 +170,13 @@ class StationHistory:
         if self._is_closed or not self._registry.stations:
             return
         for event in repeated.values():
-            self._journal.register(event)
-        self._journal.register(self._run())
+            self._write(event)
+        self._write(self._run())
 
     def close(self) -> None:
-        """Write nothing from now on."""
+        """Write what waits, and nothing from now on."""
+        while self._waiting:
+            self._journal.register(self._waiting.popitem(last=False)[1])
         self._is_closed = True
         if self._timer is not None:
             self._timer.cancel()
@@ -169,7 +185,7 @@ class StationHistory:
         self, station_id: str | None, kinds: tuple[EventKind, ...] = (), limit: int = 50, before: int | None = None
     ) -> list[StationEvent]:
         """Return the events of a station or of all, newest first. ``before``: only those with a lower id."""
-        await self._journal.flushed()
+        await self._flushed()
         stored = await self._store.list_station_events(
             EventQuery(station_id=station_id, kinds=kinds, before=before, limit=limit)
         )
@@ -182,7 +198,7 @@ class StationHistory:
 
     async def uptimes(self, station_id: str) -> dict[str, Uptime]:
         """Return how the last day, week and month of a station divide."""
-        await self._journal.flushed()
+        await self._flushed()
         spans, runs = await self._store.find_online_times(station_id)
         if (known := self._stations.get(station_id)) is not None and (span := known.span) is not None:
             spans = [*(each for each in spans if each.id != span.id), span]
@@ -208,8 +224,32 @@ class StationHistory:
     def _keep_span(self, known: _OfStation, span: OnlineSpan) -> None:
         known.span = span
         if span.station_id in self._registry.stations:
-            self._journal.register(span)
-            self._journal.register(self._run())
+            self._write(span)
+            self._write(self._run())
+
+    def _write(self, record: _Record) -> None:
+        """Add a record to the journal when that has room. Stations don't slow down with the disk, as requests do."""
+        if not self._waiting:
+            if self._journal.has_room:
+                self._journal.register(record)
+                return
+            self._journal.when_room(self._write_waiting)
+        self._waiting[type(record), record.id] = record
+        if len(self._waiting) > _WAITING_MAX:
+            self._waiting.popitem(last=False)
+
+    def _write_waiting(self) -> None:
+        """Fill the open segment. One record is added even to a full one, so that requests can't keep all out."""
+        while self._waiting:
+            self._journal.register(self._waiting.popitem(last=False)[1])
+            if self._waiting and not self._journal.has_room:
+                self._journal.when_room(self._write_waiting)
+                return
+
+    async def _flushed(self) -> None:
+        while self._waiting:
+            await self._journal.flushed()
+        await self._journal.flushed()
 
     def _run(self) -> NodeRun:
         return NodeRun(id=self._journal.epoch, started_ms=self.started_ms, alive_ms=self._clock.now_ms())

@@ -183,3 +183,21 @@ def test_a_period_cuts_spans_and_runs() -> None:
     runs = [NodeRun(id=1, started_ms=0, alive_ms=400), NodeRun(id=2, started_ms=900, alive_ms=1_000)]
     assert uptime([span], runs, 60, 1_000) == Uptime(60, 220, 220, 500)
     assert uptime([], runs, 350, 1_000) == Uptime(350, 0, 150, 500)
+
+
+def test_events_wait_for_room_in_the_journal_and_none_is_lost(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        history, journal = place.node.stations.history, place.node.actor.journal
+        await journal.flushed()
+        journal._segment_records = 2
+        codes = [f"E{number}" for number in range(20)]
+        for code in codes:
+            history.add("CP1", EventKind.FAULT, code)
+        assert journal.depth == 2
+        assert [each.code for each in await events(place, EventKind.FAULT)] == codes
+        for code in codes:
+            history.add("CP2", EventKind.FAULT, code)
+        await place.restart()
+        assert [each.code for each in await events(place, EventKind.FAULT, station_id="CP2")] == codes
+
+    play(tmp_path, story)
