@@ -160,6 +160,8 @@ def read_event(path: Path, row: JournalRow) -> Event:
     except orjson.JSONDecodeError as error:
         raise AuditError(f"{where}: the data is no JSON ({error})") from error
     _expect(where, data, members)
+    if "implausible_wh" in data:  # older journals lack it
+        _expect(where, data, {"implausible_wh": _WHOLE_OR_NONE})
     if "spec" in members:
         _expect(f"{where}: spec", data["spec"], _SPEC)
         _expect(f"{where}: spec", PointRow._field_defaults | data["spec"], _LATER)

@@ -7,7 +7,7 @@ from random import Random
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from sim.audit import AuditError
@@ -54,6 +54,7 @@ def test_any_value_in_the_history_is_survived(value: Any, choice: int, count: in
 
 @settings(max_examples=50)
 @given(value=anything, choice=st.integers(0, 2**32))
+@example(value=":", choice=55_000)  # text in ``implausible_wh``
 def test_any_value_in_a_database_is_survived(value: Any, choice: int):
     """SQLite accepts any type in any column, and events are JSON."""
     run, rng = scripted_run().run.copy(), Random(choice)
