@@ -8,6 +8,8 @@ from sim._archives import FOLDER
 from sim.audit.audit_input import AuditInput
 from sim.audit.verdicts import Findings, PromiseResult
 
+NOT_CHECKED = "not checked against the journal of"
+"""Begins the note of a promise that was checked only in part."""
 _WITHOUT_REPLAY = {
     "P2": "ver-gap head-differs epoch-fell acknowledged-nothing reservation-lost cancel-lost session-lost "
     "session-differs stop-lost archive-incomplete archived-twice",
@@ -30,7 +32,7 @@ class TrimmedFindings(Findings):
         self._is_blind = len(self._trimmed) == len(audit_input.databases) and _WITHOUT_REPLAY.get(promise) == ""
         if self._trimmed and promise in _REPLAYING:
             self.notes.append(
-                f"not checked against the journal of {', '.join(self._trimmed)}, whose old events are archived: "
+                f"{NOT_CHECKED} {', '.join(self._trimmed)}, whose old events are archived: "
                 f"copy each node's whole folder of the archive to nodes/{FOLDER}/ and audit again"
             )
 

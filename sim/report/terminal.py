@@ -12,6 +12,7 @@ from rich.panel import Panel
 from rich.table import Table
 from rich.text import Text
 
+from sim.audit._trimmed import NOT_CHECKED
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
@@ -176,6 +177,8 @@ def _promises(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = (
     rows = [[name, PROMISES[name].title, promise.verdict, whole(promise.checked)] for name, promise in checked.items()]
     unchecked = listed(name for name in promises if name not in checked)
     title = f"Promises ({unchecked}: no data)" if unchecked else "Promises"
+    if partly := {name: each.note for name, each in promises.items() if (each.note or "").startswith(NOT_CHECKED)}:
+        title += f". {listed(partly)} were {str(next(iter(partly.values()))).partition('; ')[0]}"
     return _Section(title, ["", "Promise", "Verdict", "Facts compared"], [*rows, *more], words=3)
 
 

@@ -1,14 +1,17 @@
 """The audit of a run whose nodes have archived their history."""
 
 import gzip
+import io
 import shutil
 from pathlib import Path
 
 import orjson
 import pytest
+from rich.console import Console
 
 from sim.audit import Verdict, audit
 from sim.measure.databases import read_databases
+from sim.report.terminal import print_promises
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
@@ -53,6 +56,9 @@ def test_without_it_the_audit_says_what_it_could_not_check(run: Path) -> None:
     found = audit(run)
     assert (found.verdict, found.promises["P5"].verdict) == (Verdict.PASS, Verdict.NO_DATA)
     assert "not checked against the journal of server1, server2" in found.promises["P2"].note
+    console = Console(file=io.StringIO(), width=400)
+    print_promises(found.to_json(), console)
+    assert "P8 and P9 were not checked against the journal" in console.file.getvalue()
 
 
 def test_a_torn_file_is_found(run: Path) -> None:
