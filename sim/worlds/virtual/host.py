@@ -308,7 +308,7 @@ class Host:
             client = machine  # a frozen process keeps its session at the broker, and its will comes late
             self._lock = VirtualLock(self.disk, limits.takeover_silence_s)
             self.lease = Lease(self._lock, self.clock, limits)
-            await self.lease.start(lambda _: shared.loop.call_soon(self._end_process, process, context=network.context))
+            await self.lease.start(lambda _: self._exit_soon(process))
         self._bus = VirtualBus(
             client, network, broker, self.clock, rng, limits, self.call_in_process, machine=machine, cpu=self.disk.cpu
         )
@@ -379,6 +379,10 @@ class Host:
         self._stopping = process
         stopping: asyncio.Task[None] = process.run(self._shared.loop.create_task, node.stop())
         stopping.add_done_callback(lambda _: self._end_process(process), context=self._shared.network.context)
+
+    def _exit_soon(self, process: SimulatedProcess) -> None:
+        """End a process at its own request: the loop cannot kill the one that is running."""
+        self._shared.loop.call_soon(self._end_process, process, context=self._shared.network.context)
 
     def _end_process(self, process: SimulatedProcess) -> None:
         if process is not self._process:

@@ -72,7 +72,8 @@ def test_a_woken_process_grants_nothing_to_requests_that_waited_for_it(tmp_path:
         assert (await pair.reserve("bia")).status == 201
         assert pair.old.is_running
         await mend()
-        assert all(isinstance(each, NoAnswerError) or each.status == 503 for each in await waiting)
+        outcomes = {each.status if isinstance(each, Answer) else type(each) for each in await waiting}
+        assert outcomes <= {503, NoAnswerError}
         assert (pair.acts, pair.old.is_running, pair.epoch) == ([], False, 2)
 
     play(tmp_path, body)
