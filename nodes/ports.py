@@ -307,8 +307,8 @@ class Store(Protocol):
     async def next_rewrite(self, person: Person, table: str, after: str | int | None, limit: int) -> Rewrite:
         """Return what takes a person out of up to ``limit`` rows of a table that follow a key."""
 
-    async def wipe(self, position: int) -> int | None:
-        """Overwrite some of what is left of former rows in the store's files, from 0 on. Returns the next position, if any."""
+    async def wipe(self) -> bool:
+        """Remove what is left of former rows in the store's files. Returns False if that must be tried again later."""
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order, without archived ones."""

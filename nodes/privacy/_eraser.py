@@ -5,7 +5,7 @@ Every step can be repeated, so after a crash an erasure begins again:
 1. The driver is blocked, and their reservations are cancelled. What can't be ended is waited for.
 2. They are taken out of memory, so that nothing writes them again, and then out of the tables.
 3. The stations drop their cards; until then the node keeps these, without the name.
-4. The store overwrites what is left of them in its files.
+4. The store removes the old copies of their rows from its files.
 """
 
 import asyncio
@@ -176,7 +176,9 @@ class Eraser:
             self._stations.withdrawals.forget(erasure.card_digests)
             self._waits[erasure.id] = []
         if not is_behind or erasure.id not in self._wiped:
-            await self._wipe()
+            await self._journal.flushed()
+            if not await self._store.wipe():
+                return ["stations"] if is_behind else []
             self._wiped.add(erasure.id)
         if is_behind:
             return ["stations"]
@@ -248,12 +250,6 @@ class Eraser:
                 if (after := step.following) is None:
                     break
                 await self._pause()
-
-    async def _wipe(self) -> None:
-        await self._journal.flushed()
-        position: int | None = 0
-        while position is not None and (position := await self._store.wipe(position)) is not None:
-            await self._pause()
 
     async def _pause(self) -> None:
         await self._clock.sleep_s(self._node_actor.config.limits.history_pause_ms / 1000)

@@ -159,10 +159,9 @@ class DatabaseReads(ABC):
         """See ``Store.next_rewrite``."""
         return await self._read_many(self._database.next_rewrite, person, table, after, limit)
 
-    async def wipe(self, position: int) -> int | None:
+    async def wipe(self) -> bool:
         """See ``Store.wipe``. Only a store with a writer process can."""
-        del position
-        return None
+        return True
 
     async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
         """See ``Store.read_journal``."""

@@ -91,10 +91,10 @@ class SqlStore(DatabaseReads):
         """Return what the database takes on disk."""
         return await self._read_many(self._database.size_bytes)
 
-    async def wipe(self, position: int) -> int | None:
+    async def wipe(self) -> bool:
         """See ``Store.wipe``. PostgreSQL's files are its own."""
         try:
-            return None if self._process is None else await self._process.wipe(position)
+            return self._process is None or await self._process.wipe()
         except self._database.medium.errors as error:
             raise self._database.medium.error(error) from error
 

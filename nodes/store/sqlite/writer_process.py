@@ -43,7 +43,7 @@ class WriterProcess:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._sending = asyncio.Lock()
         self._batch: list[tuple[str, list[object]]] = []
-        self._waiting: deque[asyncio.Future[int | None]] = deque()
+        self._waiting: deque[asyncio.Future[bool | None]] = deque()
         """The commits that were sent and aren't answered, in order."""
         self._received = b""
         self._on_lost: Callable[[], None] = lambda: None
@@ -89,17 +89,17 @@ class WriterProcess:
         batch, self._batch = orjson.dumps(self._batch), []
         await self._ask(batch)
 
-    async def wipe(self, position: int) -> int | None:
-        """Do one step of ``_free_space.wipe``, between two batches. Raises as ``commit``."""
-        return await self._ask(orjson.dumps(position))
+    async def wipe(self) -> bool:
+        """Run ``Checkpoints.wipe``, between two batches. Raises ``OSError``."""
+        return bool(await self._ask(b"null"))
 
-    async def _ask(self, batch: bytes) -> int | None:
+    async def _ask(self, batch: bytes) -> bool | None:
         if self._socket is None:
             raise ConnectionError("the writer process has not been started")
         if self._loop is None:
             self.watch(self._on_lost)
         loop = asyncio.get_running_loop()
-        committed: asyncio.Future[int | None] = loop.create_future()
+        committed: asyncio.Future[bool | None] = loop.create_future()
         async with self._sending:
             self._waiting.append(committed)
             await loop.sock_sendall(self._socket, len(batch).to_bytes(LENGTH_BYTES, "little") + batch)
@@ -159,7 +159,7 @@ def _error(code: int | None, message: str) -> sqlite3.Error:
     return error
 
 
-def _complete(committed: asyncio.Future[int | None], result: Exception | int | None) -> None:
+def _complete(committed: asyncio.Future[bool | None], result: Exception | bool | None) -> None:
     if committed.done():  # its waiter was cancelled
         return
     if isinstance(result, Exception):

@@ -14,17 +14,20 @@ import sys
 import time
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import cache
 from threading import Thread
 from typing import Any
 
 LENGTH_BYTES = 8
-"""Each message is JSON text, after its length (little-endian): a batch, or the position of a step of ``wipe``."""
+"""Each message is JSON text, after its length (little-endian): a batch, or null for ``Checkpoints.wipe``."""
 _PR_SET_PDEATHSIG = 1
 _CHECKPOINT_ROWS = 2_000
 """Changed rows between two checkpoints: about 6 MB of log under load."""
 _CHECKPOINT_S = 60.0
 """Time between two checkpoints of a quiet node. Only after one does a log shrink that a long reader has made grow."""
+_REBUILT_BYTES_MAX = 64 * 10**6
+"""Commits wait while a file is rebuilt: about half a second at this size."""
+_READERS_MS = 50
+"""How long commits wait for readers, so that the log can be emptied."""
 
 
 def main(file_descriptor: int, path: str, *settings: str) -> None:
@@ -44,10 +47,10 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
             if len(batch) < size:
                 break  # the node has ended while it sent this
             asked = json.loads(batch)
-            result = checkpoints.wipe(asked) if isinstance(asked, int) else _execute(connection, asked)
+            result = checkpoints.wipe() if asked is None else _execute(connection, asked)
             answer = json.dumps(result).encode()
             node.sendall(len(answer).to_bytes(LENGTH_BYTES, "little") + answer)
-            if result is None and not isinstance(asked, int):
+            if result is None:
                 checkpoints.after_commit()
     checkpoints.close()
 
@@ -67,7 +70,7 @@ class Checkpoints:
         writer.execute("PRAGMA wal_autocheckpoint = 0")
         self._writer = writer
         self._copier = _connect(path, settings)
-        self._file = os.open(path, os.O_RDWR)
+        self._file = os.open(path, os.O_RDONLY)
         self._thread: Thread | None = None
         self._last_step_at = 0
         """The writer's ``total_changes`` at the last step."""
@@ -86,16 +89,23 @@ class Checkpoints:
             self._thread, self._last_step_at = None, self._writer.total_changes
             _checkpoint(self._writer)
 
-    def wipe(self, position: int) -> int | tuple[int | None, str] | None:
-        """Do a step of ``_free_space.wipe``; return its result, or SQLite's error code and message."""
+    def wipe(self) -> bool:
+        """Remove old copies of rows: empty the log, and rebuild a small file. False if a reader or a full disk is in the way.
+
+        ``secure_delete`` isn't enough: a page that is split keeps copies of the rows that have left it, and older versions
+        wrote without that setting.
+        """
         if self._thread is not None:
             self._thread.join()
             self._thread = None
         try:
-            following: int | None = _free_space()["wipe"](self._writer, self._copier, self._file, position)
-        except (sqlite3.Error, OSError) as error:
-            return getattr(error, "sqlite_errorcode", None), str(error)
-        return following
+            if not self._empty_log():
+                return False
+            if os.fstat(self._file).st_size <= _REBUILT_BYTES_MAX:
+                self._copier.executescript("PRAGMA temp_store = MEMORY; VACUUM")
+            return self._empty_log()
+        except sqlite3.Error:  # nothing has changed, and a commit reports a failed disk
+            return False
 
     def close(self) -> None:
         """Close both connections."""
@@ -110,13 +120,9 @@ class Checkpoints:
         with suppress(OSError):  # it only saves the writer time
             os.fsync(self._file)
 
-
-@cache
-def _free_space() -> dict[str, Any]:
-    """Return the names of that module, which this program can't import: it runs outside its package."""
-    import runpy
-
-    return runpy.run_path(__file__.replace("writer_program.py", "_free_space.py"))
+    def _empty_log(self) -> bool:
+        self._copier.execute(f"PRAGMA busy_timeout = {_READERS_MS}")
+        return not self._copier.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone()[0]
 
 
 def _checkpoint(connection: sqlite3.Connection) -> None:

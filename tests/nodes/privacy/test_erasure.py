@@ -19,7 +19,7 @@ from sqlalchemy.engine import make_url
 from nodes.config import Limits
 from nodes.store._batch import REWRITTEN
 from nodes.store.models import Row
-from nodes.store.sqlite._free_space import wipe
+from nodes.store.sqlite.writer_program import Checkpoints
 from tests.nodes.ocpp.stations import POINTS, Site, ago, connected, site
 from tests.nodes.running import MINUTE, running_node
 from tests.nodes.store.older_databases import DUMPS, Place, all_rows
@@ -289,13 +289,11 @@ async def test_the_file_of_a_released_version_keeps_no_old_copies(tmp_path: Path
         assert files_with(tmp_path, *TRACES) == []
 
 
-def test_wiping_removes_stale_copies_and_nothing_else_while_rows_are_written(tmp_path: Path) -> None:
+def test_wiping_removes_stale_copies_and_nothing_else_once_no_reader_is_in_the_way(tmp_path: Path) -> None:
     path = tmp_path / "server1.db"
     with (
         closing(sqlite3.connect(path, isolation_level=None)) as writer,
-        closing(sqlite3.connect(path, isolation_level=None)) as copier,
         closing(sqlite3.connect(path, isolation_level=None)) as reader,
-        path.open("r+b") as file,
     ):
         writer.executescript("""
             PRAGMA page_size = 512; PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF; PRAGMA secure_delete = OFF;
@@ -309,15 +307,12 @@ def test_wiping_removes_stale_copies_and_nothing_else_while_rows_are_written(tmp
         assert files_with(tmp_path, "zuleika")
         rows = writer.execute("SELECT * FROM t").fetchall()
         reader.execute("BEGIN").execute("SELECT count(*) FROM t").fetchall()
-        position: int | None = 0
-        for step in range(1_000):
-            rows.append((f"new {step}", "y" * 100))
-            writer.execute("INSERT INTO t VALUES (?, ?)", rows[-1])
-            if step == 3:
-                assert position == 0, "it waits for a reader of an older state"
-                reader.execute("ROLLBACK")
-            if (position := wipe(writer, copier, file.fileno(), position or 0)) is None:
-                break
-        assert (position, files_with(tmp_path, "zuleika")) == (None, [])
+        rows.append(("new", "y"))
+        writer.execute("INSERT INTO t VALUES (?, ?)", rows[-1])
+        with closing(Checkpoints(writer, str(path), ())) as checkpoints:
+            assert not checkpoints.wipe()
+            reader.execute("ROLLBACK")
+            assert checkpoints.wipe()
+            assert files_with(tmp_path, "zuleika") == []
         assert reader.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
         assert reader.execute("SELECT * FROM t").fetchall() == rows
