@@ -3,8 +3,8 @@
 name: takeovers_live
 description: >-
   Each of two nodes is a pair of processes behind a proxy, on a PostgreSQL with a synchronous standby. The serving processes are
-  killed, stopped and frozen in turn, and the database fails over, while drivers reserve and stations share a fuse. With
-  `--mode local` it needs PostgreSQL and HAProxy.
+  killed, stopped and frozen in turn, and the database fails over, while drivers reserve and stations share a fuse. Stays are
+  too short to fill a battery. A local run needs PostgreSQL and HAProxy.
 seed: 1
 time:
   duration_s: 150
