@@ -67,8 +67,6 @@ class RunMetadata:
     agreed_views: int = 0
     """Number of views whose agreement with their owner was measured."""
     members: list[Members] = field(default_factory=list)
-    superseded_acts: list[tuple[int, str, str]] = field(default_factory=list)
-    """What processes did after a standby had taken their lock: time, node and words."""
     heal_ns: int | None = None
     """The end of the last fault and start of the liveness phase; None: there was none."""
     heal_line: int | None = None
@@ -83,6 +81,8 @@ class RunMetadata:
     uncertainty_ns: dict[int | None, int] = field(default_factory=dict)
     """By worker of the load generator: how far its times may be from those of the main process."""
     lost_workers: list[int] = field(default_factory=list)
+    superseded_acts: list[tuple[int, str, str]] = field(default_factory=list)
+    """What processes did after a standby had taken their lock: time, node and words."""
 
     def civil_ms(self, time_ns: int) -> int | None:
         """Return the scenario's time at a time of the history, if known."""

@@ -70,6 +70,8 @@ def failure_story(outcome: SeedOutcome, signature: Signature, history: Path) -> 
 def _violation(broken: ReportedViolation, lines: list[Json]) -> Iterator[str]:
     """Yield the timeline of a violation: its evidence, the requests to its point, and the faults of its nodes."""
     shown = {index for index in broken.history if index < len(lines)}
+    if broken.check == "superseded-acted":
+        shown.update([line["index"] for line in lines if line["f"] == "superseded"][:1])
     around = [line["index"] for line in lines if broken.point is not None and _is_about(line, broken.point)]
     if len(shown.union(around)) <= REQUESTS_SHOWN_MAX:
         shown.update(around)
@@ -116,6 +118,8 @@ def _line(line: Json) -> str:
         return when + _fault(line)
     if _is_process_end(line):
         return f"{when}{line.get('node')}'s process ends: what is not on its disk is lost"
+    if line["f"] == "superseded":
+        return f"{when}the old process of {line['node']} {line['value']['what']}"
     who = f"vehicle {line['vehicle']}" if line.get("vehicle", -1) >= 0 else "an observer"
     found = line.get("value")
     value = found if isinstance(found, dict) else {}

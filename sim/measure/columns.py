@@ -190,10 +190,10 @@ class Operations:
     decide_us: "array[int]" = field(default_factory=lambda: array("i"))
     write_us: "array[int]" = field(default_factory=lambda: array("i"))
     forward_us: "array[int]" = field(default_factory=lambda: array("i"))
-    retry_of: dict[int, int] = field(default_factory=dict)
-    """For the row of each retry, that of the attempt before it."""
     stops: Stops = field(default_factory=Stops)
     """Stops of the trips."""
+    retry_of: dict[int, int] = field(default_factory=dict)
+    """For the row of each retry, that of the attempt before it."""
 
     def __post_init__(self) -> None:
         for names in (self.classes, self.points, self.errors):

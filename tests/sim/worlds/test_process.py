@@ -52,8 +52,8 @@ def test_a_points_file_of_somebody_else_is_not_overwritten(tmp_path: Path) -> No
     world, file = LocalWorld(city, tmp_path), tmp_path / "server1.points.json"
     file.write_text("mine")
     with pytest.raises(ChildError, match="is not from an earlier start of this node"):
-        world._create_node("server1", 1, "mqtt://127.0.0.1:1")
+        world._prepare_node("server1", "mqtt://127.0.0.1:1")
     assert file.read_text() == "mine"
     file.unlink()
     for _ in range(2):
-        world._create_node("server1", 1, "mqtt://127.0.0.1:1")
+        world._prepare_node("server1", "mqtt://127.0.0.1:1")
