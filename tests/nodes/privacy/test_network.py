@@ -62,6 +62,7 @@ async def test_a_node_that_was_down_erases_when_it_is_back(tmp_path: Path) -> No
         assert [each for each in files_with(tmp_path, NAME, "04A1B2C3") if "server2" in Path(each).name] == []
 
 
+@pytest.mark.long
 async def test_only_who_may_reads_and_erases(tmp_path: Path) -> None:
     async with companies(tmp_path) as net:
         her, rui = (net.caller(net.token(Role.DRIVER, each)) for each in (NAME, "rui"))

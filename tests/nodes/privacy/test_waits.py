@@ -7,13 +7,15 @@ from typing import Any
 
 import pytest
 
+from nodes.alerts._webhooks import Outcome
 from nodes.domain.bill import BillQuery
-from nodes.domain.commands import PlugIn, PrepareStop, Reserve
+from nodes.domain.commands import PlugIn, PrepareStop, ReportFault, Reserve, Stop
 from nodes.domain.station import Card
 from nodes.drivers._blocks import erasure_subject
 from nodes.drivers._notices import Notices
 from nodes.errors import DriverBlocked, StoreFailed
 from nodes.ocpp.schemas import Version
+from nodes.ocpp.times import time_text
 from nodes.points._tariffs import CatalogEntries
 from nodes.ports import Batch
 from nodes.requests.request import Request
@@ -28,13 +30,17 @@ async def erase(place: VirtualSite, ago_ms: int = 0) -> None:
     await place.node.drivers.take([replace(notice, at_ms=notice.at_ms - ago_ms)])
 
 
+async def a_minute_later(place: VirtualSite) -> None:
+    await asyncio.sleep(60)
+    await place.node.store.find_session("")  # the simulated disk writes its file before a read
+
+
 async def progress(place: VirtualSite) -> Any:
     """Return what it waits for after a minute, or ``done``."""
-    await asyncio.sleep(60)
+    await a_minute_later(place)
     notice = place.node.drivers.erasure_of("ana")
     assert notice is not None
     done_ms, waits, stations = place.node.eraser.progress(notice)
-    await place.node.store.find_session("")  # the simulated disk writes its file before a read
     return "done" if done_ms else [*waits, *stations]
 
 
@@ -49,6 +55,7 @@ async def reserve(place: VirtualSite, hours: int, point_id: str = SECOND) -> Any
 
 
 @pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.long_for("ocpp2.0.1")
 def test_a_running_charge_goes_on_and_is_billed_under_the_pseudonym(tmp_path: Path, version: Version) -> None:
     async def story(place: VirtualSite) -> None:
         box = await place.box(version)
@@ -68,6 +75,7 @@ def test_a_running_charge_goes_on_and_is_billed_under_the_pseudonym(tmp_path: Pa
 
 
 @pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.long_for("ocpp2.0.1")
 def test_a_station_that_was_offline_drops_the_card_and_its_late_charges_have_none(
     tmp_path: Path, version: Version
 ) -> None:
@@ -167,5 +175,33 @@ def test_a_points_file_does_not_bring_the_name_back(tmp_path: Path, caplog: pyte
         await place.node.import_tariffs(CatalogEntries(groups={"staff": ("ana", "eva", "rui")}))
         assert place.node.tariffs.catalog.groups["staff"].drivers == ("eva", "rui")
         assert "groups.staff: ana has been erased" in caplog.text
+
+    play(tmp_path, story)
+
+
+def test_webhooks_that_wait_and_signed_values_that_come_late_keep_nothing(tmp_path: Path) -> None:
+    class Down:
+        key = name = "down"
+
+        async def post(self, message_id: str, body: str) -> Outcome:
+            return Outcome(503, "HTTP 503")
+
+    async def story(place: VirtualSite) -> None:
+        box = await place.box()
+        box.replies["GetLocalListVersion"] = {"listVersion": 0}
+        await box.begin()
+        await place.ask(Stop((await place.node.store.find_transaction("CP1", str(box.transaction))).id))
+        place.node.alerts.start([Down()])
+        await place.ask(ReportFault("cable cut by Ana"), SECOND)
+        await a_minute_later(place)
+        assert "webhook_message.body" in columns_with(tmp_path, "ana")
+        await erase(place)
+        assert await progress(place) == "done"
+        signed = [{"value": 'OCMF|{"ID":"ANA1"}|{}', "format": "SignedData"}]
+        value = {"timestamp": time_text(place.clock.now_ms()), "sampledValue": signed}
+        end = {"transactionId": box.transaction, "meterStop": 1_100, "timestamp": value["timestamp"]}
+        await box.call("StopTransaction", **end, transactionData=[value])
+        await a_minute_later(place)
+        assert (await bills(place), columns_with(tmp_path, "ana")) == ([("erased", 100)], set())
 
     play(tmp_path, story)
