@@ -21,6 +21,7 @@ nodes: {}
 # Processes of each node: one serves, the others are standbys.
 processes: 2
 # For each process. A standby needs as much as the one that serves. A CPU limit would slow takeovers down.
+# 5,000 connected stations take over 400 MB.
 resources:
   requests: {cpu: 250m, memory: 256Mi}
 

@@ -1,12 +1,16 @@
-"""Charging stations that only boot, and connect again when their connection is closed."""
+"""Charging stations that only boot, and connect again when their connection is closed.
+
+``python -m tests.deploy.stations PORT TOKEN COUNT`` connects so many at once, and prints how many are online.
+"""
 
 import asyncio
+import sys
 from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager, suppress
 
 import aiohttp
 
-from tests.deploy.http import Server
+from tests.deploy.http import Server, session
 from tests.deploy.waiting import eventually
 
 _BOOT = [2, "1", "BootNotification", {"chargePointVendor": "Test", "chargePointModel": "Test"}]
@@ -31,13 +35,13 @@ class Stations:
 
         await eventually(are_online)
 
-    async def run(self, name: str, operator: Server, session: aiohttp.ClientSession) -> None:
+    async def run(self, name: str, operator: Server, client: aiohttp.ClientSession) -> None:
         async with self._turns:
             assert (await operator.send("PUT", f"/v1/stations/{name}", {"registration": "ACCEPTED"})).status < 300
         while True:
             with suppress(aiohttp.ClientError, ConnectionError):
                 async with self._turns:
-                    connection = await session.ws_connect(f"{operator.url}/ocpp/{name}", protocols=["ocpp1.6"])
+                    connection = await client.ws_connect(f"{operator.url}/ocpp/{name}", protocols=["ocpp1.6"])
                 async with connection:
                     await connection.send_json(_BOOT)
                     await self._listen(name, connection)
@@ -62,9 +66,19 @@ class Stations:
 async def stations(operator: Server, count: int) -> AsyncIterator[Stations]:
     """Have so many, accepted and connected."""
     made = Stations([f"CP{number}" for number in range(count)])
-    async with aiohttp.ClientSession(connector=aiohttp.TCPConnector(limit=0)) as session, asyncio.TaskGroup() as group:
-        tasks = [group.create_task(made.run(name, operator, session)) for name in made.connections]
+    async with aiohttp.ClientSession(connector=aiohttp.TCPConnector(limit=0)) as client, asyncio.TaskGroup() as group:
+        tasks = [group.create_task(made.run(name, operator, client)) for name in made.connections]
         await made.all_online()
         yield made
         for task in tasks:
             task.cancel()
+
+
+async def _main(port: int, token: str, count: int) -> None:
+    async with session() as http, stations(operator := Server(http, port, token), count) as connected:
+        assert (await operator.get("/v1/points")).status == 200
+        print(len(connected.online))
+
+
+if __name__ == "__main__":
+    asyncio.run(_main(int(sys.argv[1]), sys.argv[2], int(sys.argv[3])))

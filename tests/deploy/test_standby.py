@@ -6,9 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from nodes.util.process import allow_open_files
 from tests.deploy.bookings import Driver, Ledger, kept
-from tests.deploy.engine import TAG, Project, project, run
+from tests.deploy.engine import ROOT, TAG, Project, project, run
 from tests.deploy.http import Server, session
 from tests.deploy.stations import stations
 from tests.deploy.waiting import eventually
@@ -87,10 +86,9 @@ def _is_standby(pair: Project, service: str) -> bool:
         return False
 
 
-async def test_the_proxy_carries_5000_stations(pair: Project) -> None:
-    allow_open_files(6_000)
-    async with session() as http:
-        operator = Server(http, PORT, pair.token("operator", "ops"))
-        async with stations(operator, 5_000) as connected:
-            assert len(connected.online) == 5_000
-            assert (await operator.get("/v1/points")).status == 200
+def test_the_proxy_carries_5000_stations(pair: Project) -> None:
+    """From inside its network namespace: the engine's forwarder of loopback ports takes six files for each connection."""
+    beside = ("--rm", f"--network=container:{pair.container('proxy')}", "--ulimit=nofile=6000", "--no-healthcheck")
+    python = (f"--volume={ROOT / 'tests'}:/tmp/tests:ro", "--entrypoint=python", f"recarga:{TAG}")
+    program = ("-m", "tests.deploy.stations", str(PORT), pair.token("operator", "ops"), "5000")
+    assert run("docker", "run", *beside, *python, *program) == "5000\n"
