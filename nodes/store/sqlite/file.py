@@ -2,11 +2,13 @@
 
 import sqlite3
 from contextlib import AbstractContextManager, suppress
+from functools import cache
 from pathlib import Path
 from typing import Any
 
-from sqlalchemy import URL, Connection, Engine, create_engine, event, inspect
+from sqlalchemy import URL, Connection, Dialect, Engine, create_engine, event, inspect
 from sqlalchemy.exc import DBAPIError, SQLAlchemyError
+from sqlalchemy.util import LRUCache
 
 from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreFull, StoreReadOnly
 from nodes.store.sqlite._batch_writer import SqliteBatchWriter
@@ -138,7 +140,8 @@ def open_engine(path: Path, settings: tuple[str, ...] = DURABLE) -> Engine:
     if sqlite3.sqlite_version_info < _VERSION_MIN:
         needed = ".".join(map(str, _VERSION_MIN))
         raise StoreFailed(str(path), f"this Python has SQLite {sqlite3.sqlite_version}; {needed} or newer is needed")
-    engine = create_engine(sqlite_url(path))
+    url = sqlite_url(path)
+    engine = Engine(create_engine(url).pool, _dialect(), url, execution_options={"compiled_cache": _COMPILED})
 
     @event.listens_for(engine, "connect")
     def configure(connection: sqlite3.Connection, _record: Any) -> None:
@@ -151,6 +154,19 @@ def open_engine(path: Path, settings: tuple[str, ...] = DURABLE) -> Engine:
         connection.exec_driver_sql("BEGIN")
 
     return engine
+
+
+_COMPILED: LRUCache[Any, Any] = LRUCache(500)
+"""Compiled statements of all files. The laboratory opens thousands, and compiling is 40 % of opening a new one."""
+
+
+@cache
+def _dialect() -> Dialect:
+    """Return the dialect of all files: it is part of the keys of compiled statements."""
+    engine = create_engine("sqlite://")
+    engine.connect().close()  # it learns SQLite's version from its first connection
+    engine.dispose()
+    return engine.dialect
 
 
 def sqlite_url(path: Path) -> URL:
