@@ -1,12 +1,13 @@
 """Additions to the OpenAPI document: problems per operation, headers, examples, security."""
 
+from functools import cache
 from typing import Any
 
 from nodes.api.middleware.caller import COOKIE
 from nodes.api.schemas.responses import ProblemAnswer
 from nodes.auth.permissions import permitted
 from nodes.requests.principal import Role
-from nodes.responses.problems import PROBLEMS, ProblemType
+from nodes.responses.problems import PROBLEMS
 
 Responses = dict[int | str, dict[str, Any]]
 
@@ -160,13 +161,15 @@ def problems(*slugs: str, command: bool = False, forwarded: bool = True) -> Resp
     request.
     """
     every = (*slugs, *_ALWAYS, *(_COMMAND if command else ()), *(_FORWARDED if forwarded else ()))
-    by_status: dict[int, list[ProblemType]] = {}
+    by_status: dict[int, list[str]] = {}
     for slug in dict.fromkeys(every):
-        by_status.setdefault(_BY_SLUG[slug].status, []).append(_BY_SLUG[slug])
-    return {status: _problem_response(kinds) for status, kinds in sorted(by_status.items())}
+        by_status.setdefault(_BY_SLUG[slug].status, []).append(slug)
+    return {status: _problem_response(*alike) for status, alike in sorted(by_status.items())}
 
 
-def _problem_response(kinds: list[ProblemType]) -> dict[str, Any]:
+@cache  # most operations have the same ones; FastAPI copies them for the document
+def _problem_response(*slugs: str) -> dict[str, Any]:
+    kinds = [_BY_SLUG[slug] for slug in slugs]
     examples = {
         kind.slug: {
             "summary": kind.title,
