@@ -5,14 +5,14 @@ This changes only the process of the tests. The processes that they start use th
 
 import asyncio
 import os
-from functools import cache, cached_property
+from functools import cache, cached_property, lru_cache
 from types import SimpleNamespace
 from typing import Any
 
 import typer.testing
 import uvicorn.server
 from fastapi._compat import ModelField
-from fastapi.dependencies import models
+from fastapi.dependencies import models, utils
 
 os.environ.setdefault("TEXTUAL_ANIMATIONS", "none")  # Textual's pilot waits for them after each key
 
@@ -31,6 +31,23 @@ def _build_validators_on_first_use() -> None:
     ModelField.__post_init__ = lambda _: None  # type: ignore[assignment, method-assign]
 
 
+def _analyse_parameters_once() -> None:
+    """Most parameters of endpoints are alike, in one node and in the next."""
+    analyse = utils.analyze_param
+
+    @lru_cache(maxsize=1024, typed=True)
+    def once(path_param_names: frozenset[str], **parameter: Any) -> Any:
+        return analyse(path_param_names=set(path_param_names), **parameter)
+
+    def analysed(path_param_names: set[str], **parameter: Any) -> Any:
+        try:
+            return once(frozenset(path_param_names), **parameter)
+        except TypeError:  # a default that can't be hashed
+            return analyse(path_param_names=path_param_names, **parameter)
+
+    utils.analyze_param = analysed  # type: ignore[assignment]
+
+
 def _stop_servers_sooner() -> None:
     """Uvicorn polls every 0.1 s whether it should stop, and sleeps as long again before it waits for its connections."""
     quicker = SimpleNamespace(**vars(asyncio) | {"sleep": lambda delay_s: asyncio.sleep(delay_s / 10)})
@@ -46,6 +63,7 @@ def _build_command_lines_once() -> None:
 def install() -> None:
     """Change the libraries."""
     _build_validators_on_first_use()
+    _analyse_parameters_once()
     _stop_servers_sooner()
     _build_command_lines_once()
 
