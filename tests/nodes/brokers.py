@@ -4,7 +4,6 @@ import asyncio
 import os
 import shutil
 import signal
-import sys
 from contextlib import suppress
 from pathlib import Path
 
@@ -12,6 +11,7 @@ import pytest
 
 from nodes.auth.dev_ca import dev_ca
 from sim.worlds.process import free_port
+from tests.nodes.forked import Forked
 
 _URLS = {
     "mosquitto": "mqtt://127.0.0.1:{}",
@@ -26,25 +26,31 @@ class TestBroker:
 
     __test__ = False
 
-    def __init__(self, command: list[str], port: int, url: str = "mqtt://127.0.0.1:{}") -> None:
+    def __init__(self, command: list[str] | None, port: int, url: str = "mqtt://127.0.0.1:{}") -> None:
+        """Without a ``command`` it is the embedded broker."""
         self.port = port
         self.url = url.format(port)
         self._command = command
-        self._process: asyncio.subprocess.Process | None = None
+        self._process: asyncio.subprocess.Process | Forked | None = None
 
     async def start(self) -> None:
-        null, pipe = asyncio.subprocess.DEVNULL, asyncio.subprocess.PIPE
-        self._process = await asyncio.create_subprocess_exec(*self._command, stdin=pipe, stdout=null, stderr=null)
+        if self._command is None:
+            self._process = await asyncio.to_thread(Forked, "broker", "--port", str(self.port))
+        else:
+            null, pipe = asyncio.subprocess.DEVNULL, asyncio.subprocess.PIPE
+            self._process = await asyncio.create_subprocess_exec(*self._command, stdin=pipe, stdout=null, stderr=null)
         async with asyncio.timeout(60):
             while not await self._listens():
                 assert self._process.returncode is None, "the broker has ended"
                 await asyncio.sleep(0.02)
 
     async def stop(self) -> None:
-        if self._process is not None:
+        if isinstance(self._process, Forked):
+            self._process.kill()
+        elif self._process is not None:
             self._signal(signal.SIGKILL)
             await self._process.wait()
-            self._process = None
+        self._process = None
 
     def hang(self) -> None:
         self._signal(signal.SIGSTOP)
@@ -73,7 +79,7 @@ def new_broker(kind: str, folder: Path, monkeypatch: pytest.MonkeyPatch | None =
     """
     port = free_port()
     if kind == "embedded":
-        return TestBroker([sys.executable, "-m", "nodes", "broker", "--port", str(port), "--stop-with-parent"], port)
+        return TestBroker(None, port)
     program = shutil.which("mosquitto")
     if program is None:
         pytest.skip("mosquitto is not installed")

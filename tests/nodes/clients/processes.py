@@ -1,9 +1,6 @@
 """A test network of real processes: a broker and two nodes with three points each."""
 
 import json
-import os
-import subprocess
-import sys
 import time
 import urllib.request
 from collections.abc import Iterator
@@ -12,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from sim.worlds.process import free_port
+from tests.nodes.forked import Forked
 
 START_S = 120
 """Time limit for starting: processes start slowly on a machine with busy cores."""
@@ -21,14 +19,11 @@ class Process:
     """``python -m nodes …``. It is ready when it has printed its first line, a JSON object. It ends with the test process."""
 
     def __init__(self, *arguments: str) -> None:
-        self._command = [sys.executable, "-m", "nodes", *arguments, "--json", "--stop-with-parent"]
-        self._process: subprocess.Popen[str] | None = None
+        self._arguments = arguments
+        self._process: Forked | None = None
 
     def start(self) -> dict[str, Any]:
-        pipe = subprocess.PIPE
-        env = os.environ | {"TZ": "UTC"}
-        self._process = subprocess.Popen(self._command, stdin=pipe, stdout=pipe, text=True, env=env)
-        assert self._process.stdout is not None
+        self._process = Forked(*self._arguments, "--json", env={"TZ": "UTC"})
         line = self._process.stdout.readline()
         assert line, "the process has ended without output"
         ready: dict[str, Any] = json.loads(line)
@@ -37,7 +32,6 @@ class Process:
     def kill(self) -> None:
         if self._process is not None:
             self._process.kill()
-            self._process.communicate()
             self._process = None
 
 

@@ -8,7 +8,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import AbstractAsyncContextManager, suppress
+from contextlib import AbstractAsyncContextManager, contextmanager, suppress
 from pathlib import Path
 
 import aiohttp
@@ -16,6 +16,7 @@ import pytest
 
 from sim.worlds.process import free_port
 from tests.nodes.commands import run_command
+from tests.nodes.forked import Forked
 from tests.nodes.node_process import started
 from tests.nodes.small_file_system import small_file_system
 
@@ -34,6 +35,15 @@ def run(*arguments: str, env: dict[str, str] | None = None, timeout_s: float = 6
 
 def node_process(folder: Path, *more: str) -> Started:
     return started(command(folder, "--json", *more))
+
+
+@contextmanager
+def forked_node(folder: Path, *more: str) -> Iterator[tuple[Forked, str]]:
+    process = Forked("node", "--id", "server1", "--port", "0", "--data", str(folder), "--json", *more)
+    try:
+        yield process, json.loads(process.stdout.readline())["url"]
+    finally:
+        process.stop()
 
 
 async def test_it_says_where_it_is_and_stops_in_order(tmp_path: Path) -> None:
@@ -75,7 +85,7 @@ async def test_requests_under_way_are_finished_before_it_stops(tmp_path: Path) -
 
 async def test_a_second_process_on_the_same_database_is_refused(tmp_path: Path) -> None:
     """And is told which process holds it."""
-    async with node_process(tmp_path) as (process, _):
+    with forked_node(tmp_path) as (process, _):
         second = await asyncio.to_thread(run, *command(tmp_path))
         assert second.returncode == 1
         assert second.stderr.startswith("recarga: ")
@@ -133,7 +143,7 @@ def test_a_damaged_database_is_said(tmp_path: Path) -> None:
 
 async def test_a_port_that_is_taken_is_said(tmp_path: Path) -> None:
     """Not a traceback of the HTTP server."""
-    async with node_process(tmp_path) as (_, url):
+    with forked_node(tmp_path) as (_, url):
         port = url.rpartition(":")[2]
         refused = await asyncio.to_thread(
             run, sys.executable, "-m", "nodes", "node", "--id", "server2", "--port", port, "--data", str(tmp_path)
@@ -169,18 +179,14 @@ async def test_loading_a_points_file_twice_changes_nothing(tmp_path: Path) -> No
     points.write_text(POINTS)
     path = "/v1/points/server1.a"
     async with aiohttp.ClientSession() as session:
-        async with node_process(tmp_path, "--points", str(points)) as (process, url):
+        with forked_node(tmp_path, "--points", str(points)) as (_, url):
             await session.patch(url + path, json={"price_per_kwh_minor": 77})
-            process.terminate()
-            await process.wait()
-        async with node_process(tmp_path, "--points", str(points)) as (process, url):
+        with forked_node(tmp_path, "--points", str(points)) as (_, url):
             async with session.get(url + path) as response:
                 told = await response.json()
             assert (told["price_per_kwh_minor"], told["witness"]) == (77, [2, 2])
-            process.terminate()
-            await process.wait()
         points.write_text(POINTS.replace("price_per_kwh_minor: 1", "price_per_kwh_minor: 5"))
-        async with node_process(tmp_path, "--points", str(points)) as (_, url):
+        with forked_node(tmp_path, "--points", str(points)) as (_, url):
             async with session.get(url + path) as response:
                 told = await response.json()
             assert (told["price_per_kwh_minor"], told["witness"]) == (5, [3, 3])

@@ -1,8 +1,6 @@
 """A test network of real processes: a broker, two nodes, and a web server in front of each."""
 
 import json
-import subprocess
-import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -10,6 +8,7 @@ from urllib.error import HTTPError
 from urllib.request import ProxyHandler, Request, build_opener
 
 from sim.worlds.process import free_port
+from tests.nodes.forked import Forked
 
 HOUR_MS = 3_600_000
 _OPENER = build_opener(ProxyHandler({}))  # ignores the environment's proxies
@@ -24,39 +23,18 @@ class Process:
 
     def start(self) -> None:
         """Start or restart the process and wait until it is ready."""
-        self._process = subprocess.Popen(
-            [sys.executable, "-m", "nodes", *self._arguments, "--json", "--stop-with-parent"],
-            stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE,
-        )
-        assert self._process.stdout is not None
-        first_line = json.loads(self._process.stdout.readline() or b'{"event": "ended"}')
+        self._process = Forked(*self._arguments, "--json")
+        first_line = json.loads(self._process.stdout.readline() or '{"event": "ended"}')
         assert first_line["event"] == "ready", first_line
         self.url = str(first_line["url"])
 
     def kill(self) -> None:
         """Kill the process."""
         self._process.kill()
-        self._reap()
 
-    def stop(self) -> int:
+    def stop(self) -> int | None:
         """Stop the process gracefully; return its exit code."""
-        assert self._process.stdin is not None
-        if self._process.poll() is None:
-            self._process.stdin.close()
-        return self._reap()
-
-    def _reap(self) -> int:
-        try:
-            return self._process.wait(60)
-        except subprocess.TimeoutExpired:
-            self._process.kill()
-            return self._process.wait()
-        finally:
-            assert self._process.stdin is not None
-            assert self._process.stdout is not None
-            self._process.stdin.close()
-            self._process.stdout.close()
+        return self._process.stop()
 
 
 @dataclass
@@ -130,7 +108,7 @@ class Network:
         self.client_1 = self._add(Process("web", "--port", "0", "--node", first, "--node", second))
         self.client_2 = self._add(Process("web", "--port", "0", "--node", second, "--node", first))
 
-    def stop(self) -> list[int]:
+    def stop(self) -> list[int | None]:
         """Stop all processes in reverse order; return their exit codes."""
         return [process.stop() for process in reversed(self.processes)]
 
