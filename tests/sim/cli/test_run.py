@@ -14,6 +14,7 @@ from sim.history import read_history
 from sim.scenario.load import load_scenario
 from tests.sim.cli.commands import Said, recarga
 from tests.sim.cli.conftest import SMOKE, FinishedRun
+from tests.sim.cli.traces import slices_of
 
 pytestmark = pytest.mark.system
 
@@ -95,6 +96,13 @@ def test_every_point_is_read_once_at_the_end(smoke: FinishedRun) -> None:
     assert len({line["point"] for line in last}) == 8
     assert len({line["process"] for line in last}) == 8
     assert all(line["witness"] for line in last)
+
+
+def test_every_request_of_a_run_is_in_the_trace(smoke: FinishedRun, tmp_path: Path) -> None:
+    assert recarga("trace", smoke.folder, "--out", tmp_path / "t.json").code == 0
+    lines = [event["args"]["line"] for event in slices_of((tmp_path / "t.json").read_bytes()) if event["pid"] == 1]
+    history = read_history(smoke.folder / "history.jsonl")
+    assert sorted(lines) == [line["index"] + 1 for line in history if line["type"] == "invoke"]
 
 
 def test_the_same_scenario_can_be_played_again_from_the_folder(smoke: FinishedRun) -> None:

@@ -2,43 +2,19 @@
 
 import gzip
 import os
-from collections import defaultdict
 from pathlib import Path
-from typing import Any
 
 import orjson
 import pytest
 from typer.testing import CliRunner, Result
 
 from sim.cli import app
-from sim.history import read_history
-from tests.sim.cli.conftest import FinishedRun
+from tests.sim.cli.traces import slices_of
 from tests.sim.measure.made_run import MadeRun
 
 
 def _trace(*arguments: object) -> Result:
     return CliRunner().invoke(app, ["trace", *map(str, arguments)])
-
-
-def _slices(content: bytes) -> list[dict[str, Any]]:
-    """Return the slices, after checking that they nest on every thread, and that flows lead forward from one start."""
-    events = orjson.loads(content)["traceEvents"]
-    slices = sorted((event for event in events if event["ph"] == "X"), key=lambda event: (event["ts"], -event["dur"]))
-    named = {event["tid"] for event in events if event["name"] == "thread_name"}
-    ends: defaultdict[int, list[int]] = defaultdict(list)
-    flows: set[str] = set()
-    for event in slices:
-        assert event["tid"] in named
-        assert event["dur"] >= 0
-        around = [end for end in ends[event["tid"]] if end > event["ts"]]
-        assert all(event["ts"] + event["dur"] <= end for end in around)
-        ends[event["tid"]] = [*around, event["ts"] + event["dur"]]
-        if event.get("flow_in"):
-            flows.remove(event["bind_id"])
-        if event.get("flow_out"):
-            flows.add(event["bind_id"])
-    assert not flows
-    return slices
 
 
 @pytest.fixture
@@ -52,16 +28,9 @@ def folder(tmp_path: Path) -> Path:
     return run.write(tmp_path / "run")
 
 
-def test_every_request_of_a_run_is_in_the_trace(smoke: FinishedRun, tmp_path: Path) -> None:
-    assert _trace(smoke.folder, "--out", tmp_path / "t.json").exit_code == 0
-    lines = [event["args"]["line"] for event in _slices((tmp_path / "t.json").read_bytes()) if event["pid"] == 1]
-    history = read_history(smoke.folder / "history.jsonl")
-    assert sorted(lines) == [line["index"] + 1 for line in history if line["type"] == "invoke"]
-
-
 def test_a_forwarded_request_has_its_parts_at_the_owner(folder: Path) -> None:
     assert _trace(folder, "--from-s", 1, "--to-s", 1.5).exit_code == 0
-    assert [(each["name"], each["ts"], each["dur"]) for each in _slices((folder / "trace.json").read_bytes())] == [
+    assert [(each["name"], each["ts"], each["dur"]) for each in slices_of((folder / "trace.json").read_bytes())] == [
         ("reserve", 1_000_000, 12_000),
         ("forward reserve", 1_002_000, 8_000),
         ("reserve", 1_004_000, 4_000),
@@ -74,7 +43,7 @@ def test_a_compressed_trace_has_faults_and_requests_without_a_response(folder: P
     for _ in range(2):  # a trace is replaced
         result = _trace(folder, "--out", folder / "t.json.gz", "--json")
         assert orjson.loads(result.stdout)["requests"] == 4
-    names = {each["name"] for each in _slices(gzip.decompress((folder / "t.json.gz").read_bytes()))}
+    names = {each["name"] for each in slices_of(gzip.decompress((folder / "t.json.gz").read_bytes()))}
     assert names >= {"crash of server1: broken", "reserve: no-completion", "reserve: window-taken"}
 
 
@@ -98,7 +67,7 @@ def test_the_forwarding_never_outlasts_its_request(tmp_path: Path) -> None:
     run.request(1, 0.008, point="server2.p1", way_us=(1000, 0, 3000, 4010))
     folder = run.write(tmp_path / "run")
     assert _trace(folder).exit_code == 0
-    _begin, request, forwarding, *_ = _slices((folder / "trace.json").read_bytes())
+    _begin, request, forwarding, *_ = slices_of((folder / "trace.json").read_bytes())
     assert (request["name"], forwarding["dur"]) == ("reserve", 8_000)
 
 
