@@ -66,10 +66,16 @@ WORKERS ?= 4
 PARALLEL = -n $(WORKERS) --dist loadfile --no-loadscope-reorder
 
 check: $(VENV)/.dev ## run ruff, mypy and the import rules; look for outdated generated documents and known vulnerabilities
+	@$(MAKE) --no-print-directory -j2 .check-code .check-documents
+
+.check-code:
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
 	$(BIN)/lint-imports --config pyproject.toml
+	$(BIN)/python -m tests.vulnerabilities
+
+.check-documents:
 	$(BIN)/python -P -m sim.scenario.json_schema | diff -u scenarios/scenario.schema.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m sim.scenario.reference_page | diff -u docs/scenario_reference.md - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m sim.report.json_schema | diff -u docs/report.schema.json - || (echo "run: make schemas" >&2; exit 1)
@@ -77,7 +83,6 @@ check: $(VENV)/.dev ## run ruff, mypy and the import rules; look for outdated ge
 	$(BIN)/python -P -m nodes.api_documents.asyncapi | diff -u docs/asyncapi.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m nodes.store.sqlite.schema | diff -u nodes/store/sqlite/schema.sql - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m nodes.api_documents.problems_page | diff -u docs/problems.md - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -m tests.vulnerabilities
 
 schemas: $(VENV)/.dev ## write the generated documents: JSON and SQL schemas, OpenAPI, AsyncAPI, two pages of docs
 	$(BIN)/python -P -m sim.scenario.json_schema > scenarios/scenario.schema.json
