@@ -35,7 +35,7 @@ _Driver = Annotated[DriverId | None, Query(description=WHO_DRIVES)]
 _OnlyNode = Annotated[NodeId | None, Query(alias="node", description="only this node's; default: all")]
 _NUMBERED = ("bill", "station_event", "idempotency_key", "journal")
 """Tables whose keys are numbers."""
-_CURSOR = rf"^(({'|'.join(_NUMBERED)})(:[0-9]{{1,18}})?|({'|'.join(each for each in EXPORTED if each not in _NUMBERED)})(:.+)?)$"
+_CURSOR = rf"^(({'|'.join(_NUMBERED)})(:[0-9]{{1,18}})?|({'|'.join(each for each in EXPORTED if each not in _NUMBERED)})(:[ -~]+)?)$"
 _KEEP_ALIVE_S = 2.0
 
 
@@ -109,7 +109,7 @@ def _add_export(router: APIRouter, handler: RequestHandler) -> None:
         http: HttpRequest,
         driver_id: _Driver = None,
         asked: AskedNode = None,
-        cursor: Annotated[str, Query(max_length=2_000, pattern=_CURSOR, description="`next_cursor`")] = EXPORTED[0],
+        cursor: Annotated[str, Query(max_length=200, pattern=_CURSOR, description="`next_cursor`")] = EXPORTED[0],
     ) -> Response:
         """`GET /v1/driver-data` joins these pages. One may be empty and still have a `next_cursor`."""
         whose = _whose(http, driver_id)

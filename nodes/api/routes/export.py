@@ -44,7 +44,9 @@ def export_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         table: Annotated[ExportedTable, Path(description="one table, or `all` of them at the same moment")],
         asked: OnlyThisNode = None,
-        cursor: Annotated[str | None, Query(max_length=4096, description="`next_cursor` of the part before")] = None,
+        cursor: Annotated[
+            str | None, Query(max_length=4096, pattern=r"^[!-~]+$", description="`next_cursor` of the part before")
+        ] = None,
     ) -> Response:
         """JSON lines: the moment of the snapshot (`ver`: the last event in it; `at_ms`: the time by this node's clock), then
         one line per row, and at the end the number of rows. Without that last line, the export is incomplete.
