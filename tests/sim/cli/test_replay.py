@@ -1,5 +1,6 @@
 """``recarga replay``: exit codes and what it says."""
 
+import shutil
 from pathlib import Path
 
 import pytest
@@ -13,11 +14,17 @@ from tests.sim.explore.scenarios import TINY
 pytestmark = pytest.mark.system
 
 
-@pytest.fixture
-def played(tmp_path: Path) -> Path:
+@pytest.fixture(scope="module")
+def original(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    folder = tmp_path_factory.mktemp("original") / "run"
     with Workers(1) as workers:
-        keep_run(workers, 4, TINY | {"seed": 4}, tmp_path / "run", "some command")
-    return tmp_path / "run"
+        keep_run(workers, 4, TINY | {"seed": 4}, folder, "some command")
+    return folder
+
+
+@pytest.fixture
+def played(original: Path, tmp_path: Path) -> Path:
+    return shutil.copytree(original, tmp_path / "run")
 
 
 @pytest.mark.long

@@ -1,6 +1,7 @@
 """``report.json``: what other programs script against."""
 
 from pathlib import Path
+from typing import Any
 
 import orjson
 import pytest
@@ -43,12 +44,16 @@ def test_the_members_that_are_documented_are_there(reported: Reported) -> None:
     }  # fmt: skip
 
 
+@pytest.fixture(scope="module")
+def validator() -> Any:
+    return pytest.importorskip("jsonschema_rs").validator_for(report_json_schema())
+
+
 @pytest.mark.parametrize("name", list(RUNS))
-def test_a_report_is_what_its_json_schema_says(reported: Reported, name: str) -> None:
+def test_a_report_is_what_its_json_schema_says(reported: Reported, validator: Any, name: str) -> None:
     """Who writes a program against the schema must not be surprised by a file."""
     report = orjson.loads((reported(name)[1] / "report.json").read_bytes())
-    schemas = pytest.importorskip("jsonschema_rs")
-    schemas.validator_for(report_json_schema()).validate(report)
+    validator.validate(report)
 
 
 def test_the_committed_json_schema_is_the_codes() -> None:
