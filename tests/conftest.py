@@ -1,14 +1,18 @@
 """What holds for all tests."""
 
 import gc
+import inspect
 import itertools
 import os
 import signal
 from collections.abc import Callable, Generator, Iterator
-from typing import TypeVar
+from functools import cache
+from types import ModuleType
+from typing import Any, TypeVar
 
 import hypothesis.strategies
 import pytest
+from xdist.scheduler import LoadFileScheduling
 
 from bench.postgres import Postgres, Unavailable, postgres
 from tests import speedups
@@ -39,12 +43,21 @@ def pytest_configure(config: pytest.Config) -> None:
     """Let Ctrl-C reach the processes that tests start. A shell makes programs in the background (``make test &``) ignore it."""
     config.addinivalue_line("markers", "long_for(*ids): the cases with one of these parameter ids are long")
     config.addinivalue_line("markers", "long_except(*ids): the cases without any of these parameter ids are long")
+    config.addinivalue_line("markers", "browser: may open pages in Chromium; set by tests/conftest.py")
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
+@cache
+def _imports_chromium(module: ModuleType) -> bool:
+    functions = filter(inspect.isfunction, vars(module).values())
+    return any(function.__module__ == "tests.sim.report.chromium" for function in functions)
+
+
 def pytest_itemcollected(item: pytest.Item) -> None:
-    """Mark the cases that repeat others with a further seed or adapter."""
+    """Mark the tests with a browser, and the cases that repeat others with a further seed or adapter."""
+    if isinstance(item, pytest.Function) and ("chromium" in item.fixturenames or _imports_chromium(item.module)):
+        item.add_marker(pytest.mark.browser)
     ids = f"-{item.name.partition('[')[2].removesuffix(']')}-"
     for name, is_long_if_named in (("long_for", True), ("long_except", False)):
         for marker in item.iter_markers(name):
@@ -56,6 +69,19 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Begin with the folders whose files take longest: at the end, other workers would wait for them."""
     slow = ("/tests/sim/", "/tests/nodes/web/", "/tests/nodes/clients/", "/tests/nodes/runtime/", "/tests/test_")
     items.sort(key=lambda item: [folder not in item.path.as_posix() for folder in slow])
+
+
+class _ByFixtures(LoadFileScheduling):
+    """Gives all tests of reports to one worker, because their files share the sample runs."""
+
+    def _split_scope(self, nodeid: str) -> str:
+        return "reports" if nodeid.startswith("tests/sim/report/") else super()._split_scope(nodeid)
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> LoadFileScheduling | None:
+    """Refine ``--dist loadfile``."""
+    return _ByFixtures(config, log) if config.getvalue("dist") == "loadfile" else None
 
 
 @pytest.fixture(scope="session", autouse=True)
