@@ -104,7 +104,7 @@ _COMMANDS = {
     ),
     "driver": (
         "nodes.clients.commands._drivers:driver",
-        "Drivers: invite them, see their devices, block them. For operators, at any node.",
+        "Drivers: invite them, see their devices, block, export and erase them. For operators, at any node.",
     ),
     "station": (
         "nodes.clients.commands.station:station",

@@ -279,6 +279,7 @@ def test_shipped_scenarios_do_not_warn_about_their_settings(tmp_path: Path, name
 
 
 @both_modes
+@pytest.mark.long_for("virtual")
 def test_warnings_about_a_replayed_file_are_at_the_head_of_the_report(tmp_path: Path, mode: Mode) -> None:
     file = tmp_path / "<b>.csv"
     rows = "".join(f"s{n},2026-06-01,17:0{n},06:30,30\n" for n in range(3))

@@ -95,7 +95,7 @@ def test_an_unreadable_file_is_reported_in_the_same_form(tmp_path: Path, name: s
         ("network: {kinds: [{price_per_kwh_minor: 1.89}]}", "3:41: network.kinds[0].price_per_kwh_minor: expected a whole number, found 1.89"),
         ("network: {kinds: [{price_per_kwh_minor: 18446744073709551615}]}", "3:41: network.kinds[0].price_per_kwh_minor: expected at most"),
         ("network: {terms: {no_show_s: -1}}", "3:30: network.terms.no_show_s: expected a whole number of seconds from 0"),
-        ("faults: [{at_s: 1, kind: explode}]", "3:26: faults[0].kind: expected one of 'crash', 'pause', 'broker_crash', 'broker_pause', 'partition',"),
+        ("faults: [{at_s: 1, kind: explode}]", "3:26: faults[0].kind: expected one of 'crash', 'pause', 'takeover', 'failover', 'broker_crash', 'broker_pause', 'partition',"),
         ("faults: [{at_s: 1}]", "3:10: faults[0]: the key 'kind' is required, but missing"),
         ("faults: [{at_s: 1, kind: crash}]", "3:10: faults[0].node: required, but missing"),
         ("faults: [{at_s: 1, kind: broker_crash, node: server1}]", "3:40: faults[0].node: unknown key 'node'; known keys: at_s, for_s, kind"),
