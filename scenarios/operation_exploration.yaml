@@ -53,7 +53,6 @@ fleet:
     - name: traveller
       share: 1
       trip_share: 1
-      trip_near_share: 0  # the nearest point may be a station's, where these vehicles do not plug in
       trip_stops: {uniform: [2, 3]}
       trip_drive_s: {uniform: [0, 120]}
       lead_s: {uniform: [0, 300]}

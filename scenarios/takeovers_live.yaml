@@ -41,7 +41,6 @@ fleet:
     - name: traveller
       share: 1
       trip_share: 1
-      trip_near_share: 0  # the nearest point may be a station's, where these vehicles do not plug in
       trip_stops: 2
       trip_drive_s: {uniform: [1, 3]}
       lead_s: {uniform: [2, 4]}

@@ -80,7 +80,8 @@ class Itinerary:
     def _stop(self, at: int, start_ms: int, end_ms: int) -> StopWish:
         """Draw a stop: near a location, at one point, or at any of several points."""
         rng, kind, city, fleet = self._rng, self._kind, self._driver.client.city, self._driver.client.scenario.fleet
-        if rng.random() < kind.trip_near_share:
+        # The nearest point could be that of a station with drivers of its own, where this vehicle can't plug in.
+        if rng.random() < kind.trip_near_share and not city.station_points:
             place = place_in(city.area, rng)
             return StopWish(start_ms, end_ms, (), Nearby(place.lat, place.lon, fleet.look_radius_m))
         wanted = rng.choice(_ALTERNATIVES) if rng.random() < kind.trip_any_of_share else 1

@@ -110,7 +110,8 @@ class VehicleClass(ScenarioModel):
     trip_any_of_share: Share = 0.3
     """Share of stops that accept any of two or three points."""
     trip_near_share: Share = 0.1
-    """Share of stops that name a location instead of a point: any point within ``fleet.look_radius_m`` of it."""
+    """Share of stops that name a location instead of a point: any point within ``fleet.look_radius_m`` of it. With
+    ``network.stations``, whose points are for their own drivers, all stops name points."""
     trip_give_back_share: Share = 0.1
     """Share of trips of which a single stop is cancelled. ``cancel_share`` applies to whole trips."""
 

@@ -102,6 +102,15 @@ def test_some_stops_name_several_points_and_some_a_location() -> None:
     assert "near" in city.lines[0]["value"]["stops"][0]
 
 
+def test_beside_stations_with_their_own_drivers_all_stops_name_points() -> None:
+    network = {"nodes": 3, "points_per_node": 4, "stations": {"per_node": 1}}
+    spec = scenario(network=network, fleet={"classes": [ON_POINTS | {"trip_near_share": 1}]})
+    city = ScriptedCity(lambda _, __: None, spec)
+    city.drive(trip_stops=2)
+    ((_, _, plan),) = plans_of(city)
+    assert [(stop.near, len(stop.points)) for stop in plan.stops] == [(None, 1), (None, 1)]
+
+
 def test_a_refused_stop_moves_to_the_next_free_window_and_later_stops_follow() -> None:
     """This is another trip, so it has another key."""
     later_ms = 600_000
