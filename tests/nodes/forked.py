@@ -3,6 +3,7 @@
 This is for servers that a test needs. Tests of the start itself, of imports or of exit handlers start an interpreter.
 """
 
+import gc
 import multiprocessing
 import os
 import sys
@@ -11,7 +12,10 @@ from collections.abc import Mapping, Sequence
 from multiprocessing.connection import Connection
 
 _CONTEXT = multiprocessing.get_context("forkserver")
-_CONTEXT.set_forkserver_preload([__name__, "tests.nodes.preloaded"])
+# Nothing of ``tests``: outside the project's folder, the fork server would find Ciw's package of that name.
+_CONTEXT.set_forkserver_preload(
+    ["nodes.cli", "nodes.runtime.process", "nodes.web.server", "nodes.cluster.gossip.embedded_broker"]
+)
 
 
 class Forked:
@@ -53,6 +57,7 @@ def _main(arguments: Sequence[str], environment: Mapping[str, str], streams: Seq
     from nodes.cli import app
     from nodes.command_line import run_program
 
+    gc.freeze()  # a collection would copy all pages of the fork server
     for number, stream in enumerate(streams):
         with stream:
             os.dup2(stream.fileno(), number)
