@@ -14,6 +14,7 @@ from typing import Any
 
 from sqlalchemy import URL, Connection, Engine, NullPool, create_engine, inspect, text
 
+from nodes.domain.bill import Bill
 from nodes.errors import ConfigError, StoreCorrupt
 from nodes.store._rows import row_reader
 from nodes.store.medium import Medium
@@ -103,6 +104,8 @@ def check_database(place: Path | URL, node_id: str | None) -> Checked:
 
 
 def _of_file(path: Path) -> tuple[Medium, Engine]:
+    if path.is_dir():
+        raise ConfigError(f"cannot check {path}: it is a folder; name a file in it, or give --data and --id")
     if not path.is_file():
         raise ConfigError(f"cannot check {path}: there is no such file")
 
@@ -151,7 +154,7 @@ def _check(connection: Connection, node_id: str | None, checked: Checked) -> Non
         return
     else:
         for model in Row.__subclasses__():
-            checked.findings += islice(_unreadable(connection, model), _FINDINGS_MAX)
+            checked.findings += islice(_bad_rows(connection, model), _FINDINGS_MAX)
     removed_ver = connection.scalar(text("select max(removed_ver) from retention")) if "retention" in tables else 0
     for table, violations, words in _RULES:
         if table in tables:
@@ -166,14 +169,16 @@ def _check_postgres_pages(connection: Connection, checked: Checked) -> None:
         " where proname = 'bt_index_check' and pronargs = 2 and has_function_privilege(oid, 'execute')"
     )
     if (schema := connection.exec_driver_sql(permitted).scalar()) is None:
-        checked.left_out.append("the indexes, because this role can't use bt_index_check of the extension amcheck")
+        checked.left_out.append(
+            "the indexes, because that needs 'create extension amcheck' and the right to execute bt_index_check"
+        )
         return
     indexes = "pg_class where relkind = 'i' and relnamespace = to_regnamespace(quote_ident(current_schema))"
     connection.execute(text(f"select {schema}.bt_index_check(oid, true) from {indexes}"))
 
 
-def _unreadable(connection: Connection, model: type[Row]) -> Iterator[str]:
-    """Yield the rows from which the node could not make its records. PostgreSQL checks each page that this reads."""
+def _bad_rows(connection: Connection, model: type[Row]) -> Iterator[str]:
+    """Yield the rows that can't be read, and bills that don't add up. PostgreSQL checks each page that this reads."""
     table = model.__table__
     read: Callable[[Any], object] = tuple
     if model is JournalRow:
@@ -183,7 +188,15 @@ def _unreadable(connection: Connection, model: type[Row]) -> Iterator[str]:
     with connection.execute(table.select().execution_options(yield_per=_ROWS_AT_ONCE)) as rows:
         for row in rows:
             try:
-                read(row)
+                record = read(row)
+                if isinstance(record, Bill) and not _adds_up(record):
+                    yield f"the lines of bill {record.id} don't add up to its totals"
             except (ValueError, KeyError, TypeError, AttributeError) as error:
                 key = " ".join(str(getattr(row, column.name)) for column in table.primary_key)
                 yield f"{table.name} {key} cannot be read: {type(error).__name__}: {error}"
+
+
+def _adds_up(bill: Bill) -> bool:
+    """SQLite has no checksums, so only this shows a changed amount."""
+    sums = sum(line.excl_minor for line in bill.lines), sum(line.incl_minor for line in bill.lines)
+    return sums == (bill.excl_minor, bill.incl_minor)

@@ -93,7 +93,8 @@ def check(
             checked = check_database(parse_database_url(database_url) if database_url else own, node_id)
     verdict = f"sound ({checked.node}, up to ver {checked.ver})"
     if checked.findings:
-        verdict = "damaged; keep a copy of it, and restore a backup (docs/deploy.md)"
+        advice = "keep a copy of it, and restore a backup" if file is None else "restore only from a sound backup"
+        verdict = f"damaged; {advice} (docs/deploy.md)"
     details = [*checked.findings, *(f"not checked: {each}" for each in checked.left_out)]
     say(json, "\n  ".join([f"{checked.database}: {verdict}", *details]), event="check", **asdict(checked))
     if checked.findings:

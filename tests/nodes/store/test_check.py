@@ -28,6 +28,8 @@ DAMAGES = {
         "the reservations server1.p0.r1-2 and server1.p0.r1-55 overlap"
     ),
     "update bill set lines = '[' where number = 5": "bill 5 cannot be read: JSONDecodeError",
+    "update bill set incl_minor = incl_minor + 1 where number = 7": "the lines of bill server1.b7 don't add up",
+    "update bill set excl_minor = 0 where number = 6": "the lines of bill server1.b6 don't add up",
     "update journal set type = 'what' where ver = 9": "journal 9 cannot be read: KeyError",
     "drop table card": "the table card is missing",
     "delete from node": "the table node has 0 rows",
@@ -72,7 +74,7 @@ def test_damaged_pages_are_found_and_left_as_they_are(sound: Path, tmp_path: Pat
     (copy := tmp_path / "copy.db").write_bytes(content)
     done = run_command("check", copy)
     assert (done.code, copy.read_bytes()) == (1, content)
-    assert done.stdout.startswith(f"{copy}: damaged; ")
+    assert done.stdout.startswith(f"{copy}: damaged; restore only from a sound backup")
 
 
 async def test_a_running_node_and_its_backup_are_sound(tmp_path: Path) -> None:
@@ -104,6 +106,7 @@ def test_what_cannot_be_checked_has_an_exit_code_of_its_own(sound: Path, tmp_pat
     for arguments, words in {
         (): "--id",
         (tmp_path / "none.db",): "no such file",
+        (tmp_path,): "it is a folder",
         (tmp_path / "empty.db",): "no database of a node",
         ("--id", "server2", "--data", tmp_path): "belongs to node server1",
         ("--id", "server1", "--data", tmp_path): "a newer Recarga",
