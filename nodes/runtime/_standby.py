@@ -97,6 +97,8 @@ class Standby:
         self._session = winning.result()
         self.lease = Lease(self._session, self._clock, self._config.limits, _suspend_time_s)
         await self.lease.start(_exit)
+        if self.has_waited:
+            _log.warning("the process that served is gone: this one takes over")
         return True
 
     async def open_store(self, holder: str) -> SqlStore:

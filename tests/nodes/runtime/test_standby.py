@@ -163,7 +163,8 @@ async def test_processes_take_over_after_a_kill_a_freeze_and_a_stop(
         assert stream.status == 200
         third.process.terminate()
         assert await fourth.ready() == 4
-    assert (await third.ended())[0] == 0
+    code, errors = await third.ended()
+    assert (code, errors.count("this one takes over")) == (0, 1), errors
     assert [status for status, _ in granted] == [201] * 3
     assert [await fourth.reserve(hour) for hour in range(3)] == granted
     assert (await fourth.reserve(9))[0] == 201
