@@ -1,6 +1,7 @@
 """``recarga driver``: invite drivers, see their devices, block, export and erase them."""
 
 import json
+import re
 import sys
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Annotated, Any
@@ -103,13 +104,21 @@ async def _export(
         raise Unreachable(f"{client.url}: the export broke off") from error
     except ValueError as error:
         raise InvalidResponse(f"{client.url}: the export is not valid JSON") from error
-    context.print_line(json.dumps(document, indent=None if context.json else 2))
+    context.print_line(_readable_json(document, None if context.json else 2))
     if not any(rows for tables in document["nodes"].values() for rows in tables.values()):
         context.warn(context.localizer("driver_unknown", name=plain(document["driver_id"])))
     for each in document["missing"]:
         context.warn(context.localizer("export_missing", node=plain(each["node"]), detail=plain(each["detail"])))
     if document["missing"]:
         raise typer.Exit(ExitCode.UNREACHABLE)
+
+
+def _readable_json(document: Any, indent: int | None) -> str:
+    """Keep accents, since the driver reads the file. What a terminal would execute or hide stays escaped."""
+    if (sys.stdout.encoding or "").lower() != "utf-8":
+        return json.dumps(document, indent=indent)
+    text = json.dumps(document, indent=indent, ensure_ascii=False)
+    return re.sub(r"[^\n -~]", lambda each: each[0] if each[0].isprintable() else json.dumps(each[0])[1:-1], text)
 
 
 async def _erase(

@@ -16,6 +16,7 @@ def test_a_driver_is_exported_and_erased_also_at_a_node_that_was_killed(nodes: t
     CommandRunner(nodes).run("start", "server2.a")
     CommandRunner(nodes).run("stop", "server2.a")
     assert len(json.loads(driver.run("export").stdout)["nodes"]["server2"]["session"]) == 1
+    assert '"driver_id": "Inês Araújo"' in driver.run("export", "Inês Araújo").stdout
     nodes[1].kill()
     assert "the export lacks server2" in driver.run("export", "ana", code=6).stderr
     assert "--yes" in driver.run("erase", "ana", code=2).stderr
