@@ -178,7 +178,8 @@ class Client:
         except InvalidMessage as error:
             if self._url.startswith("wss:"):
                 raise self._closed_after_tls() from error
-            raise ConnectError(f"{self._shown}: the server doesn't speak HTTP, or expects wss://") from error
+            message = f"{self._shown}: no HTTP response; the server is down behind its proxy, or expects wss://"
+            raise ConnectError(message) from error
         except InvalidHandshake as error:
             raise ConnectError(f"{self._shown} is no WebSocket: {error}") from error
         except TimeoutError as error:

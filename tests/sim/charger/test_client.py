@@ -111,6 +111,14 @@ async def test_what_prevents_a_connection_is_said_in_one_line():
     async with central_system() as central:
         result = await result_of(await charger("--url", central.url, "--password", "secret"))
         assert result == (1, "", f"recarga: {central.url}/CP1 doesn't speak ocpp1.6\n")
+
+    async def hang_up(reader, writer):
+        await reader.readuntil(b"\r\n\r\n")
+        writer.close()
+
+    async with await asyncio.start_server(hang_up, "127.0.0.1") as proxy:
+        code, _, err = await result_of(await charger("--url", f"ws://127.0.0.1:{proxy.sockets[0].getsockname()[1]}"))
+        assert (code, "no HTTP response; the server is down behind its proxy" in err) == (1, True), err
     with socket.socket() as silent:
         silent.bind(("127.0.0.1", 0))  # without listening
         url = f"ws://127.0.0.1:{silent.getsockname()[1]}"
