@@ -93,6 +93,7 @@ def test_a_driver_is_invited_blocked_signed_out_and_erased(started: tuple[Proces
     with page.expect_download() as download:
         page.get_by_role("button", name="Export data").click()
     assert json.loads(Path(download.value.path()).read_bytes())["nodes"]["server1"]["invitation"]
-    press_and_confirm(page.get_by_role("button", name="Erase driver"))
+    page.get_by_role("button", name="Erase driver").click()
+    page.locator("dialog .danger").click()
     page.wait_for_selector("text=Erased on")
     assert [rule["id"] for rule in axe.Axe().run(page).response["violations"]] == []

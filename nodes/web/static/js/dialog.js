@@ -31,9 +31,9 @@ export function inform(text, content, close) {
  * Ask a question; `content` is an element below it. Resolves to true for `yes`; Escape means no, and so does Enter, because
  * `no` has the focus.
  */
-export async function confirm(question, yes, no, content = null) {
+export async function confirm(question, yes, no, content = null, look = "primary") {
   const refuse = h("button", { type: "button", autofocus: true, onclick: () => dialog.close() }, no);
-  const accept = h("button", { type: "button", class: "primary", onclick: () => dialog.close("yes") }, yes);
+  const accept = h("button", { type: "button", class: look, onclick: () => dialog.close("yes") }, yes);
   const dialog = h("dialog", { class: "dialog", "aria-labelledby": "question" }, h("div", { class: "stack" }, h("p", { id: "question" }, question), content, h("div", { class: "buttons" }, accept, refuse)));
   return (await openDialog(dialog)) === "yes";
 }

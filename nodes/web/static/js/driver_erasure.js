@@ -29,7 +29,8 @@ addTexts({
     "erase.state": "Erasure",
     "erase.details": "Details",
     "erase.is_done": "Done",
-    "erase.to_come": "Still to come",
+    "erase.nearly": "Nearly done",
+    "erase.to_come": "Pending",
     "erase.not_asked": "Not asked",
     "erase.done": "Erased on {date}.",
     "erase.working": "Erasing now.",
@@ -40,7 +41,7 @@ addTexts({
     "erase.charge": "It waits for the end of a charge.",
     "erase.reservation": "It waits for the end of a reservation that can no longer be cancelled.",
     "erase.trip": "It waits for another server's answer about a trip.",
-    "erase.stations": "It keeps only the cards' numbers, until these stations have dropped them: {stations}.",
+    "erase.stations": "It keeps only the cards' numbers, until these stations have dropped them: {stations}. Delete a station that will not connect again.",
     "erase.error": "It has failed and is tried again. See the server's log.",
   },
   "pt-BR": {
@@ -58,6 +59,7 @@ addTexts({
     "erase.state": "Exclusão",
     "erase.details": "Detalhes",
     "erase.is_done": "Concluída",
+    "erase.nearly": "Quase pronta",
     "erase.to_come": "Pendente",
     "erase.not_asked": "Não solicitada",
     "erase.done": "Excluído em {date}.",
@@ -69,13 +71,14 @@ addTexts({
     "erase.charge": "Aguarda o fim de uma recarga.",
     "erase.reservation": "Aguarda o fim de uma reserva que não pode mais ser cancelada.",
     "erase.trip": "Aguarda a resposta de outro servidor sobre uma viagem.",
-    "erase.stations": "Guarda só os números dos cartões, até que estas estações os removam: {stations}.",
+    "erase.stations": "Guarda só os números dos cartões, até que estas estações os removam: {stations}. Exclua uma estação que não vai mais se conectar.",
     "erase.error": "Falhou e será tentada de novo. Veja o log do servidor.",
   },
 });
 
-function stateOf({ state }) {
+function stateOf({ state, waits_for }) {
   if (state === "done") return tag(t("erase.is_done"), "good");
+  if (state === "waiting" && waits_for.join() === "stations") return tag(t("erase.nearly"), "warn");
   return state === "not-asked" ? tag(t("erase.not_asked")) : tag(t("erase.to_come"), "warn");
 }
 
@@ -105,7 +108,7 @@ export function dataSection(root, name, onErased) {
   async function erase() {
     const question = identity.nodes === null ? t("erase.ask", { name }) : t("erase.ask_some", { name, nodes: identity.nodes.join(", ") });
     const what = h("ul", { class: "stack" }, ["access", "bills", "remains"].map((each) => h("li", {}, t(`erase.what_${each}`))));
-    if (!(await confirm(question, t("erase.erase"), t("cancel"), what))) return;
+    if (!(await confirm(question, t("erase.erase"), t("cancel"), what, "danger"))) return;
     try {
       show((await call("POST", "/v1/erasures", { body: { driver_id: name } })).data);
       await onErased();
