@@ -102,7 +102,7 @@ nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power
 	$(BIN)/recarga explore scenarios/stations.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/power_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS)
-	$(BIN)/recarga explore scenarios/operation_exploration.yaml --seeds $(SEEDS)
+	$(BIN)/recarga explore scenarios/takeovers.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/exploration.yaml --planted all
@@ -110,7 +110,7 @@ nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power
 	$(BIN)/recarga explore scenarios/stations.yaml --planted all
 	$(BIN)/recarga explore scenarios/power_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --planted all
-	$(BIN)/recarga explore scenarios/operation_exploration.yaml --planted all
+	$(BIN)/recarga explore scenarios/takeovers.yaml --planted all
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds 1..200 --twice
 	RECARGA_QUEUEING_VEHICLES=8000 $(BIN)/python -m pytest -q tests/sim/queueing/test_formulae.py
 

@@ -225,7 +225,7 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 
 AS_SCHEMA_10 = """
     drop index reservation_in_force, session_ended, session_point;
-    drop table retention, archived_readings;
+    drop table retention, archived_readings, erasure;
     update node set schema_version = 10;"""
 AS_SCHEMA_9 = f"""{AS_SCHEMA_10}
     drop table invitation, driver_notice;

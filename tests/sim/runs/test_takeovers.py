@@ -127,7 +127,7 @@ def test_what_a_local_run_cannot_play_is_refused(second: str, message: str) -> N
 @pytest.mark.timeout(300)
 def test_an_exploration_finds_a_process_that_answers_beside_its_successor(tmp_path: Path) -> None:
     """The same seed passes without the bug."""
-    command = [sys.executable, "-m", "sim", "explore", "operation_exploration", "--seeds", "1", "--workers", "1"]
+    command = [sys.executable, "-m", "sim", "explore", "takeovers", "--seeds", "1", "--workers", "1"]
 
     def explore(*options: str) -> "subprocess.CompletedProcess[str]":
         return subprocess.run([*command, *options], cwd=tmp_path, capture_output=True, text=True, check=False)

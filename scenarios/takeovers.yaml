@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Takeovers by standbys and trimmed history under all faults, for recarga explore.
-# Meant for many short runs: recarga explore operation_exploration --seeds 1..100
+# Takeovers and trimmed history, for recarga explore.
+# Meant for many short runs: recarga explore takeovers --seeds 1..100
 # Each seed draws its takeovers, its other faults, and the stations' quirks (sim/faults/swarm.py).
-name: operation_exploration
+name: takeovers
 description: >-
   Serving processes are killed, stopped and frozen, and standbys take over, while stations share a fuse, drivers plan trips and
   bills are issued. A frozen process wakes beside its successor, and must grant nothing. History moves to the archive after
