@@ -76,7 +76,7 @@ def test_values_are_written_as_in_a_scenario(value: object, text: str) -> None:
 
 
 def test_show_searches_the_keys() -> None:
-    said = recarga("show", "--keys", "look_radius driver")
+    said = recarga("show", "--keys", "look_radius searches")
     assert (said.code, said.out.splitlines()) == (
         0,
         [
