@@ -8,6 +8,12 @@ _TEST_S = 30.0
 """Nodes wait 15 s for a receiver."""
 
 
+class AlertDetails(ApiObject):
+    """What is known about an alert."""
+
+    fault: str | None = None
+
+
 class Alert(ApiObject):
     """An open alert."""
 
@@ -15,6 +21,7 @@ class Alert(ApiObject):
     kind: str
     subject: str
     since_ms: int
+    details: AlertDetails
 
 
 class WebhookOutcome(ApiObject):

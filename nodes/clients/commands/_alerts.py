@@ -44,6 +44,8 @@ def _alerts_table(items: "Sequence[Alert]", localizer: Localizer, now_ms: int) -
     table = _table(localizer, "alert.since", "node", "alert.subject", "alert.kind")
     for each in items:
         kind = localizer.named("alert", each.kind)
+        if each.details.fault:
+            kind += f": {plain(each.details.fault)}"
         table.add_row(
             *map(Text, (localizer.moment(each.since_ms, now_ms), plain(each.node), plain(each.subject), kind))
         )

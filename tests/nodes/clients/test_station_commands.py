@@ -164,7 +164,9 @@ def test_alerts_of_other_nodes_are_listed(nodes: Nodes) -> None:
     alerts, point = CommandRunner(nodes[:1], "alerts"), f"{nodes[1].url}/v1/points/server2.c"
     assert ask(point, "PATCH", {"fault": "cable"}).status == 200
     assert ("fault", "server2.c") in [(each["kind"], each["subject"]) for each in alerts.lines("list")]
-    assert "server2.c" in alerts.run("list").stdout
+    listed = alerts.run("list").stdout
+    assert "server2.c" in listed
+    assert "fault: cable" in listed
     assert ask(point, "PATCH", {"fault": ""}).status == 200
     assert "start them with --webhook" in alerts.run("test", code=1).stderr
 
