@@ -2,13 +2,14 @@
 
 import asyncio
 from base64 import b64encode
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer as Server
+from sqlalchemy import make_url
 from standardwebhooks import Webhook
 
 from nodes.config import Limits
@@ -73,6 +74,22 @@ async def test_an_alert_is_signed_repeated_listed_and_counted(tmp_path: Path, re
         await first.send("PATCH", "/v1/points/server1.centro-01", {"fault": ""})
         _, closed = await receiver.received.get()
         assert (closed["type"], closed["data"]["alerts"][0]["id"]) == ("alert.closed", listed["items"][0]["id"])
+
+
+@pytest.mark.long
+async def test_nothing_is_sent_without_the_lease(
+    tmp_path: Path, receiver: Receiver, new_database: Callable[[], str]
+) -> None:
+    limits = Limits(lease_renewal_s=400, lease_s=500, takeover_silence_s=600)
+    standby: dict[str, Any] = {"database": make_url(new_database()), "standby": True, "limits": limits}
+    async with running_node(tmp_path, **standby, webhooks=(f"{receiver.url}/hook",), webhook_secret=SECRET) as client:
+        lease, webhooks = client.node._lease, client.node.alerts.webhooks
+        assert lease is not None
+        lease._until_s = 0
+        assert [each["error"] for each in await webhooks.test()] == ["this process doesn't serve"]
+        assert receiver.received.empty()
+        await lease._renew()
+        assert [each["status"] for each in await webhooks.test()] == [204]
 
 
 async def test_a_test_event_follows_no_redirect_and_shows_no_address(tmp_path: Path, receiver: Receiver) -> None:
