@@ -69,7 +69,7 @@ class TokenForOtherNodes(RequestError):
 
 
 class Draining(RequestError):
-    """The node is stopping and accepts no new requests."""
+    """This process accepts no new requests: it is stopping, or is a standby."""
 
 
 class NotServing(RequestError):
