@@ -266,7 +266,8 @@ def node(
     archive: Annotated[
         Path | None,
         typer.Option(
-            envvar="RECARGA_ARCHIVE", help="Folder for that archive. With SQLite by default archive in --data."
+            envvar="RECARGA_ARCHIVE",
+            help="Folder for that archive; unused without --keep-history. With SQLite by default archive in --data.",
         ),
     ] = None,
     trusted_proxy: _TrustedProxy = None,

@@ -147,7 +147,12 @@ def token(
 def invite(
     key_file: Annotated[Path, typer.Option("--keys", envvar="RECARGA_AUTH_KEYS", help="The nodes' keys.")],
     sub: Annotated[str, typer.Option(help="The operator's name, which bills and tariffs record.")],
-    url: Annotated[str, typer.Option(envvar="RECARGA_INVITE_URL", help="The web client's address in the browser.")],
+    url: Annotated[
+        str,
+        typer.Option(
+            envvar="RECARGA_INVITE_URL", help="The web client's address in the browser. At a node it ends in /ui/."
+        ),
+    ],
     at: Annotated[str, typer.Option(envvar="RECARGA_INVITE_AT", help="The id of the node that takes the link.")],
     cluster: Annotated[str, typer.Option(envvar="RECARGA_CLUSTER", help="The network's name.")] = "recarga",
     node: Annotated[
