@@ -13,28 +13,36 @@ class Waiting:
     """The requests that needed a node from a fault until it served again, each with its retries. Durations are in the history's time."""
 
     requests: int
-    """Sent to the node, or about one of its points."""
+    """Sent to the node, about one of its points, or trips that it coordinates."""
     failed: int
     """Those of which an attempt got no decision."""
     undecided: int
-    """Those of which no attempt got one."""
+    """Those whose senders never learned one."""
     longest_s: float | None
     """The longest time from a first attempt to the decision, or to the end of the last attempt; None: no requests."""
     served_after_s: float | None
-    """From the fault's beginning to the first decision of an attempt that was sent after one had failed; None: there was none.
+    """From the fault's beginning to the node's first response to an attempt that was sent after one had failed; None: there was none.
     With few requests, the node was ready earlier. Of a fault of all nodes: that of the slowest."""
 
 
 def waiting(operations: Operations, rows: Iterable[int], node: str | None, begin_ns: int) -> Waiting:
     """Measure the attempts in ``rows`` that needed ``node`` (None: any), during a fault that began at ``begin_ns``."""
-    nodes, points = list(operations.nodes), list(operations.points)
+    nodes, points, functions = list(operations.nodes), list(operations.points), list(operations.functions)
     retry = {before: row for row, before in operations.retry_of.items()}
 
+    def asked(row: int) -> str:
+        return nodes[operations.node[row]]
+
     def decider(row: int) -> str:
-        return points[operations.point[row]].partition(".")[0] or nodes[operations.node[row]]
+        return points[operations.point[row]].partition(".")[0] or asked(row)
 
     def is_decided(row: int) -> bool:
         return operations.outcome[row] in _DECIDED
+
+    def shows_serving(row: int, node_id: str) -> bool:
+        """Another node may answer a read from its view."""
+        has_decided = decider(row) == node_id and functions[operations.function[row]] != "read"
+        return is_decided(row) and (has_decided or asked(row) == node_id)
 
     def served_after_ns(node_id: str, failed_row: int) -> int | None:
         sent_ns = max(begin_ns, operations.sent_ns[failed_row])
@@ -42,25 +50,25 @@ def waiting(operations: Operations, rows: Iterable[int], node: str | None, begin
         for row in range(failed_row + 1, len(operations)):
             if first_ns is not None and operations.sent_ns[row] >= first_ns:
                 break
-            if operations.sent_ns[row] >= sent_ns and is_decided(row) and decider(row) == node_id:
+            if operations.sent_ns[row] >= sent_ns and shows_serving(row, node_id):
                 first_ns = min(operations.done_ns[row], first_ns or operations.done_ns[row])
         return None if first_ns is None else first_ns - begin_ns
 
-    needing = [row for row in rows if node in (None, nodes[operations.node[row]], decider(row))]
+    def end_ns(row: int) -> int:
+        return operations.learned_ns.get(row, max(operations.done_ns[row], operations.sent_ns[row]))
+
+    needing = [row for row in rows if node in (None, asked(row), decider(row), *operations.trip_nodes.get(row, ()))]
     first_failed = {node or decider(row): row for row in reversed(needing) if not is_decided(row)}
     served_ns = [found for each in first_failed.items() if (found := served_after_ns(*each)) is not None]
     if served_ns and len(served_ns) == len(first_failed):  # what fails later has another cause
         needing = [row for row in needing if operations.sent_ns[row] < begin_ns + max(served_ns)]
     failed = [row for row in needing if not is_decided(row)]
     attempts = {_follow(operations.retry_of, row): _follow(retry, row) for row in needing}
-    waits_ns = [
-        max(operations.done_ns[last], operations.sent_ns[last]) - operations.sent_ns[first]
-        for first, last in attempts.items()
-    ]
+    waits_ns = [end_ns(last) - operations.sent_ns[first] for first, last in attempts.items()]
     return Waiting(
         requests=len(attempts),
         failed=len({_follow(operations.retry_of, row) for row in failed}),
-        undecided=sum(not is_decided(last) for last in attempts.values()),
+        undecided=sum(not is_decided(last) and last not in operations.learned_ns for last in attempts.values()),
         longest_s=max(waits_ns) / 1e9 if waits_ns else None,
         served_after_s=max(served_ns) / 1e9 if served_ns else None,
     )

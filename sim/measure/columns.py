@@ -193,7 +193,11 @@ class Operations:
     stops: Stops = field(default_factory=Stops)
     """Stops of the trips."""
     retry_of: dict[int, int] = field(default_factory=dict)
-    """For the row of each retry, that of the attempt before it."""
+    """For the row of each retry by its own sender, that of the attempt before it."""
+    learned_ns: dict[int, int] = field(default_factory=dict)
+    """For the row of a trip that was answered as pending, when its driver read the decision."""
+    trip_nodes: dict[int, frozenset[str]] = field(default_factory=dict)
+    """For the row of a trip, its coordinator and the owners of its stops. Only from the first takeover on."""
 
     def __post_init__(self) -> None:
         for names in (self.classes, self.points, self.errors):

@@ -14,6 +14,7 @@ from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEn
 from sim.measure.staleness import Seen, Views
 from sim.measure.vehicle_outcomes import VehicleOutcomes
 from sim.scenario._visits import TERMS_BY_ERROR
+from sim.scenario.faults import STANDBY_KINDS
 
 OnLines = Callable[[int], None]
 """Called every ``_LINES_PER_CALL`` lines, and at the end, with the number of lines read."""
@@ -22,6 +23,9 @@ _LINES_PER_CALL = 20_000
 _UNDECIDED = (Outcome.UNAVAILABLE, Outcome.UNKNOWN)
 _WINDOW_TAKEN = "window-taken"
 _TRIP = "trip"
+_PENDING = "PENDING"
+_AFTERMATH = range(-3_999_999, -3_000_000)
+"""The processes that repeat requests of unknown outcome after a run, in their senders' names. Nobody waits for them."""
 OBSERVERS = frozenset({"watcher", "reader", "aftermath"})
 """Clients with which the laboratory observes the nodes, for the audit. Their requests are not the scenario's load."""
 
@@ -126,6 +130,9 @@ class Recorder:
         """
         self._undecided: dict[str, int] = {}
         """Idempotency keys whose last request was unavailable or unknown, with its row: the next one is a retry."""
+        self._pending: dict[str, int] = {}
+        """Trips whose drivers haven't read the decision yet, by id, with the row that was answered as pending."""
+        self._has_takeovers = False
 
     def take(self, line: Json) -> None:
         """Process the next line."""
@@ -134,6 +141,7 @@ class Recorder:
         if process == "nemesis":
             at_ns, node = line["time_ns"], line.get("node")
             recording.faults.add(line["f"], node, at_ns, line["civil_ms"], line["value"])
+            self._has_takeovers |= line["f"] in STANDBY_KINDS
         elif process != "run":
             self._take_request(line)
         elif line["f"] == "fate":
@@ -165,7 +173,7 @@ class Recorder:
                 line.get("class", ""),
                 retried=key in self._undecided,
             )
-            if key in self._undecided:
+            if key in self._undecided and line["process"] not in _AFTERMATH:
                 operations.retry_of[row] = self._undecided[key]
             first_stop = operations.stop_at(wishes_of(line.get("value") or {})) if f == _TRIP else -1
             self._open[identity] = row, first_stop, line
@@ -183,6 +191,8 @@ class Recorder:
             self._undecided[key] = sent
         elif key is not None:
             self._undecided.pop(key, None)
+        if self._has_takeovers:
+            self._take_trip_wait(sent, invoked.get("value") or {}, line)
         if f == _TRIP:
             self._take_stops(line, first_stop, wishes_of(invoked.get("value") or {}), outcome)
         elif f == "operate" and outcome is Outcome.ACCEPTED and point is not None:
@@ -190,6 +200,17 @@ class Recorder:
             self.recording.outages.add(point, invoked.get("value") or {}, key, at_ms)
         else:
             self._take_view(line, invoked, outcome)
+
+    def _take_trip_wait(self, row: int, asked: Json, line: Json) -> None:
+        """Note which nodes a trip needed, and when its driver read the decision of a pending one."""
+        operations, trip = self.recording.operations, line.get("value") or {}
+        if line["f"] == _TRIP:
+            owners = (points[0].partition(".")[0] for points in wishes_of(asked))
+            operations.trip_nodes[row] = frozenset([asked.get("coordinator", ""), *owners])
+            if trip.get("status") == _PENDING:
+                self._pending[trip["id"]] = row
+        elif asked.get("what") == _TRIP and trip.get("id") in self._pending and trip["status"] != _PENDING:
+            operations.learned_ns[self._pending.pop(trip["id"])] = line["time_ns"]
 
     def _take_stops(self, line: Json, first: int, wishes: Wishes, outcome: Outcome) -> None:
         """Add the outcomes of a trip's stops. Drivers plan trips without reading the points' state."""

@@ -3,21 +3,21 @@
 from sim.report.model import Report
 from sim.report.wording import duration, whole
 
-TITLES = ("Takeover", "Longest wait", "Served after", "Requests", "Failed", "Undecided", "Start")
+TITLES = ("Takeover", "Longest wait", "Back within", "Requests", "Failed", "Undecided", "Start")
 
 
 def takeover_rows(report: Report, at_most: int) -> list[list[str]]:
     """Return the rows of those with the longest waits, in order of time."""
-    measured = [(fault, fault.waiting) for fault in report.faults if fault.waiting is not None]
-    longest = sorted(measured, key=lambda each: -(each[1].longest_s or 0))[:at_most]
+    measured = [(number, fault, fault.waiting) for number, fault in enumerate(report.faults, 1) if fault.waiting]
+    longest = sorted(measured, key=lambda each: -(each[2].longest_s or 0))[:at_most]
     return [
         [
-            fault.words if fault.node is None else f"{fault.node} {fault.details}",
+            f"F{number} " + (fault.words if fault.node is None else f"{fault.node} {fault.details}"),
             *map(duration, (waiting.longest_s, waiting.served_after_s)),
             *map(whole, (waiting.requests, waiting.failed, waiting.undecided)),
             report.run.clock(fault.broken.civil_ms, seconds=True),
         ]
-        for fault, waiting in sorted(longest, key=lambda each: each[0].broken.at_s)
+        for number, fault, waiting in sorted(longest, key=lambda each: each[0])
     ]
 
 

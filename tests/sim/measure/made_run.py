@@ -75,6 +75,7 @@ class MadeRun:
         asked: str | None = None,
         value: dict[str, Any] | None = None,
         told: dict[str, Any] | None = None,
+        process: int | None = None,
     ) -> None:
         """Add a request that should be sent at ``at_s``, is sent late, and answered ``took_s`` after; None: never.
 
@@ -88,11 +89,11 @@ class MadeRun:
         value = (value or {}) | ({} if asked is None else {"what": asked})
         invoke = {"intended_ns": round(at_s * 1e9), "civil_ms": self._civil_ms(at_s), "value": value, **about, **who}
         invoke["seen"] = None if seen is None else [1, seen[0], START_MS + seen[1] * 1000]
-        self._lines.append(_Line(sent_s, self._requests, "invoke", f, invoke))
+        self._lines.append(_Line(sent_s, process or self._requests, "invoke", f, invoke))
         if took_s is not None:
             answer = {"error": error, "status": status or (201 if kind == "ok" else None), **about, **who}
             answer |= {"way_us": way_us, "witness": witness, "value": told}
-            self._lines.append(_Line(sent_s + took_s, self._requests, kind, f, answer))
+            self._lines.append(_Line(sent_s + took_s, process or self._requests, kind, f, answer))
 
     def refused(self, at_s: float, took_s: float = 0.01, point: str = "server1.p1", **more: Any) -> None:
         """Add a reservation that is refused, since the window is taken."""

@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+from sim.fleet.client import SingleUseIdentities
 from sim.measure._waiting import Waiting
 from sim.measure.recording import read_recording
 from tests.sim.measure.made_run import MadeRun
@@ -41,6 +42,28 @@ def test_only_requests_count_that_needed_the_node(tmp_path: Path) -> None:
     run.request(10.5, 2.0, kind="info", error="timeout")
     run.request(11.0, 0.5, point="server2.p1")
     assert _waiting(run, tmp_path) == [Waiting(requests=1, failed=0, undecided=0, longest_s=0.5, served_after_s=None)]
+
+
+def test_the_repetition_after_the_run_is_no_retry_of_the_driver(tmp_path: Path) -> None:
+    run = MadeRun()
+    run.fault("takeover", "server1", 10.0, 12.0, 13.0, after="kill")
+    run.request(10.5, 2.0, kind="info", error="timeout", key="a")
+    run.request(14.0, 0.5)
+    run.request(50.0, 0.5, key="a", process=SingleUseIdentities("aftermath").new().process)
+    assert _waiting(run, tmp_path) == [Waiting(requests=1, failed=1, undecided=1, longest_s=2.0, served_after_s=4.5)]
+
+
+def test_the_wait_for_a_pending_trip_ends_when_its_driver_reads_the_decision(tmp_path: Path) -> None:
+    """It was sent to server1, and has a stop at server2. Reads of server1's view don't show that server2 is back."""
+    run = MadeRun()
+    run.fault("takeover", "server2", 10.0, 20.0, 21.0, after="freeze")
+    pending = {"id": "server1.trip.t1-1", "status": "PENDING"}
+    run.trip(11.0, ["server1.p1"], ["server2.p1"], took_s=3.0, kind="info", status=202, told=pending)
+    run.request(15.0, 0.5, f="read", point=None, asked="trip", told=pending)
+    run.request(22.0, 0.5, f="read", point="server2.p1", asked="view")
+    run.request(23.0, 0.5, f="read", point=None, asked="trip", told=pending | {"status": "CONFIRMED"})
+    run.request(25.0, 0.5, point="server2.p1")
+    assert _waiting(run, tmp_path) == [Waiting(requests=1, failed=1, undecided=0, longest_s=12.5, served_after_s=15.5)]
 
 
 def test_a_failover_lasts_until_the_slowest_node_serves(tmp_path: Path) -> None:

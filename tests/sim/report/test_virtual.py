@@ -75,7 +75,9 @@ def test_every_kind_of_fault_is_in_the_table_with_its_words(virtual: tuple[Repor
     report, page = virtual
     section = next(each for each in read_page(page).all("section") if each.attributes["id"] == "faults")
     takeovers, faults = section.all("table")
-    assert [cell.text for cell in takeovers.all("th")][-2:] == ["server1 after a freeze", "failover of the database"]
+    last = len(report.faults)
+    names = [f"F{last - 1} server1 after a freeze", f"F{last} failover of the database"]
+    assert [cell.text for cell in takeovers.all("th")][-2:] == names
     assert "Takeovers kept drivers waiting for up to " in page
     assert "server1 after a freeze" in _summary(report)
     rows = [row.text for row in faults.all("tr") if row.attributes.get("class") != "more"][1:]
