@@ -119,6 +119,14 @@ def cost(site: SitePower, minor: int | None) -> str:
     return NOTHING if minor is None else money({site.currency: minor})
 
 
+def _excess_words(report: Report, site: SitePower) -> str:
+    """Return why P13 has passed although a site exceeded its limit; else empty."""
+    promise = report.promises.get("P13")
+    if not site.excess_w or promise is None or promise.verdict != "PASS":
+        return ""
+    return "P13 passes all the same: it excuses what a node can't prevent, such as a station that ignores its limit."
+
+
 def optimum_words(site: SitePower) -> str:
     """Return how far the scheduler was from the optimum, or why that is unknown; empty if there was nothing to schedule."""
     best = site.optimum
@@ -162,7 +170,7 @@ def lines(report: Report) -> list[str]:
     if len(report.power) == 1 and first.vehicles:
         parts = (f"{each.words} {each.value} ({each.more})".removesuffix(" ()") for each in figures(report, first))
         found += [f"  {part}" for part in parts]
-    return [*found, *filter(None, [optimum_words(first)])]
+    return [*found, *filter(None, [_excess_words(report, first), optimum_words(first)])]
 
 
 @dataclass(frozen=True, slots=True)
@@ -193,6 +201,7 @@ def page_parts(report: Report) -> Mapping[str, object]:
         "power_covers_the_fleet": covers_the_fleet(report),
         "power_sentences": satisfied_sentences(sites),
         "power_figures": figures(report, first),
+        "power_excess": _excess_words(report, first),
         "power_optimum": optimum_words(first),
         "power_table": table(sites),
         "power_charts": [

@@ -111,6 +111,19 @@ def test_the_page_and_the_terminal_begin_with_the_satisfied_vehicles(played: tup
     assert NAME not in page
 
 
+@pytest.mark.parametrize(
+    ("excess_w", "verdict", "is_told"), [(5, "PASS", True), (5, "FAIL", False), (0, "PASS", False)]
+)
+def test_an_excess_that_breaks_no_promise_is_explained(
+    played: tuple[Report, RunFolder], tmp_path: Path, excess_w: int, verdict: str, is_told: bool
+) -> None:
+    report, out = played[0], StringIO()
+    promises = report.promises | {"P13": report.promises["P1"].model_copy(update={"verdict": verdict})}
+    report = report.model_copy(update={"power": [replace(report.power[1], excess_w=excess_w)], "promises": promises})
+    print_report(report, tmp_path, Console(file=out))
+    assert ("P13 passes all the same" in out.getvalue()) is is_told
+
+
 @pytest.mark.system
 @pytest.mark.long
 @pytest.mark.parametrize("window", [Window(1280), Window(390, scheme="dark")], ids=["desk", "phone"])
