@@ -93,7 +93,20 @@ def test_a_driver_is_invited_blocked_signed_out_and_erased(started: tuple[Proces
     with page.expect_download() as download:
         page.get_by_role("button", name="Export data").click()
     assert json.loads(Path(download.value.path()).read_bytes())["nodes"]["server1"]["invitation"]
+    page.get_by_role("button", name="Add card").click()
+    page.locator("dialog input").first.fill("04C0FFEE77")
+    page.locator("dialog .primary").click()
+    card = page.get_by_role("switch")
+    card.wait_for()
+    page.set_viewport_size({"width": 390, "height": 600})
     page.get_by_role("button", name="Erase driver").click()
     page.locator("dialog .danger").click()
     page.wait_for_selector("text=Erased on")
+    said = page.wait_for_selector(".note.good >> text=This driver has been erased.")
+    assert (card.count(), 0 < said.bounding_box()["y"] < 500) == (0, True)
     assert [rule["id"] for rule in axe.Axe().run(page).response["violations"]] == []
+    page.reload()
+    page.wait_for_selector("text=This driver has been erased.")
+    assert "No server knows" not in page.inner_text("main")
+    page.goto(f"{url}#/operator/drivers/nobody")
+    page.wait_for_selector("text=No server knows")

@@ -85,10 +85,10 @@ export function cardTable(filter) {
   return { elements: [note.element, table.element, more, cut], read };
 }
 
-/** Fill `root` with the section of a driver's cards. Returns a function that ends it. */
+/** Fill `root` with the section of a driver's cards. Returns `{read, end}`. */
 export function driverCards(root, driver) {
   const { elements, read } = cardTable(() => ({ driver_id: driver }));
   const add = h("button", { type: "button", onclick: () => addCard(driver).then(read) }, icon("plus"), t("card.add"));
   setChildren(root, section(t("page.cards"), { actions: [add] }, elements));
-  return poll(read, POLL_MS);
+  return { read, end: poll(read, POLL_MS) };
 }

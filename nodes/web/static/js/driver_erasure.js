@@ -24,6 +24,8 @@ addTexts({
     "erase.what_access": "Cards and devices stop working, and reservations are cancelled. A running charge goes on to its end.",
     "erase.what_bills": "Bills keep their amounts, but no longer say whose they are. Signed meter values are deleted. Collect what is owed, and export, first.",
     "erase.what_remains": "Archives, backups, logs and the points file are not changed.",
+    "erase.begun": "This driver is being erased. “Personal data” below shows how far each server is.",
+    "erase.finished": "This driver has been erased.",
     "erase.progress": "Erasure by server",
     "erase.server": "Server",
     "erase.state": "Erasure",
@@ -54,6 +56,8 @@ addTexts({
     "erase.what_access": "Os cartões e aparelhos deixam de funcionar e as reservas são canceladas. Uma recarga em andamento continua até o fim.",
     "erase.what_bills": "As contas mantêm os valores, mas não dizem mais de quem são. As leituras assinadas são apagadas. Antes, cobre o que for devido e exporte os dados.",
     "erase.what_remains": "Arquivos de histórico, backups, logs e o arquivo de pontos não são alterados.",
+    "erase.begun": "Este motorista está sendo excluído. Veja o andamento de cada servidor abaixo, em “Dados pessoais”.",
+    "erase.finished": "Este motorista foi excluído.",
     "erase.progress": "Exclusão por servidor",
     "erase.server": "Servidor",
     "erase.state": "Exclusão",
@@ -87,8 +91,16 @@ function detailsOf({ state, waits_for, stations, done_ms }) {
   return (state === "waiting" ? waits_for : [state]).map((word) => t(`erase.${word}`, values)).join(" ");
 }
 
-/** Fill `root`; `onErased()` is called when the erasure has begun. Returns a function that ends the polling. */
-export function dataSection(root, name, onErased) {
+/** Return what to say of a name's erasure, or null. `isKnown`: a server has such a driver, who may be a new one. */
+export function erasureText(nodes, isKnown) {
+  const isAtWork = nodes.some(({ state, waits_for }) => ["working", "waiting"].includes(state) && waits_for.join() !== "stations");
+  if (nodes.every(({ asked_ms }) => asked_ms === null) || (isKnown && !isAtWork)) return null;
+  return t(nodes.every(({ state }) => ["done", "not-asked"].includes(state)) ? "erase.finished" : "erase.begun");
+}
+
+/** Fill `root`. `onChange(nodes)` gets each new state of the erasure; `onAsked()` follows the button's. Returns a function that ends the polling. */
+export function dataSection(root, name, onChange, onAsked) {
+  let shown = null;
   const table = dataTable({
     label: t("erase.progress"),
     columns: [
@@ -100,9 +112,10 @@ export function dataSection(root, name, onErased) {
   });
   const progress = h("div", { hidden: true }, table.element);
 
-  function show({ nodes }) {
+  async function show({ nodes }) {
     progress.hidden = nodes.every(({ asked_ms }) => asked_ms === null);
     table.show(nodes);
+    if (JSON.stringify(nodes) !== JSON.stringify(shown)) await onChange((shown = nodes));
   }
 
   async function erase() {
@@ -110,9 +123,8 @@ export function dataSection(root, name, onErased) {
     const what = h("ul", { class: "stack" }, ["access", "bills", "remains"].map((each) => h("li", {}, t(`erase.what_${each}`))));
     if (!(await confirm(question, t("erase.erase"), t("cancel"), what, "danger"))) return;
     try {
-      show((await call("POST", "/v1/erasures", { body: { driver_id: name } })).data);
-      await onErased();
-      progress.scrollIntoView({ block: "center" });
+      await show((await call("POST", "/v1/erasures", { body: { driver_id: name } })).data);
+      onAsked();
     } catch (error) {
       toast(error.kind === "forbidden" ? t("drivers.old_token") : explain(error), "bad");
     }
@@ -120,5 +132,5 @@ export function dataSection(root, name, onErased) {
 
   const actions = [exportButton(() => name, t("erase.export")), h("button", { type: "button", class: "danger", onclick: erase }, t("erase.erase"))];
   setChildren(root, section(t("erase.title"), { actions }, h("p", { class: "soft" }, t("erase.help")), progress));
-  return poll(() => get(`/v1/erasures${query({ driver_id: name })}`).then(show, () => {}), POLL_MS); // the page's own note says what fails
+  return poll(() => get(`/v1/erasures${query({ driver_id: name })}`).then(show, () => show({ nodes: shown ?? [] })), POLL_MS); // the page's own note says what fails
 }

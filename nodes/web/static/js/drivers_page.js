@@ -3,7 +3,7 @@
 import { call, get, query as queryText } from "./api.js";
 import { driverCards } from "./card_list.js";
 import { confirm } from "./dialog.js";
-import { dataSection } from "./driver_erasure.js";
+import { dataSection, erasureText } from "./driver_erasure.js";
 import { h, setChildren } from "./dom.js";
 import { date } from "./drivers_texts.js";
 import { t } from "./i18n.js";
@@ -70,6 +70,7 @@ function listView(root, query) {
 
 function driverView(root, name) {
   let isBlocked = false;
+  let erasure = null; // its state at each server, once that is read
   const note = statusNote();
   const about = h("div", { class: "note", role: "status", hidden: true });
   const cards = h("div", {});
@@ -95,11 +96,13 @@ function driverView(root, name) {
       const driver = page.items.find(({ id }) => id === name);
       const others = page.items.filter(({ id }) => id !== name).map(({ id }) => [" ", h("a", { href: address("drivers", id) }, id)]);
       isBlocked = driver?.blocked ?? false;
-      const texts = [isBlocked && t("drivers.is_blocked"), driver === undefined && t("drivers.unknown"), others.length > 0 && t("drivers.others")].filter(Boolean);
+      const erased = erasureText(erasure ?? [], driver !== undefined);
+      const texts = [erased ?? (isBlocked ? t("drivers.is_blocked") : driver === undefined && erasure !== null && t("drivers.unknown")), others.length > 0 && t("drivers.others")].filter(Boolean);
       const content = h("p", {}, texts.join(" "), others);
-      if (!content.isEqualNode(about.lastChild)) setChildren(about, icon("warn"), content);
+      if (!content.isEqualNode(about.lastChild)) setChildren(about, icon(erased === null ? "warn" : "check"), content);
       about.hidden = texts.length === 0;
-      about.classList.toggle("bad", isBlocked);
+      about.classList.toggle("bad", isBlocked && erased === null);
+      about.classList.toggle("good", erased !== null);
       blocking.textContent = t(isBlocked ? "drivers.unblock" : "drivers.block");
       blocking.disabled = false;
       inviting.disabled = isBlocked;
@@ -108,6 +111,12 @@ function driverView(root, name) {
     } catch (error) {
       note.failed(error);
     }
+  }
+
+  async function followErasure(nodes) {
+    await cardList.read();
+    erasure = nodes;
+    await read();
   }
 
   /** Ask, send a block or a sign-out, and say which servers don't have it yet. */
@@ -132,6 +141,7 @@ function driverView(root, name) {
   const header = pageHeader({ title: name, back: [address("drivers"), t("page.drivers")], actions: [charges, blocking, inviting] });
   const open = identity.authentication ? null : h("p", { class: "soft small" }, t("drivers.no_keys"));
   setChildren(root, header, note.element, about, section(t("drivers.devices"), {}, devices.element, open), cards, data);
-  const ends = [poll(read, POLL_MS), driverCards(cards, name), dataSection(data, name, read)];
+  const cardList = driverCards(cards, name);
+  const ends = [poll(read, POLL_MS), cardList.end, dataSection(data, name, followErasure, () => about.scrollIntoView({ block: "center" }))];
   return () => ends.forEach((end) => end());
 }
