@@ -86,6 +86,22 @@ def test_the_token_is_exchanged_for_a_cookie_and_not_stored(protected: Protected
     page.wait_for_selector("dialog[open]")
 
 
+def test_a_name_is_asked_for_only_where_nobody_signs_in(
+    protected: ProtectedNode, user: BrowserUser, tmp_path: Path
+) -> None:
+    page = user.open(protected.web.url, "/#/mine", driver="", waits_for="#token", expects=is_unauthorized)
+    assert page.locator("dialog h2").all_inner_texts() == ["Sign in"]
+    assert "Enter your name" not in page.inner_text("main")
+    keyless = node(tmp_path, "server2", {"porto": "Porto"})
+    try:
+        page = user.open(keyless.url, "/ui/#/mine", driver="", waits_for="#driver-name")
+        assert page.locator("dialog h2").all_inner_texts() == ["What is your name?"]
+        assert "Enter your name" in page.inner_text("main")
+        page.close()
+    finally:
+        keyless.stop()
+
+
 def test_an_expired_cookie_asks_for_the_token_and_continues_the_request(
     protected: ProtectedNode, user: BrowserUser
 ) -> None:

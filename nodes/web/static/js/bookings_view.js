@@ -30,6 +30,7 @@ const zoneAt = (pointId) => zoneOf(points.get(pointId));
 export function bookingsView(place) {
   let bills = []; // the driver's latest, without those that were cancelled
   let billsOf = null; // the history that they were read for
+  let mayAskName = driver() === "";
   const charging = h("div", { class: "cards" });
   const upcoming = h("ul", { class: "cards" });
   const trips = h("ul", { class: "cards" });
@@ -43,7 +44,10 @@ export function bookingsView(place) {
   setChildren(place, h("div", { class: "page" }, h("h1", { tabindex: -1 }, t("mine.title")), user, incomplete, stopping, empty, ...parts));
 
   function draw() {
-    setText(user, driver() === "" ? t("mine.nobody") : t("mine.of", { name: driver() }));
+    const needsName = identity.isRead && !identity.authentication && driver() === "";
+    setText(user, needsName ? t("mine.nobody") : driver() && t("mine.of", { name: driver() }));
+    if (needsName && mayAskName) promptForName();
+    mayAskName &&= !identity.isRead;
     const away = unavailableNodes();
     incomplete.hidden = away.length === 0;
     setText(incomplete, incomplete.hidden ? "" : t("mine.missing", { nodes: away.map(companyOf).join(", ") }));
@@ -83,7 +87,6 @@ export function bookingsView(place) {
   const timer = setInterval(tick, 1000);
   draw();
   refreshBookings();
-  if (driver() === "" && !identity.authentication) promptForName();
   return () => {
     clearInterval(timer);
     unsubscribes.forEach((end) => end());

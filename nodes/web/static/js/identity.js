@@ -9,8 +9,8 @@ import { explain } from "./problems.js";
 import { change, setting } from "./settings.js";
 import { toast } from "./toast.js";
 
-/** `authentication`: whether the nodes require tokens. `nodes`: those that the token is limited to; null: all. `reportsEnergy`: whether the user may report meter readings. */
-export const identity = { authentication: false, role: null, sub: null, expiresMs: null, nodes: null, reportsEnergy: true };
+/** `isRead`: whether a node has told the rest. `authentication`: whether the nodes require tokens. `nodes`: those that the token is limited to; null: all. `reportsEnergy`: whether the user may report meter readings. */
+export const identity = { isRead: false, authentication: false, role: null, sub: null, expiresMs: null, nodes: null, reportsEnergy: true };
 
 const changed = emitter();
 let signInDialog = null;
@@ -89,6 +89,7 @@ async function readIdentity(signsIn, known = null) {
     if (!(error instanceof Problem) || error.status !== 404) throw error;
     identity.authentication = false; // a node whose version has no authentication
   }
+  identity.isRead = true;
   if (`${identity.role} ${identity.sub}` !== known) changed.emit();
 }
 
