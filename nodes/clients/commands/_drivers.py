@@ -142,7 +142,7 @@ async def _erase(
         if typer.prompt(context.localizer("erase_ask", name=plain(name)), err=True) != name:
             raise BadInput("bad.erase_other_name")
     reply = await context.network.client.ask("POST", "/v1/erasures", body={"driver_id": name})
-    _print_erasure(context, Erasure.read(reply.data))
+    _print_erasure(context, Erasure.read(reply.data), has_begun_now=True)
 
 
 async def _erasure(context: CommandContext, name: _Name) -> None:
@@ -153,7 +153,7 @@ async def _erasure(context: CommandContext, name: _Name) -> None:
     _print_erasure(context, Erasure.read(reply.data))
 
 
-def _print_erasure(context: CommandContext, erasure: "Erasure") -> None:
+def _print_erasure(context: CommandContext, erasure: "Erasure", *, has_begun_now: bool = False) -> None:
     def said(word: str, **values: str) -> str:
         return context.localizer(key, **values) if find_text(key := f"erasure.{word}") else plain(word)
 
@@ -162,7 +162,7 @@ def _print_erasure(context: CommandContext, erasure: "Erasure") -> None:
         words = each.waits_for if each.state == "waiting" else [each.state]
         stations = plain(", ".join(each.stations))
         lines.append(f"{plain(each.node)}: {'; '.join(said(word, stations=stations) for word in words)}")
-    if any(each.state not in ("done", "not-asked") for each in erasure.nodes):
+    if has_begun_now and any(each.state not in ("done", "not-asked") for each in erasure.nodes):
         lines.append(context.localizer("erasure_follow"))
     context.print_object(erasure, "\n".join(lines))
 
