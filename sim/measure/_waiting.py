@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import dataclass
 
+from nodes.domain.ids import owner_of
 from sim.measure.columns import Operations, Outcome
 
 _DECIDED = (Outcome.ACCEPTED, Outcome.REFUSED)
@@ -13,15 +14,15 @@ class Waiting:
     """The requests that needed a node from a fault until it served again, each with its retries. Durations are in the history's time."""
 
     requests: int
-    """Sent to the node, about one of its points, or trips that it coordinates."""
+    """Sent to the node, about one of its points, or for a trip that it coordinates or has a stop of."""
     failed: int
     """Those of which an attempt got no decision."""
     undecided: int
-    """Those whose senders never learned one."""
+    """Those whose senders never learned a decision."""
     longest_s: float | None
     """The longest time from a first attempt to the decision, or to the end of the last attempt; None: no requests."""
     served_after_s: float | None
-    """From the fault's beginning to the node's first response to an attempt that was sent after one had failed; None: there was none.
+    """From the fault's beginning to the first attempt that the node served, of those sent after one had failed; None: there was none.
     With few requests, the node was ready earlier. Of a fault of all nodes: that of the slowest."""
 
 
@@ -30,19 +31,19 @@ def waiting(operations: Operations, rows: Iterable[int], node: str | None, begin
     nodes, points, functions = list(operations.nodes), list(operations.points), list(operations.functions)
     retry = {before: row for row, before in operations.retry_of.items()}
 
-    def asked(row: int) -> str:
+    def receiver(row: int) -> str:
         return nodes[operations.node[row]]
 
     def decider(row: int) -> str:
-        return points[operations.point[row]].partition(".")[0] or asked(row)
+        return owner_of(points[operations.point[row]]) or receiver(row)
 
     def is_decided(row: int) -> bool:
         return operations.outcome[row] in _DECIDED
 
     def shows_serving(row: int, node_id: str) -> bool:
-        """Another node may answer a read from its view."""
+        """Whether the response proves that the node served. A read at another node may come from that node's view."""
         has_decided = decider(row) == node_id and functions[operations.function[row]] != "read"
-        return is_decided(row) and (has_decided or asked(row) == node_id)
+        return is_decided(row) and (has_decided or receiver(row) == node_id)
 
     def served_after_ns(node_id: str, failed_row: int) -> int | None:
         sent_ns = max(begin_ns, operations.sent_ns[failed_row])
@@ -57,7 +58,7 @@ def waiting(operations: Operations, rows: Iterable[int], node: str | None, begin
     def end_ns(row: int) -> int:
         return operations.learned_ns.get(row, max(operations.done_ns[row], operations.sent_ns[row]))
 
-    needing = [row for row in rows if node in (None, asked(row), decider(row), *operations.trip_nodes.get(row, ()))]
+    needing = [row for row in rows if node in (None, receiver(row), decider(row), *operations.trip_nodes.get(row, ()))]
     first_failed = {node or decider(row): row for row in reversed(needing) if not is_decided(row)}
     served_ns = [found for each in first_failed.items() if (found := served_after_ns(*each)) is not None]
     if served_ns and len(served_ns) == len(first_failed):  # what fails later has another cause

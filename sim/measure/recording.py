@@ -5,6 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from nodes.domain.ids import owner_of
 from sim.errors import MeasureError
 from sim.history import HistoryError, Json, read_history
 from sim.measure.columns import Operations, Outcome, Wishes, fates_of, outcome_of, refused_point, wishes_of
@@ -25,7 +26,8 @@ _WINDOW_TAKEN = "window-taken"
 _TRIP = "trip"
 _PENDING = "PENDING"
 _AFTERMATH = range(-3_999_999, -3_000_000)
-"""The processes that repeat requests of unknown outcome after a run, in their senders' names. Nobody waits for them."""
+"""Process numbers of the liveness phase (``SingleUseIdentities``). It repeats vehicles' requests after the run, so no
+driver waits for these."""
 OBSERVERS = frozenset({"watcher", "reader", "aftermath"})
 """Clients with which the laboratory observes the nodes, for the audit. Their requests are not the scenario's load."""
 
@@ -205,7 +207,7 @@ class Recorder:
         """Note which nodes a trip needed, and when its driver read the decision of a pending one."""
         operations, trip = self.recording.operations, line.get("value") or {}
         if line["f"] == _TRIP:
-            owners = (points[0].partition(".")[0] for points in wishes_of(asked))
+            owners = (owner_of(points[0]) for points in wishes_of(asked))
             operations.trip_nodes[row] = frozenset([asked.get("coordinator", ""), *owners])
             if trip.get("status") == _PENDING:
                 self._pending[trip["id"]] = row

@@ -124,7 +124,7 @@ def _excess_words(report: Report, site: SitePower) -> str:
     promise = report.promises.get("P13")
     if not site.excess_w or promise is None or promise.verdict != "PASS":
         return ""
-    return "P13 passes all the same: it excuses what a node can't prevent, such as a station that ignores its limit."
+    return "P13 still passes: it doesn't count an excess that a node can't prevent, such as that of a station that ignores its limit."
 
 
 def optimum_words(site: SitePower) -> str:

@@ -121,7 +121,7 @@ def test_an_excess_that_breaks_no_promise_is_explained(
     promises = report.promises | {"P13": report.promises["P1"].model_copy(update={"verdict": verdict})}
     report = report.model_copy(update={"power": [replace(report.power[1], excess_w=excess_w)], "promises": promises})
     print_report(report, tmp_path, Console(file=out))
-    assert ("P13 passes all the same" in out.getvalue()) is is_told
+    assert ("P13 still passes" in out.getvalue()) is is_told
 
 
 @pytest.mark.system
