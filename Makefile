@@ -2,7 +2,7 @@
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
-SCENARIO ?= scenarios/rush_hour.yaml
+SCENARIO ?= scenarios/city_evening.yaml
 PYTEST_ARGS ?=
 # The tests start hundreds of processes; with bytecode files, each module is compiled only once.
 unexport PYTHONDONTWRITEBYTECODE
@@ -15,13 +15,13 @@ TRIO_PROJECT ?= recarga-trio
 export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 
-.PHONY: run network explore nightly test test-all test-long test-containers test-lowest check bench soak rough schemas lock clean help \
+.PHONY: run network explore nightly test test-all test-long test-containers test-lowest mutants check check-web bench soak rough schemas docs lock clean help \
 	build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build down
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / {split($$1, names, " "); for (i = 1; i in names; i++) printf "%-17s%s\n", names[i], $$2}' $(MAKEFILE_LIST)
 
-run: $(VENV)/.run ## run scenarios/rush_hour.yaml (or SCENARIO=...), audit it and write a report
+run: $(VENV)/.run ## run scenarios/city_evening.yaml (or SCENARIO=...), audit it and write a report
 	$(BIN)/recarga run $(SCENARIO)
 	@echo "The command is $(BIN)/recarga: $(BIN)/recarga --help lists what it can do."
 
@@ -45,8 +45,7 @@ test-containers: $(VENV)/.dev ## run the tests of the image and the compose file
 
 test-lowest: $(VENV)/.dev ## run some tests with the lowest versions of all dependencies that pyproject.toml allows
 	$(LOWEST_PYTHON) -m venv --clear --without-pip $(LOWEST)
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check 'uv>=0.5,<1'
-	$(BIN)/python -m uv pip install --quiet --python $(LOWEST)/bin/python --resolution lowest-direct -e '.[test]'
+	$(UV) pip install --quiet --python $(LOWEST)/bin/python --resolution lowest-direct -e '.[test]'
 	RECARGA_OTHER_PYTHON=$(BIN)/python $(LOWEST)/bin/python -m pytest -m 'not long' -W ignore::DeprecationWarning $(PARALLEL) $(LOWEST_TESTS) $(PYTEST_ARGS)
 
 LOWEST := build/lowest
@@ -54,8 +53,8 @@ LOWEST_PYTHON ?= $(BIN)/python
 # at least one file for each dependency
 LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test_points_and_sessions.py auth/test_keys.py \
 	auth/test_tokens.py clients/terminal/test_app.py::test_the_application_is_translated_to_portuguese contracts/test_bus_contract.py \
-	contracts/test_store_contract.py ocpp/test_gateway_16.py ocpp/test_keepalive.py ocpp/test_wire.py \
-	power/test_optimum.py runtime/test_traces.py store/test_migrations.py test_metrics.py) \
+	contracts/test_store_contract.py stations/test_gateway_16.py stations/test_keepalive.py ocpp/test_wire.py \
+	sites/test_optimum.py runtime/test_traces.py store/test_migrations.py test_metrics.py) \
 	$(addprefix tests/sim/, cli/test_run.py cli/test_show_workbooks.py cli/test_sweep_dask.py queueing/test_ciw.py report/test_tables.py \
 	runs/test_virtual_run.py scenario/test_load.py) tests/recarga/test_frames.py tests/test_notebook.py
 
@@ -65,8 +64,18 @@ LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test
 WORKERS ?= 4
 PARALLEL = -n $(WORKERS) --dist loadfile --no-loadscope-reorder
 
+mutants: $(VENV)/.dev ## remove guards one at a time (or those in MUTANTS=path), and list those that no quick test misses
+	$(BIN)/python -m tests.mutants $(MUTANTS)
+
 check: $(VENV)/.dev ## run ruff, mypy and the import rules; look for outdated generated documents and known vulnerabilities
 	@$(MAKE) --no-print-directory -j2 .check-code .check-documents
+
+check-web: node_modules/.package-lock.json ## check the format, lint rules and types of the browser's scripts; needs Node.js
+	node_modules/.bin/biome ci --error-on-warnings
+	node_modules/.bin/tsc
+
+node_modules/.package-lock.json: package-lock.json
+	npm ci --silent --no-audit --no-fund
 
 .check-code:
 	$(BIN)/ruff check .
@@ -77,21 +86,26 @@ check: $(VENV)/.dev ## run ruff, mypy and the import rules; look for outdated ge
 
 .check-documents:
 	$(BIN)/python -P -m sim.scenario.json_schema | diff -u scenarios/scenario.schema.json - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -P -m sim.scenario.reference_page | diff -u docs/scenario_reference.md - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m sim.scenario.reference_page | diff -u docs/reference/scenario_keys.md - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m sim.report.json_schema | diff -u docs/report.schema.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m nodes.api_documents.openapi | diff -q docs/openapi.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m nodes.api_documents.asyncapi | diff -u docs/asyncapi.json - || (echo "run: make schemas" >&2; exit 1)
 	$(BIN)/python -P -m nodes.store.sqlite.schema | diff -u nodes/store/sqlite/schema.sql - || (echo "run: make schemas" >&2; exit 1)
-	$(BIN)/python -P -m nodes.api_documents.problems_page | diff -u docs/problems.md - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -P -m nodes.api_documents.problems_page | diff -u docs/reference/errors.md - || (echo "run: make schemas" >&2; exit 1)
+	$(BIN)/python -m docs._tools.reference --check
 
-schemas: $(VENV)/.dev ## write the generated documents: JSON and SQL schemas, OpenAPI, AsyncAPI, two pages of docs
+schemas: $(VENV)/.dev ## write the generated documents: JSON and SQL schemas, OpenAPI, AsyncAPI, the reference in docs
 	$(BIN)/python -P -m sim.scenario.json_schema > scenarios/scenario.schema.json
-	$(BIN)/python -P -m sim.scenario.reference_page > docs/scenario_reference.md
+	$(BIN)/python -P -m sim.scenario.reference_page > docs/reference/scenario_keys.md
 	$(BIN)/python -P -m sim.report.json_schema > docs/report.schema.json
 	$(BIN)/python -P -m nodes.api_documents.openapi > docs/openapi.json
 	$(BIN)/python -P -m nodes.api_documents.asyncapi > docs/asyncapi.json
 	$(BIN)/python -P -m nodes.store.sqlite.schema > nodes/store/sqlite/schema.sql
-	$(BIN)/python -P -m nodes.api_documents.problems_page > docs/problems.md
+	$(BIN)/python -P -m nodes.api_documents.problems_page > docs/reference/errors.md
+	$(BIN)/python -m docs._tools.reference
+
+docs: $(VENV)/.docs ## build the manual as a site with search, in build/site; a broken link is an error
+	$(BIN)/python -m docs._tools.site
 
 explore: $(VENV)/.run ## run 2,000 seeds with random faults (or SEEDS=A..B), on all cores
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds $(SEEDS)
@@ -124,15 +138,14 @@ rough: $(VENV)/.run ## break broker, nodes and links of real processes under loa
 	$(BIN)/recarga run scenarios/rough_day_live.yaml --mode local --broker mosquitto
 
 lock: $(VENV)/bin/python ## update the image's pinned packages (docker/*.lock)
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check 'uv>=0.5,<1'
 	$(LOCK) $(patsubst %,--extra %,$(IMAGE_EXTRAS)) pyproject.toml -o docker/requirements.lock
 	$(LOCK) --no-annotate docker/requirements-build.in -o docker/requirements-build.lock
 	$(LOCK) --no-annotate docker/requirements-pip.in -o docker/requirements-pip.lock
 
-LOCK = $(BIN)/python -m uv pip compile --quiet --universal --generate-hashes --no-header --upgrade --python-version 3.12
+LOCK = $(UV) pip compile --quiet --universal --generate-hashes --no-header --upgrade --python-version 3.12
 IMAGE_EXTRAS := otel client postgres ocmf
 
-# ---- three servers in containers (docs/deploy.md) ----
+# ---- three servers in containers (docs/guides/deploy.md) ----
 
 build-client: ## build the image for the terminal client
 	$(TRIO) build client
@@ -166,18 +179,32 @@ down: ## stop all services; keeps databases and keys
 	$(TRIO) down
 
 clean: ## remove .venv, build output and caches
-	rm -rf $(VENV) build dist .pytest_cache .mypy_cache .ruff_cache .hypothesis .import_linter_cache
+	rm -rf $(VENV) node_modules build dist .pytest_cache .mypy_cache .ruff_cache .hypothesis .import_linter_cache .cache
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
+
+# uv installs in seconds what takes pip minutes. pip does it where uv isn't available or fails, and where pip is set to another
+# index than PyPI, because uv doesn't read pip's settings.
+UV = PATH="$(CURDIR)/$(BIN):$$PATH" uv
+PIP_INSTALL = $(BIN)/python -P -m pip install --quiet --disable-pip-version-check
+HAS_OWN_INDEX = $(BIN)/python -P -m pip config list | grep -qE '\.(index-url|no-index)='
+install = @echo "installing $(1) into $(VENV)"; \
+	{ ! $(HAS_OWN_INDEX) && $(UV) pip install --quiet --python $(BIN)/python -e '$(1)' 2>/dev/null; } || $(PIP_INSTALL) -e '$(1)'
+DEV := .[test,dev]
 
 $(VENV)/bin/python:
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
 	  (echo "Recarga needs Python 3.11 or newer; say which: make PYTHON=/path/to/python3.12 $(MAKECMDGOALS)" >&2; exit 1)
 	$(PYTHON) -P -m venv $(VENV)
+	@$(UV) --version >/dev/null 2>&1 || $(PIP_INSTALL) --no-compile --only-binary :all: 'uv>=0.5,<1' || true
 
 $(VENV)/.run: $(VENV)/bin/python pyproject.toml
-	$(BIN)/python -P -m pip install --quiet --disable-pip-version-check -e .
+	$(call install,.)
 	@touch $@
 
 $(VENV)/.dev: $(VENV)/bin/python pyproject.toml
-	$(BIN)/python -P -m pip install --quiet --disable-pip-version-check -e '.[test,dev]'
+	$(call install,$(DEV))
 	@touch $@ $(VENV)/.run
+
+$(VENV)/.docs: $(VENV)/bin/python pyproject.toml
+	$(call install,.[docs])
+	@touch $@

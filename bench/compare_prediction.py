@@ -21,8 +21,8 @@ from tempfile import TemporaryDirectory
 from bench.interleave import ratio
 from bench.result import Options, Result, Row
 from bench.speed_probe import SpeedProbe, probing
-from sim.calibration._calibration import calibrate
-from sim.calibration._processes import child_pids
+from sim.calibration.calibration import calibrate
+from sim.calibration.processes import child_pids
 from sim.capacity import CapacityPlan, CapacityReport, Listener, find_capacity
 from sim.runs.progress import Progress
 

@@ -22,7 +22,7 @@ from nodes.domain.ids import reservation_id
 from nodes.domain.point import Connector, Location, Point, PointSpec
 from nodes.ports import Batch, JournalEvent
 from nodes.responses.answer import Answer, CachedResponse
-from nodes.store._rows import snapshot
+from nodes.store.row_conversion import snapshot
 from nodes.store.sql_store import SqlStore
 from sim.worlds.process import free_port
 
@@ -90,7 +90,7 @@ async def _fill(place: Path | URL, points: int, reservations: int) -> None:
     """Write the database of a node that has accepted these reservations, each under an idempotency key."""
     store = SqlStore(place, "server1", answer_retention_s=86_400)
     now_ms = time.time_ns() // 1_000_000
-    epoch, ver = store.open(now_ms).epoch, 0
+    epoch, ver = store.open(now_ms, ()).epoch, 0
     each, rng = reservations // points, Random(1)
     for start in range(0, points, _BATCH_POINTS):
         batch = Batch()

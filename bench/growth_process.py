@@ -27,7 +27,7 @@ from nodes.store.backup import back_up
 from nodes.store.export import ExportedTable, export_lines
 from nodes.util.infrequent_gc import infrequent_gc
 from sim.audit import audit
-from sim.experiments import worker
+from sim.experiments import one_replication
 from sim.experiments.replication import Task
 from sim.report.build import build_report
 from sim.report.files import write_report
@@ -83,7 +83,7 @@ def replicate_site(folder: Path, chargers: str, scheduler: str) -> int:
         "network": {"sites": [site | power]},
         "fleet": {"classes": [kind]},
     }
-    result = worker.play(Task("growth", 0, 1, data, "none", "bench", has_nodes=False))
+    result = one_replication.play(Task("growth", 0, 1, data, "none", "bench", has_nodes=False))
     return round((result.figures["offered_per_h"] or 0) * hours)
 
 

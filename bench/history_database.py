@@ -8,17 +8,17 @@ from pathlib import Path
 
 from sqlalchemy import URL, Connection, NullPool, create_engine, update
 
-from nodes.domain._bill_rules import session_bill
-from nodes.domain._readings import Reading
 from nodes.domain.apply import apply_event
-from nodes.domain.bill import bill_id
+from nodes.domain.billing.bill import bill_id
+from nodes.domain.billing.rules import session_bill
 from nodes.domain.commands import Command, CreatePoint, Meter, PlugIn, Reserve, Stop
 from nodes.domain.decide import decide
 from nodes.domain.point import Connector, Location, Point, PointSpec, Terms
 from nodes.domain.refusals import Refusal
+from nodes.domain.stations.readings import Reading
 from nodes.ports import Batch, JournalEvent
-from nodes.store._rows import snapshot
 from nodes.store.models import Row, SessionRow
+from nodes.store.row_conversion import snapshot
 from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite.file import sqlite_url
 
@@ -57,7 +57,7 @@ _SQLITE = ("pragma journal_mode = off", "pragma cache_size = -200000")
 
 async def _write_first_charge(place: Path | URL, points: int, at_ms: int) -> None:
     store, batch = SqlStore(place, "server1", answer_retention_s=86_400), Batch()
-    epoch = store.open(at_ms).epoch
+    epoch = store.open(at_ms, ()).epoch
     spec = PointSpec("Point", Location(-8.0, -34.9), 22_000, Connector.IEC_62196_T2, 189, terms=_TERMS)
 
     def do(point: Point, command: Command, minute: int = 0) -> None:

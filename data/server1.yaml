@@ -1,4 +1,4 @@
-# Points of server1, read at every start (docs/points_files.md).
+# Points of server1, read at every start (docs/reference/points_files.md).
 company: Recarga Costa Leste
 
 defaults:
@@ -12,11 +12,16 @@ tariffs:
       - {from: "18:00", until: "21:00", energy: 2.49}
       - {from: "23:00", until: "06:00", energy: 1.29}
     idle: {after_min: 15, per_min: 0.25}
-    taxes: {ICMS: 18}
+    taxes: {ICMS: {percent: 18, basis: gross}}
     tax_included: yes
     groups: {residents: residents}
-  fast: {energy: 2.399, start_fee: 2, idle: {after_min: 5, per_min: 1}, taxes: {ICMS: 18}, tax_included: yes}
-  residents: {energy: 1.29, taxes: {ICMS: 18}, tax_included: yes}
+  fast:
+    energy: 2.399
+    start_fee: 2
+    idle: {after_min: 5, per_min: 1}
+    taxes: {ICMS: {percent: 18, basis: gross}}
+    tax_included: yes
+  residents: {energy: 1.29, taxes: {ICMS: {percent: 18, basis: gross}}, tax_included: yes}
 
 groups:
   residents: [bruno, davi]

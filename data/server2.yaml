@@ -1,4 +1,4 @@
-# Points of server2, read at every start (docs/points_files.md).
+# Points of server2, read at every start (docs/reference/points_files.md).
 company: Recarga Sudeste
 
 defaults:

@@ -24,6 +24,8 @@ RUN python -m pip wheel --no-deps --no-build-isolation --wheel-dir /wheel . \
  && cyclonedx-py environment --pyproject pyproject.toml --output-reproducible -o /venv/share/sbom/recarga.cdx.json /venv/bin/python
 
 FROM ${BASE}
+# The base image has no bytecode, and containers can't write any: each health check would compile its modules again.
+RUN python -m compileall -qq -j 0 -x 'site-packages|test|idlelib|lib2to3|tkinter|turtle' "$(python -c 'import os; print(os.path.dirname(os.__file__))')"
 # mount points of the volumes: a new volume gets its owner from them
 RUN groupadd --gid 10001 recarga \
  && useradd --uid 10001 --gid recarga --no-create-home --home-dir /tmp --shell /usr/sbin/nologin recarga \
@@ -46,7 +48,7 @@ HEALTHCHECK --interval=5s --timeout=10s --start-period=60s --retries=5 CMD ["pyt
 ENTRYPOINT ["recarga"]
 CMD ["node"]
 # last, so that all layers above come from the cache when only the commit differs
-ARG VERSION=0.3.0.dev0
+ARG VERSION=0.4.0.dev0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="recarga" \
       org.opencontainers.image.description="A network of EV-charging servers: node, web client, terminal client" \

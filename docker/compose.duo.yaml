@@ -1,7 +1,7 @@
 # Two servers with a client each. A plain `docker compose up -d` in the project's root starts this (.env names it).
 #   server 1 http://localhost:8000/docs    client 1 http://localhost:8001
 #   server 2 http://localhost:8003/docs    client 2 http://localhost:8002
-# For a link that signs you in as an operator (docs/deploy.md, "Access"):
+# For a link that signs you in as an operator (docs/guides/deploy.md, "Access"):
 #   docker compose exec keeper recarga invite --sub me
 services:
   server_1:

@@ -1,4 +1,4 @@
-# One node, server1, as a pair of processes on PostgreSQL: one serves, and the other takes over (docs/deploy.md).
+# One node, server1, as a pair of processes on PostgreSQL: one serves, and the other takes over (docs/guides/deploy.md).
 #   docker compose -p recarga-standby -f docker/compose.standby.yaml up -d
 #   http://localhost:9000/ui/    stations: ws://localhost:9000/ocpp    points: ../data/server1.yaml
 services:
@@ -50,6 +50,7 @@ services:
     shm_size: 256m
     stop_grace_period: 60s
     environment:
+      PGDATA: /var/lib/postgresql/data # the volume; since version 18, the image's default is elsewhere
       POSTGRES_USER: recarga
       POSTGRES_PASSWORD_FILE: /run/postgres/password
     volumes: ["postgres-data:/var/lib/postgresql/data", "postgres-access:/run/postgres:ro"]
@@ -59,7 +60,16 @@ services:
       timeout: 10s
       start_period: 60s
       retries: 5
-    depends_on: {password: {condition: service_completed_successfully}}
+    depends_on: {password: {condition: service_completed_successfully}, data-owner: {condition: service_completed_successfully}}
+
+  data-owner: # gives the database's volume to its user, then exits: with postgres:18, a new one belongs to root
+    extends: {file: services.yaml, service: restricted}
+    image: ${RECARGA_POSTGRES_IMAGE:-postgres:17}
+    restart: "no"
+    network_mode: none
+    cap_add: [CHOWN]
+    entrypoint: [chown, "postgres:postgres", /var/lib/postgresql/data]
+    volumes: ["postgres-data:/var/lib/postgresql/data"]
 
   password: # creates the database's password if there is none, then exits
     extends: {file: services.yaml, service: program}

@@ -1,4 +1,4 @@
-# TLS for the trio, with a test certificate authority (docs/deploy.md):
+# TLS for the trio, with a test certificate authority (docs/guides/add_a_proxy_and_tls.md):
 #   docker compose -p recarga-trio -f docker/compose.trio.yaml -f docker/compose.tls.yaml up -d
 services:
   ca: # creates missing certificates, then exits

@@ -1,6 +1,6 @@
 # Three servers, a broker and a terminal client (`make up`, `make run-client`).
 #   server1 http://localhost:9007    server2 http://localhost:9002    server3 http://localhost:9003
-#   For a link that signs you in as an operator (docs/deploy.md, "Access"):
+#   For a link that signs you in as an operator (docs/guides/deploy.md, "Access"):
 #     docker compose -p recarga-trio -f docker/compose.trio.yaml exec keeper recarga invite --sub me
 #   MQTT localhost:1889, over WebSocket localhost:9006. Points: ../data/<server>.yaml
 services:

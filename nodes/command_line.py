@@ -11,9 +11,9 @@ from typing import Annotated, Any
 import orjson
 import typer
 
-from nodes._redaction import redacted
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError, RecargaError
+from nodes.redaction import redacted
 
 Json = Annotated[bool, typer.Option("--json", help="Print JSON, one object per line.")]
 

@@ -1,4 +1,7 @@
-"""All limits and intervals of a node, each with its unit and the reason for its default."""
+"""The limits and intervals that a node is configured with, each with its unit and the reason for its default.
+
+A limit that only one module needs is a constant there. ``docs/reference/settings.md`` lists both kinds.
+"""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -110,7 +113,7 @@ class Limits:
     """First and longest pause before reconnecting to the broker; doubled each time, with jitter, until a connection has lasted
     longer than the longest pause."""
     broker_timeout_s: float = 5.0
-    """Time for the broker to acknowledge a message; then the connection counts as broken."""
+    """How long the broker may send nothing while an acknowledgement is awaited; then the connection counts as broken."""
     clearing_timeout_s: float = 2.0
     """Time for the broker to confirm that the retained messages of a removed node are deleted. An operator waits for it; it is
     a hundred times what a slow network needs."""
@@ -133,7 +136,7 @@ class Limits:
     pull_events_max: int = 2_000
     """A view that is more events behind reads a snapshot of all points instead of the journal, which repeats points."""
 
-    # Rollback detection (docs/cluster.md)
+    # Rollback detection (docs/explanation/cluster.md)
 
     attest_events: int = 64
     """A node is asked for its journal's position once per so many events, and once per epoch. These positions show later
@@ -315,7 +318,7 @@ class Limits:
     trusted_proxies: tuple[IPv4Network | IPv6Network, ...] = ()
     """Proxies whose ``X-Forwarded-For`` says which address a request counts for, in every limit of an address."""
 
-    # Standbys: docs/standby.md has the rules
+    # Standbys: docs/guides/run_a_standby.md has the rules
 
     lease_renewal_s: float = 1.0
     """Interval between two renewals of the serving process's lease, each a small commit."""
@@ -327,6 +330,13 @@ class Limits:
     """How long a renewal may wait for the database; then the process exits, and after its restart looks for another primary."""
     handover_s: float = 0.3
     """How long a stopping process waits for requests in flight if a standby waits. Later ones are repeated by their clients."""
+    alert_no_standby_s: float = 300.0
+    """How long no standby could take over before that is an alert. Longer than a rollout or a drain takes to replace one."""
+
+    # Failed reads
+
+    read_retry_s: tuple[float, float] = (1.0, 30.0)
+    """The first and the longest pause of billing and archiving after a read of the database has failed."""
 
     def wait_ms(self, timeout_ms: int | None) -> int:
         """Return how long to wait for a request with that timeout; None: the default."""

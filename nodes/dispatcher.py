@@ -13,13 +13,23 @@ from nodes.config import Metering, NodeConfig
 from nodes.domain.commands import Meter, PrepareStop
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
-from nodes.driver_bookings import DriverBookings
-from nodes.errors import Draining, EnergyForbidden, Forked, PeerTimeout, PeerUnreachable, RecargaError, StoreError
+from nodes.drivers.bookings import DriverBookings
+from nodes.errors import (
+    Draining,
+    EnergyForbidden,
+    Forked,
+    PeerTimeout,
+    PeerUnreachable,
+    RecargaError,
+    StoreError,
+    StoreUnreadable,
+)
 from nodes.points.index import PointIndex
 from nodes.ports import Buggify, Clock, Peers, Store
 from nodes.requests.principal import Principal, Role
 from nodes.requests.request import (
     Action,
+    CallApi,
     FindPoints,
     FollowPower,
     Ping,
@@ -35,7 +45,7 @@ from nodes.requests.request import (
 )
 from nodes.responses.answer import Answer
 from nodes.responses.problems import FORKED, MISDIRECTED, UNKNOWN_NODE, error_answer, is_problem, problem
-from nodes.trips.trips import Trips
+from nodes.trips.service import Trips
 
 _WITH_POWER = frozenset((ReadSession, FollowPower, Meter))
 
@@ -139,8 +149,8 @@ class Dispatcher:
             return self.error_answer(error)
 
     def error_answer(self, error: RecargaError) -> Answer:
-        """Return the answer that stands for an error. A store that fails, also when reading, stops the node."""
-        if isinstance(error, StoreError):
+        """Return the answer that stands for an error. A store that fails stops the node, unless only a read has."""
+        if isinstance(error, StoreError) and not isinstance(error, StoreUnreadable):
             self._node_actor.journal.fail(error)
         return error_answer(error)
 
@@ -178,10 +188,12 @@ class Dispatcher:
             return problem(UNKNOWN_NODE, f"{self._node_id} knows no node {owner}", node=owner)
         if known.forked is not None:
             raise Forked(owner, known.forked)
-        if known.url is None:
+        request = without_needless_token(request, owner)
+        url = known.stated_url if _is_confidential(request) and not known.is_configured else known.url
+        if url is None:
             raise PeerUnreachable(owner, "its address is not known yet")
         asked_s = self._clock.stopwatch_s() if request.is_timed else 0.0
-        answer = await self._peers.ask(owner, known.url, request, self._limits.wait_ms(request.timeout_ms))
+        answer = await self._peers.ask(owner, url, request, self._limits.wait_ms(request.timeout_ms))
         if request.is_timed and answer.timing is not None:
             answer = replaced(answer, timing=answer.timing.forwarded(self._clock.stopwatch_s() - asked_s))
         if self._buggify is not None and self._buggify("peers.no_answer"):
@@ -191,3 +203,24 @@ class Dispatcher:
         elif answer.witness is not None:
             self._view.expect_epoch(owner, answer.witness[0])
         return answer
+
+
+def without_needless_token(request: Request, owner: str) -> Request:
+    """Return a request as it may go to another node. Raises ``TokenForOtherNodes``.
+
+    Whoever runs a node can use every token that it receives. So a caller's token goes only to a node that it is for, and
+    what is public is read with this node's own.
+    """
+    if request.caller is None:
+        return request
+    if isinstance(request.action, PublicQuery):
+        return replaced(request, caller=None)
+    request.caller.principal.check_node(owner)
+    return request
+
+
+def _is_confidential(request: Request) -> bool:
+    """Whether a request holds a credential that some nodes must not get, so that none of them may say where it goes."""
+    if request.caller is not None:
+        return request.caller.principal.nodes is not None
+    return isinstance(request.action, CallApi) and request.action.has_secret

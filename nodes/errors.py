@@ -59,6 +59,10 @@ class InvitationUsed(Forbidden):
     """Another device has used the invitation."""
 
 
+class RecordChanged(Forbidden):
+    """A record isn't the version that the caller wants to replace."""
+
+
 class TokenForOtherNodes(RequestError):
     """The caller's token is limited to ``nodes``, and the request concerns ``node_id``."""
 
@@ -137,6 +141,7 @@ class StoreError(RecargaError):
     def __init__(self, path: str, detail: str) -> None:
         super().__init__(f"{path}: {detail}")
         self.path = path
+        self.detail = detail
 
 
 class StoreHeld(StoreError):
@@ -184,6 +189,10 @@ class StoreFull(StoreError):
 
 class StoreFailed(StoreError):
     """Reading or writing failed."""
+
+
+class StoreUnreadable(StoreFailed):
+    """A read failed, such as for lack of a connection. The store can still be used, and the read may be repeated."""
 
 
 class InvalidReplicationResponse(RecargaError):

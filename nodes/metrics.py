@@ -11,24 +11,25 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Histo
 from prometheus_client.registry import Collector
 
 from nodes.actors.node_actor import NodeActor
-from nodes.alerts._monitor import AlertMonitor
-from nodes.billing._billing import Billing
+from nodes.alerts.monitor import AlertMonitor
+from nodes.billing.service import Billing
 from nodes.cluster.event_stream import EventStream
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.rollback_detection import RollbackDetector
 from nodes.cluster.gossip.view import View
 from nodes.cluster.peers.circuit_breaker import BreakerState, CircuitBreakerPeers
-from nodes.domain._alerts import AlertKind
-from nodes.domain.bill import BillCause
+from nodes.domain.alerts import AlertKind
+from nodes.domain.billing.bill import BillCause
+from nodes.domain.cluster import Refused
 from nodes.domain.point import PointStatus
-from nodes.ocpp.gateway import StationGateway
+from nodes.history.archiver import Archiver
 from nodes.points.index import PointIndex
-from nodes.ports import Clock, Refused
-from nodes.power._control import PowerControl
-from nodes.power._state import PointState
-from nodes.retention._archiver import Archiver
-from nodes.trips.trips import Trips
+from nodes.ports import Clock
+from nodes.sites.service import PowerControl
+from nodes.sites.status import PointState
+from nodes.stations.gateway import StationGateway
+from nodes.trips.service import Trips
 from nodes.util.process import cpu_times
 
 _SECONDS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
@@ -135,6 +136,8 @@ class _State(Collector):
         node, node_actor, journal = self._node, self._node.actor, self._node.actor.journal
         yield _gauge("recarga_epoch", "Epoch of the running process; each start raises it", node_actor.epoch)
         yield _gauge("recarga_standby", "1 in a process that waits to take over, 0 in the one that serves", 0)
+        if (count_standbys := node.alerts.conditions.count_standbys) is not None:
+            yield _gauge("recarga_standbys_waiting", "Standbys that could take over now", count_standbys())
         for (name, text), seconds in zip(CPU_METRICS.items(), cpu_times(), strict=True):
             yield _counter(name, text, seconds)
         yield _gauge("recarga_requests_in_flight", "Requests in flight", node_actor.in_flight)

@@ -11,46 +11,59 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.actors.strategies import MakeTransactions
-from nodes.alerts._conditions import Conditions
-from nodes.alerts._monitor import AlertMonitor
-from nodes.billing._billing import Billing
-from nodes.cluster._lease import Lease, LeasedBus, LeasedPeers
+from nodes.alerts.conditions import Conditions
+from nodes.alerts.monitor import AlertMonitor
+from nodes.alerts.queries import load as load_alerts
+from nodes.billing.queries import load as load_billing
+from nodes.billing.service import Billing
 from nodes.cluster.event_stream import EventStream
+from nodes.cluster.fan_out import FanOut
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.replication import ReplicationEndpoint
 from nodes.cluster.gossip.rollback_detection import RollbackDetector
 from nodes.cluster.gossip.topics import subscriptions
 from nodes.cluster.gossip.view import NodeView, View
+from nodes.cluster.lease import Lease, LeasedBus, LeasedPeers
 from nodes.cluster.membership.membership import Membership
 from nodes.cluster.membership.points_summary import PointsSummary
 from nodes.cluster.peers.circuit_breaker import CircuitBreakerPeers
 from nodes.cluster.peers.fencing import FencingState
 from nodes.config import NodeConfig
 from nodes.dispatcher import Dispatcher
+from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
 from nodes.domain.point import PointSpec
-from nodes.drivers._blocks import Blocks
+from nodes.drivers.blocks import Blocks
+from nodes.drivers.queries import load as load_drivers
 from nodes.errors import RecargaError, StoreError
+from nodes.history.archiver import Archiver
+from nodes.history.eraser import Eraser
+from nodes.history.queries import load as load_history
 from nodes.node_events import NodeBusListener, NodeEvents
-from nodes.ocpp.gateway import StationGateway
-from nodes.points._catalog import TariffCatalog
-from nodes.points._sites import SiteEntry, import_sites
-from nodes.points._tariffs import CatalogEntries
 from nodes.points.importer import PointsImporter
 from nodes.points.index import Filters, PointIndex, PointSearch
+from nodes.points.site_entries import SiteEntry, import_sites
+from nodes.points.tariff_entries import CatalogEntries
 from nodes.ports import Buggify, Bus, Clock, Peers, Store, never
-from nodes.power._control import PowerControl
-from nodes.power._registry import SiteRegistry
-from nodes.privacy._eraser import Eraser
-from nodes.requests.request import Claim, NodeState, Request
+from nodes.requests.request import Claim, Request
 from nodes.responses.answer import Answer
-from nodes.retention._archiver import Archiver
+from nodes.sites.queries import load as load_sites
+from nodes.sites.registry import SiteRegistry
+from nodes.sites.service import PowerControl
+from nodes.stations.gateway import StationGateway
+from nodes.stations.queries import load as load_stations
+from nodes.tariffs.catalog import TariffCatalog
+from nodes.tariffs.queries import load as load_tariffs
+from nodes.trips.queries import load as load_trips
 
 if TYPE_CHECKING:
     from nodes.metrics import NodeMetrics
 
 _log = logging.getLogger(__name__)
+
+LOADERS = (load_alerts, load_billing, load_drivers, load_history, load_sites, load_stations, load_tariffs, load_trips)
+"""What the features load when the store is opened. Each gets its result from ``NodeActor.recovered``."""
 
 
 class Node:
@@ -69,7 +82,7 @@ class Node:
         await node.stop()
 
     1. The constructor opens the store, which raises the node's epoch durably, and recovers points, idempotency keys and
-       open trips. Nothing runs yet.
+       the features' state. Nothing runs yet.
     2. ``rollback_detector.check`` asks the configured peers whether they have seen a longer history of this node than its store holds.
        If so, the node is *forked*, see below.
     3. ``import_tariffs``, ``import_points`` and ``import_sites``, in this order, apply the points file.
@@ -130,6 +143,7 @@ class Node:
             config,
             clock,
             store,
+            loaders=LOADERS,
             on_durable=events.durable,
             on_time=events.time_passed,
             on_failed=events.store_failed,
@@ -191,24 +205,25 @@ class Node:
             self.peers,
             faults,
         )
+        self.fan_out = FanOut(config, self.view, clock, self.dispatcher.ask)
         self.trips = self.dispatcher.trips
         self.drivers = Blocks(self.actor, self.view, clock, self.dispatcher.ask)
         self.stations = StationGateway(
             self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes, lease
         )
-        self.actor.is_offline = self.stations.is_offline
         self.power = PowerControl(self.sites, self.actor, clock, self.stations.profiles, has_threads=has_threads)
         self.stations.share_power(self.power)
-        self.dispatcher.answer_with_power = self.power.answer
         self.driver_bookings = self.dispatcher.driver_bookings
         self.billing = Billing(
-            self.actor, store, clock, self.sites, self.stations, self.tariffs.find, self.view, self.dispatcher.ask
+            self.actor, store, clock, self.sites, self.stations, self.tariffs.find, self.fan_out, self.dispatcher.ask
         )
         self.retention = Archiver(config, self.actor.journal, store, clock)
 
         # Observation
         self.alerts = AlertMonitor(
-            self.actor, Conditions(self.actor, self.stations, self.power, self.started_ms, self.retention), clock
+            self.actor,
+            Conditions(self.actor, self.stations, self.power, self.started_ms, self.retention, self.billing.issuer),
+            clock,
         )
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
         self.bus_listener = NodeBusListener(
@@ -226,10 +241,10 @@ class Node:
             tariffs=self.tariffs,
             issuer=self.billing.issuer,
             trips=self.trips,
-            alerts=self.alerts,
+            rewrite_faults=self.alerts.rewrite_faults,
             pause_archiving=self.retention.paused,
         )
-        self._enforce_notices()
+        self._connect_features()
 
         self._stopping_trips: asyncio.Task[None] | None = None
         self._disconnecting: asyncio.Task[None] | None = None
@@ -286,9 +301,9 @@ class Node:
         self.billing.issuer.start()
         self.eraser.start()
         self.retention.start()
+        self.anti_entropy.start()  # without a broker, it is the only source of other nodes' points
         if self.publisher is not None and self.bus is not None:
             self.publisher.start()
-            self.anti_entropy.start()
             await self.bus.start(self.bus_listener, subscriptions(self.config.cluster))
 
     def start_probing(self) -> None:
@@ -366,8 +381,10 @@ class Node:
         item = None if owner_of(point_id) == self.id else self.point_index.foreign(point_id)
         return None if item is None else Answer(200, orjson.dumps(item), item["witness"])
 
-    def _enforce_notices(self) -> None:
-        """Let blocks and erasures count for requests, cards and groups."""
+    def _connect_features(self) -> None:
+        """Let stations, sites, blocks and erasures count for the components that were created before them."""
+        self.actor.is_offline = self.stations.is_offline
+        self.dispatcher.answer_with_power = self.power.answer
         self.dispatcher.check_driver = self.drivers.check_request
         self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
         self.drivers.observers += (self.eraser.on_notices, self.stations.withdrawals.review)

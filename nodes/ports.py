@@ -5,34 +5,37 @@ Each port has a live adapter (``nodes.util.clocks``, ``nodes.store``, ``nodes.cl
 ``nodes.cluster.peers``) and a simulated one. One contract suite (``tests/nodes/contracts``) runs over every adapter.
 """
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from enum import StrEnum
-from typing import Any, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar, TypeVarTuple, runtime_checkable
 
-from nodes.domain._alerts import Alert, WebhookMessage
-from nodes.domain._charges import Charge, ChargeQuery, ChargeTotals
-from nodes.domain._company import Company
-from nodes.domain._drivers import DriverNotice, DriverQuery, Invitation
-from nodes.domain._erasure import Erasure, Person, Rewrite
-from nodes.domain._figures import Figures
-from nodes.domain._ocmf import SignedValue
-from nodes.domain._readings import Reading
-from nodes.domain._retention import ArchivedReadings, Period, PeriodQuery, Piece, Removal, RetentionState, Rows
-from nodes.domain._station_events import EventQuery, NodeRun, OnlineSpan, StationEvent
-from nodes.domain.allotment import Allotment
-from nodes.domain.bill import Bill, BillQuery, BillTotals, DueBill
-from nodes.domain.catalog import GroupVersion, TariffVersion
+from nodes.domain.alerts import Alert, WebhookMessage
+from nodes.domain.billing.bill import Bill, DueBill
+from nodes.domain.cluster import Refused
+from nodes.domain.drivers import DriverNotice, Invitation
 from nodes.domain.events import Event
 from nodes.domain.frozen import statically_frozen
-from nodes.domain.point import Point, PointSpec
+from nodes.domain.history.erasure import Erasure, Rewrite
+from nodes.domain.history.retention import ArchivedReadings, Removal, RetentionState
+from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.domain.site import Site
-from nodes.domain.station import Card, Station, _Withdrawal
-from nodes.domain.trip import Trip, TripEvent
-from nodes.requests.request import ReadBookings, Request
+from nodes.domain.sites.allotment import Allotment
+from nodes.domain.sites.site import Site
+from nodes.domain.stations.history import NodeRun, OnlineSpan, StationEvent
+from nodes.domain.stations.ocmf import SignedValue
+from nodes.domain.stations.readings import Reading
+from nodes.domain.stations.station import Card, Station, Withdrawal
+from nodes.domain.tariffs.catalog import Catalog, Company, GroupVersion, TariffVersion
+from nodes.domain.trips.trip import Trip, TripEvent
+from nodes.requests.request import Request
 from nodes.responses.answer import Answer, CachedResponse
+
+if TYPE_CHECKING:
+    from sqlalchemy import Connection
+
+T = TypeVar("T")
+Ts = TypeVarTuple("Ts")
 
 
 def never(_place: str) -> bool:
@@ -101,7 +104,7 @@ Registered = (
     StationEvent
     | OnlineSpan
     | NodeRun
-    | _Withdrawal
+    | Withdrawal
     | Alert
     | WebhookMessage
     | Station
@@ -165,6 +168,21 @@ class Batch:
         self.registered[type(record), record.id_tag if isinstance(record, Card) else record.id] = record
 
 
+@dataclass(frozen=True, slots=True)
+class Start:
+    """What a feature gets to load its state with, when the store is opened."""
+
+    connection: "Connection"
+    now_ms: int
+    points: dict[str, Point]
+
+
+Loader = Callable[[Start], object]
+"""Returns what a feature keeps in memory: ``load`` of its module ``queries``."""
+Query = Callable[["Connection", *Ts], T]
+"""A blocking function that reads durable records."""
+
+
 @dataclass(slots=True)
 class Recovered:
     """The content of a store when it was opened."""
@@ -176,35 +194,21 @@ class Recovered:
     points: dict[str, Point]
     keys: list[str]
     """The idempotency keys with a stored response."""
-    trips: list[Trip] = field(default_factory=list)
-    """Trips that this node coordinates and that aren't finished."""
-    stations: list[Station] = field(default_factory=list)
-    cards: list[Card] = field(default_factory=list)
-    sites: list[Site] = field(default_factory=list)
-    allotments: list[Allotment] = field(default_factory=list)
-    bill_number: int = 0
-    """That of the last bill."""
-    due_bills: list[DueBill] = field(default_factory=list)
-    tariffs: list[TariffVersion] = field(default_factory=list)
-    """The last version of each tariff, and the versions that the points, their bookings and these name."""
-    groups: list[GroupVersion] = field(default_factory=list)
-    """The last version of each."""
-    invitations: dict[str, Invitation] = field(default_factory=dict)
-    """Those that haven't expired, by id."""
-    notices: list[DriverNotice] = field(default_factory=list)
-    withdrawals: list[_Withdrawal] = field(default_factory=list)
-    alerts: list[Alert] = field(default_factory=list)
-    messages: list[WebhookMessage] = field(default_factory=list)
-    """Oldest first."""
-    company: Company | None = None
-    erasures: list[Erasure] = field(default_factory=list)
+    catalog: Catalog
+    """The last version of each tariff and group, and the versions that the points, their bookings and these name."""
+    loaded: dict[Loader, Any]
+    """The result of each loader."""
 
 
 class Store(Protocol):
-    """Durable storage. One process uses a store at a time. Text is returned as it was given; it contains no NUL."""
+    """Durable storage. One process uses a store at a time. Text is returned as it was given; it contains no NUL.
 
-    def open(self, now_ms: int) -> Recovered:
-        """Open or create the store, raise the epoch durably, and return what is in force.
+    Every read may raise ``StoreUnreadable``, and may be repeated then. Any other ``StoreError`` ends the node.
+    """
+
+    def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
+        """Open or create the store, raise the epoch durably, and return what is in force. The loaders run in the
+        transaction that reads the points.
 
         Raises a ``StoreError`` if that fails; then nothing is left open or locked.
         """
@@ -216,102 +220,14 @@ class Store(Protocol):
         doesn't undo the write.
         """
 
-    async def find_answer(self, key: str) -> CachedResponse | None:
-        """Return the durable response under an idempotency key."""
+    async def read(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
+        """Run a query without blocking the event loop."""
 
-    async def find_reservation(self, reservation_id: str) -> Reservation | None:
-        """Return the durable state of a reservation."""
-
-    async def find_in_force(self, point_id: str) -> tuple[int, list[Reservation]]:
-        """Return a point's ``seq`` and its reservations in force, sorted by time, in their durable state; 0 and none
-        for an unknown point.
-        """
-
-    async def find_session(self, session_id: str) -> Session | None:
-        """Return the durable state of a session."""
-
-    async def find_transaction(self, station_id: str, transaction_id: str) -> Session | None:
-        """Return the durable state of the session of a station's transaction; the last one if it has used an id again."""
-
-    async def find_price(self, point_id: str, at_ms: int) -> tuple[int, str] | None:
-        """Return what a point cost per kWh at a time, in the minor unit of the currency; None: there was no point."""
-
-    async def find_readings(self, session_id: str) -> list[Reading]:
-        """Return a session's durable readings, oldest first."""
-
-    async def find_signed_values(self, session_id: str) -> list[SignedValue]:
-        """Return a session's durable signed values, oldest first."""
-
-    async def find_settings(self, point_id: str, at_ms: int) -> PointSpec | None:
-        """Return a point's settings at a time. This and the next two are used only by a node that has tariffs."""
-
-    async def list_tariff_versions(self, name: str, up_to: int, limit: int) -> list[TariffVersion]:
-        """Return up to ``limit`` versions of a tariff with numbers up to ``up_to``, newest first."""
-
-    async def find_group(self, name: str, at_ms: int) -> GroupVersion | None:
-        """Return the version of a group that was in force at a time."""
-
-    async def find_trip(self, trip_id: str) -> Trip | None:
-        """Return the durable state of a trip that this node coordinates."""
-
-    async def find_stops(self, trip_id: str) -> list[Reservation]:
-        """Return the durable state of a trip's stops on this node's points, whoever coordinates it."""
-
-    async def list_bookings(self, query: ReadBookings) -> list[DriverBooking]:
-        """Return a driver's or point's durable bookings, newest first; of the same age, the highest id first."""
-
-    async def list_bills(self, query: BillQuery) -> list[tuple[Bill, str | None]]:
-        """Return a page of durable bills, each with the id of the one that has replaced it."""
-
-    async def sum_bills(self, query: BillQuery) -> list[BillTotals]:
-        """Return the totals of all durable bills that fit the query's filters, sorted by currency."""
-
-    async def list_station_events(self, query: EventQuery) -> list[StationEvent]:
-        """Return durable events of stations, newest first."""
-
-    async def find_online_times(self, station_id: str) -> tuple[list[OnlineSpan], list[NodeRun]]:
-        """Return when a station was connected, and when the node ran."""
-
-    async def list_charges(self, query: ChargeQuery) -> tuple[list[Charge], list[ChargeTotals]]:
-        """Return durable charges, among them the page that the query asks for, and totals that add up to all that fit."""
-
-    async def read_figures(self, edges_ms: Sequence[int]) -> list[Figures]:
-        """Return the figures of durable bills and points between each two of these ascending times."""
-
-    async def list_drivers(self, query: DriverQuery, others: Collection[str]) -> list[str]:
-        """Return a page of the names in durable bookings and bills, and of ``others``."""
-
-    async def find_retention(self) -> RetentionState | None:
-        """Return how far history is archived; None: it was never limited."""
-
-    async def find_archived_readings(self, session_id: str) -> ArchivedReadings | None:
-        """Return what is left of a session's readings, if they were archived."""
-
-    async def find_old_period(self, query: PeriodQuery) -> Period | None:
-        """Return the events of the next file of the archive, if it is due."""
-
-    async def read_piece(self, first_ver: int, last_ver: int, rows_max: int) -> Piece:
-        """Return the first of these events with their readings: about that many rows, but all of a session's."""
-
-    async def list_old_station_events(self, after_id: int, until_ms: int, limit: int) -> Rows:
-        """Return events of stations that last happened before a time, in order of id."""
-
-    async def export_driver(
-        self, driver_id: str, table: str, after: str | int | None, limit: int
-    ) -> tuple[list[dict[str, Any]], str | int | None]:
-        """Return some of a driver's rows in a table, and the key to go on after; None: there are no more."""
-
-    async def find_person(self, erasure: Erasure) -> Person:
-        """Return whom an unfinished erasure is about."""
-
-    async def next_rewrite(self, person: Person, table: str, after: str | int | None, limit: int) -> Rewrite:
-        """Return what takes a person out of up to ``limit`` rows of a table that follow a key."""
+    async def read_long(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
+        """Run a query that may take long, so that it doesn't hold up those of reservations."""
 
     async def wipe(self) -> bool:
         """Remove what is left of former rows in the store's files. Returns False if that must be tried again later."""
-
-    async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
-        """Return up to ``limit`` events with ``ver`` above ``after_ver``, in order, without archived ones."""
 
     async def close(self) -> None:
         """Finish calls in progress and release the store. Later calls raise ``StoreError``."""
@@ -356,15 +272,6 @@ class Bus(Protocol):
 
     async def stop(self) -> None:
         """Disconnect in order, so that the last will isn't published. The listener isn't called after that."""
-
-
-class Refused(StrEnum):
-    """What a broker refuses."""
-
-    LOGIN = "login"
-    SUBSCRIPTION = "subscription"
-    MESSAGES = "messages"
-    """It acknowledges the node's messages, but doesn't deliver them."""
 
 
 @statically_frozen

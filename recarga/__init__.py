@@ -9,7 +9,7 @@
     run.vehicles.groupby("outcome").size()          # a data frame: a row per vehicle
     run.report()                                    # the report, shown in a notebook
 
-``docs/python.md`` has more, ``docs/tables.md`` the columns of the data frames.
+``docs/guides/use_python.md`` has more, ``docs/reference/tables.md`` the columns of the data frames.
 """
 
 from importlib import import_module

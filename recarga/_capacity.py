@@ -14,11 +14,11 @@ from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._runs import _ONE_AT_A_TIME, TemporaryFolder
 from recarga._scenarios import ScenarioLike, overrides, scenario_file
-from sim._dask import LOCAL, WORKERS_MAX, engine_problem
-from sim._wording import figure
 from sim.capacity import HTML_FILE, CapacityPlan, CapacityReport, Listener, find_capacity
+from sim.processes.dask import LOCAL, WORKERS_MAX, engine_problem
 from sim.runs.progress import Progress
 from sim.runs.workers import load_workers
+from sim.wording import figure
 from sim.worlds.credentials import Credentials, token_issuer
 
 
@@ -39,14 +39,17 @@ class Capacity:
         self.requests_per_s = report.capacity.requests_per_s
         """Requests a second that got a decision, at the highest rate that held; None unless the verdict is ``PASS``."""
         self.vehicles_per_s = report.capacity.vehicles_per_s
-        """That rate."""
+        """The highest arrival rate that held, in vehicles a second; None unless the verdict is ``PASS``."""
         self.limited_by = None if report.limited_by is None else report.limited_by.value
-        """What ran out, such as ``node_cpu``; ``docs/capacity.md`` lists the values."""
+        """What ran out, such as ``node_cpu``; ``docs/guides/measure_capacity.md`` lists the values."""
         self.is_lower_bound = report.is_lower_bound
         """Whether the nodes may take more."""
         self.sentence = report.sentence
+        """The result in one sentence."""
         self.explanation = report.explanation
+        """The verdict's reasons, and the evidence for what ran out."""
         self.warnings = list(report.warnings)
+        """What to know before relying on the figures."""
         self._report = report
         self._temporary = temporary
 
@@ -107,11 +110,11 @@ def capacity(
     """Raise the arrival rate until a limit of ``slo`` fails, narrow it down, and audit every step.
 
     ``mode``: ``virtual`` predicts the capacity; ``local`` measures it on processes of this machine.
-    ``target``: the URL of a running node, or several; implies ``remote``. ``token``: an operator's (the variable
-    ``RECARGA_TOKEN``). ``auth_keys``, ``cluster``: the nodes' key file and their network's name, for a token per driver.
+    ``target``: the URL of a running node, or several; implies ``remote``. ``token``: an operator's token (default: the
+    variable ``RECARGA_TOKEN``). ``auth_keys``, ``cluster``: the nodes' key file and their network's name, for a token per driver.
     ``scenario``, ``set``, ``out``: as in ``run``.
-    ``step_s``: seconds for which each rate is measured. ``start_rate``, ``max_rate``: vehicles a second (25 and 10,000 per
-    node). ``precision``: share by which the rates that held and failed may differ (0.1).
+    ``step_s``: seconds for which each rate is measured. ``start_rate``, ``max_rate``: vehicles a second (default: 25
+    and 10,000 per node). ``precision``: share by which the rates that held and failed may differ (default: 0.1).
     ``workers``, ``engine``: processes of the load generator for real nodes, here or on a cluster, ``dask://host:port``.
 
     Raises ``ScenarioError``, ``Error`` and ``OSError``. After a broken promise the verdict is ``FAIL``, and the figures are None.

@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any, Literal, TypeAlias, overload
 
 from recarga._errors import Error
-from sim._wording import numeral
-from sim.report.row_tables import _COLUMNS
+from sim.report.row_tables import COLUMNS
+from sim.wording import numeral
 
 Library: TypeAlias = Literal["pandas", "polars", "plain"]
 Columns: TypeAlias = Mapping[str, list[Any]]
@@ -160,7 +160,7 @@ _READERS: dict[str, Callable[[str], Any]] = {
 
 def _read_csv(path: Path) -> dict[str, list[Any]]:
     """Return the columns of a CSV file. An empty cell is None."""
-    kinds = _COLUMNS.get(path.stem, {})
+    kinds = COLUMNS.get(path.stem, {})
     with path.open(encoding="utf-8", newline="") as file:
         rows = csv.reader(file)
         names = next(rows)

@@ -17,7 +17,6 @@ from recarga._frames import Library, read_frame
 from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._scenarios import ScenarioLike, overrides, scenario_file
-from sim._wording import count
 from sim.measure.vehicle_outcomes import Service
 from sim.report.audited import audit_and_report
 from sim.report.files import read_report
@@ -25,6 +24,7 @@ from sim.report.row_tables import ROW_TABLES, write_requests, write_row_tables
 from sim.report.verdict import energy_words, served_words
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
+from sim.wording import count
 
 if TYPE_CHECKING:
     from sim.report.model import Note, Report
@@ -47,7 +47,7 @@ class Run:
     """A finished run: its verdict, figures, tables and report. ``run`` and ``open`` return it.
 
     Energy is in watt-hours, amounts of money are in the currency's minor unit (cents), and times are those of the
-    scenario's clock. ``docs/tables.md`` describes the columns.
+    scenario's clock. ``docs/reference/tables.md`` describes the columns.
     """
 
     def __init__(self, folder: Path, report: "Report", temporary: TemporaryFolder | None = None) -> None:

@@ -19,13 +19,13 @@ from recarga._page import Page, page_at
 from recarga._progress import ProgressLine
 from recarga._runs import TemporaryFolder
 from recarga._scenarios import ScenarioLike, plain, scenario_file
-from sim._wording import count
 from sim.experiments.measuring import MEASURES
 from sim.experiments.page import HTML_FILE
 from sim.experiments.running import OnProgress
 from sim.experiments.schedule import Schedule
 from sim.experiments.sweeping import SweepInterrupted, SweepPlan, cores, settings_of
 from sim.scenario.sweep import Sweep as SweepSettings
+from sim.wording import count
 
 if TYPE_CHECKING:
     from sim.experiments.model import CellRow, SweepReport
@@ -74,7 +74,7 @@ class Sweep:
     def figures(self) -> Any:
         """A row per combination of settings: the means over all seeds, with units in their names.
 
-        ``…_low`` and ``…_high`` are the ends of the 95 % confidence interval. ``docs/experiments.md`` explains the figures.
+        ``…_low`` and ``…_high`` are the ends of the 95 % confidence interval. ``docs/reference/sweeps.md`` explains the figures.
         ``revenue_minor_per_h`` is in the minor unit of ``currency``, such as cents. ``payback_years`` is infinite
         where a setting never pays back.
 
@@ -144,13 +144,13 @@ def sweep(
 ) -> Sweep:
     """Run a scenario with all combinations of settings, each with several seeds, and return means with intervals.
 
-    ``set``: by path a list of values, a ``range``, or text such as ``"4..32:4"`` (both ends included). Several make a grid.
-    A single value applies to all runs. Without ``set``, the scenario's section ``sweep`` says what varies.
-    ``replications``: runs per combination (10), with the same seeds in all of them. ``until_half_width``: adds more, up to
-    ``replications_max`` (50), until half the interval is at most this share of the value.
+    ``set``: maps a scenario key to its values: a list, a ``range``, or text such as ``"4..32:4"`` (both ends included).
+    Several keys make a grid. A single value applies to all runs. Without ``set``, the scenario's section ``sweep`` says what varies.
+    ``replications``: runs per combination (default: 10), with the same seeds in all of them. ``until_half_width``: adds
+    more runs, up to ``replications_max`` (default: 50), until half the interval is at most this share of the value.
     ``mode``, ``out``: as in ``run``; ``local`` runs node processes in real time, one run at a time.
     A sweep in the same folder goes on where it stopped.
-    ``workers``: processes (one per core).
+    ``workers``: the number of processes (default: one per core).
 
     Raises ``ScenarioError``, ``Error`` and ``OSError``.
 
@@ -231,7 +231,7 @@ def _display(line: ProgressLine) -> Any:
 
 
 def _estimates(cell: "CellRow", measures: Sequence[str]) -> dict[str, Any]:
-    from sim.experiments._payback import payback_columns
+    from sim.experiments.payback import payback_columns
 
     found: dict[str, Any] = {"runs": len(cell.runs)}
     for name in measures:

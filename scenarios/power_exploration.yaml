@@ -33,10 +33,11 @@ network:
     idle_share: 0.1
     idle_s: {uniform: [300, 1800]}
     offline_s: {exponential: 600}
-    quirks:  # docs/simulated_charger.md
+    quirks:  # docs/guides/simulate_a_charger.md
       [rejects-profiles, ignores-profiles, loses-profiles, ignores-after-pause, early-current, profile-times-out,
       stack-level-zero, only-amperes, only-watts, sleeping-cars, samples-from-zero, id-max, id-counter, stale-id, second-stop,
-      hangs-up, no-stop, forgets-charge, rejects-stop]
+      hangs-up, no-stop, forgets-charge, rejects-stop, own-limit, only-relative, only-defaults, no-replacing, drops-grant,
+      ends-at-zero, starts-with-energy, no-register, still-register, wh-as-kwh, odd-samples, rare-readings, all-keys, choosy-cars]
   sites:
     - name: Yard  # its vehicles get their limits over HTTP
       chargers: {count: 3, max_power_w: 11000, connector: IEC_62196_T2}

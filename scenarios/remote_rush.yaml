@@ -2,7 +2,7 @@
 # Three minutes of load on running servers (--target).
 name: remote_rush
 description: >-
-  Three minutes of load on servers that are already running, on their own points and in real time (docs/remote_runs.md):
+  Three minutes of load on servers that are already running, on their own points and in real time (docs/guides/load_test_running_nodes.md):
   recarga run remote_rush --target http://localhost:9007 --target http://localhost:9002
   --target http://localhost:9003
 seed: 1

@@ -2,7 +2,7 @@
 # Whole visits within a second, for recarga capacity.
 name: short_visits
 description: >-
-  Load with every kind of request, in real time (docs/capacity.md). Some drivers search, reserve, plug in, send a meter reading
+  Load with every kind of request, in real time (docs/guides/measure_capacity.md). Some drivers search, reserve, plug in, send a meter reading
   and unplug within two seconds; others reserve and cancel; others book a later day, which works however few points there are.
   It fits any node with the default terms: recarga capacity short_visits --target http://127.0.0.1:9001
 seed: 1

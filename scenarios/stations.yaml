@@ -22,10 +22,12 @@ network:
     pause_s: {exponential: 300}
     energy_wh: {triangular: [1000, 3000, 12000]}
     idle_share: 0.1
-    quirks:  # docs/simulated_charger.md
+    quirks:  # docs/guides/simulate_a_charger.md
       [samples-from-zero, start-from-zero, id-max, id-minus-one, id-zero, id-counter, id-truncated, refused-without-id, stale-id,
       second-stop, hangs-up, no-stop, forgets-charge, rejects-stop, fails-stop, ignores-stop, stop-times-out,
       rejects-reservation, broken-json, rejects-profiles, ignores-profiles, loses-profiles, ignores-after-pause, early-current,
-      profile-times-out, stack-level-zero, only-amperes, only-watts, sleeping-cars]
+      profile-times-out, stack-level-zero, only-amperes, only-watts, sleeping-cars, clock-set-late, own-limit, only-relative,
+      only-defaults, no-replacing, drops-grant, ends-at-zero, starts-with-energy, no-register, still-register, wh-as-kwh,
+      odd-samples, rare-readings, all-keys, choosy-cars]
 fleet:
   vehicles: 4

@@ -2,7 +2,7 @@
 # The concurrency strategies compared, for recarga sweep.
 name: strategies
 description: >-
-  Compares the concurrency strategies (docs/concurrency.md). Two nodes with two points each; crowds of drivers want one
+  Compares the concurrency strategies (docs/explanation/concurrency.md). Two nodes with two points each; crowds of drivers want one
   point at the same moment, half of them for the same window, half for consecutive windows, which could all be granted.
   Vary network.strategy and virtual.crowd_size.
 seed: 1

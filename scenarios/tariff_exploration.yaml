@@ -21,9 +21,10 @@ tariffs:
     times:
       - {from: "23:45", until: "00:10", energy: 0.289}
       - {days: mon-fri, energy: 0.415}
-    idle: {after_min: 2, per_min: 0.10}
+    idle: {after_min: 2, per_min: 0.10, max: 0.75}
     reservation: {fee: 0.30, per_min: 0.02, no_show_fee: 2}
     vat: 19
+    taxes: {ICMS: {percent: 18, basis: gross, for: [energy, idle]}}
     tax_included: true
     groups: {staff: tiers}
   tiers:
@@ -55,11 +56,11 @@ network:
     idle_share: 0.7
     idle_s: {uniform: [120, 900]}
     offline_s: {exponential: 600}
-    quirks:  # docs/simulated_charger.md
+    quirks:  # docs/guides/simulate_a_charger.md
       [samples-from-zero, start-from-zero, id-max, id-minus-one, id-zero, id-counter, id-truncated, refused-without-id, stale-id,
       second-stop, hangs-up, no-stop, forgets-charge, rejects-stop, fails-stop, ignores-stop, stop-times-out,
       rejects-reservation, broken-json, rejects-profiles, ignores-profiles, loses-profiles, ignores-after-pause, early-current,
-      profile-times-out, stack-level-zero, only-amperes, only-watts, sleeping-cars]
+      profile-times-out, stack-level-zero, only-amperes, only-watts, sleeping-cars, clock-set-late]
   sites:
     - name: Yard  # its vehicles report over HTTP
       chargers: {count: 4, max_power_w: 22000, connector: IEC_62196_T2}

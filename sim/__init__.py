@@ -4,5 +4,6 @@ Data flows one way: scenario -> world -> fleet -> history -> audit and measure -
 """
 
 from nodes.deprecated import import_hook
+from sim.deprecated import TABLES
 
-import_hook.install()
+import_hook.install(**TABLES)

@@ -15,7 +15,8 @@
     ├── HistoryError     a history file cannot be read                      sim.history
     ├── MeasureError     a run cannot be measured                           sim.measure
     ├── PlantingError    a bug cannot be planted                            sim.planted_bugs
-    └── ReportError      a run cannot be reported                           sim.report
+    ├── ReportError      a run cannot be reported                           sim.report
+    └── WorkerError      a worker process cannot be used                    sim.processes
 
 An invalid scenario is a ``nodes.documents.DocumentError``, like every invalid document. A broken promise is a result
 of the audit, not an exception.
@@ -36,6 +37,10 @@ class MeasureError(LaboratoryError):
 
 class ReportError(LaboratoryError):
     """A run cannot be reported: which file, where, what is wrong; one line."""
+
+
+class WorkerError(LaboratoryError):
+    """A worker process cannot be used."""
 
 
 class ExperimentError(LaboratoryError):

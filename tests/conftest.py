@@ -15,7 +15,6 @@ import pytest
 from xdist.scheduler import LoadFileScheduling
 
 from bench.postgres import Postgres, Unavailable, postgres
-from tests import speedups
 
 _MAY_SKIP = (
     "does not apply",
@@ -36,7 +35,7 @@ hypothesis.settings.load_profile("recarga")
 
 # With Python's own thresholds a worker spends a quarter of its time on searching modules and test items for garbage.
 gc.set_threshold(50_000, 20, 20)
-speedups.install()
+os.environ.setdefault("TEXTUAL_ANIMATIONS", "none")  # Textual's pilot waits for them after each key
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -96,7 +95,6 @@ def _frozen_modules() -> None:
 def _collected_garbage() -> Iterator[None]:
     """Collect each file's garbage. It would add up to a pause of seconds in some later test, and leaks would be reported there."""
     yield
-    speedups.forget_endpoints()
     gc.collect()
     gc.freeze()
 
@@ -125,10 +123,10 @@ def pytest_make_collect_report() -> Generator[None, pytest.CollectReport, pytest
 @pytest.fixture
 def sweeps_in_process(monkeypatch: pytest.MonkeyPatch) -> None:
     """Play replications in this process. For tests of what sweeps report: starting a worker takes longer than their runs."""
-    from sim.experiments import sweeping, worker
+    from sim.experiments import one_replication, sweeping
     from tests.sim.experiments.made import MadeEngine
 
-    monkeypatch.setattr(sweeping, "engine_of", lambda _name, workers: MadeEngine(worker.play, workers))
+    monkeypatch.setattr(sweeping, "engine_of", lambda _name, workers: MadeEngine(one_replication.play, workers))
 
 
 @pytest.fixture(scope="session")

@@ -13,6 +13,7 @@ from textwrap import dedent
 
 import pytest
 
+from nodes.node import LOADERS
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sql_store import SqlStore
 from tests.nodes.store.older_databases import all_rows, write_older
@@ -102,7 +103,7 @@ def use(heading: str, model: str, tmp_path: Path) -> dict:
     source_files = {name for name in follow(heading, copy) if not name.startswith("tests/")}
     assert len(source_files) <= SOURCE_FILES_MAX, source_files
     store = SqlStore(today, "server1", answer_retention_s=60)
-    store.open(0)
+    store.open(0, LOADERS)
     asyncio.run(store.close())
     for version, folder in older.items():
         write_older(folder, version)
@@ -122,6 +123,7 @@ def test_adding_a_field_to_a_session(tmp_path: Path) -> None:
     assert any(row["reading_count"] for row in found["run"])
 
 
+@pytest.mark.long
 def test_adding_a_table_and_an_event(tmp_path: Path) -> None:
     found = use(TABLE, "SampleRow", tmp_path)
     for (response, rows), filled_wh in zip(found["nodes"], ([], [15], []), strict=True):
@@ -132,10 +134,10 @@ def test_adding_a_table_and_an_event(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("heading", [FIELD, TABLE])
-def test_the_commands_after_a_change_succeed(heading: str, tmp_path: Path) -> None:
-    follow(heading, tmp_path)
-    (tmp_path / "docs").mkdir()
+def test_the_commands_after_a_change_succeed(tmp_path: Path) -> None:
+    """After the larger of the two changes, which has a migration and an event too."""
+    follow(TABLE, tmp_path)
+    (tmp_path / "docs/reference").mkdir(parents=True)
     (commands,) = blocks("After a change of the tables", "")
     make, tests, run = map(shlex.split, commands.replace("\\\n", "").splitlines())
     recipe = (ROOT / "Makefile").read_text(encoding="utf-8").partition(f"\n{make[1]}:")[2].partition("\n\n")[0]
@@ -145,3 +147,24 @@ def test_the_commands_after_a_change_succeed(heading: str, tmp_path: Path) -> No
     python(tmp_path, *tests[1:])
     for mode in ("virtual", "model"):  # without nodes, the tables come from the generated SQL
         python(tmp_path, "-c", "from sim.cli import main; main()", *run[1:], "--mode", mode)
+
+
+_COUNT = """
+import asyncio, sys
+from pathlib import Path
+from tests.nodes.running import running_node
+
+async def count():
+    async with running_node(Path(sys.argv[1])) as client:
+        print((await client.get("/v1/credit-count")).body)
+
+asyncio.run(count())
+"""
+
+
+@pytest.mark.long
+def test_an_operation_with_a_query_touches_one_package_and_one_folder_of_scripts(tmp_path: Path) -> None:
+    changed = follow("Add an operation with a query", tmp_path)
+    folders = {str(Path(name).parent) for name in changed}
+    assert folders == {"nodes/billing", "nodes/web/static/js/operator/billing", "nodes/web/static/texts"}
+    assert python(tmp_path, "-c", _COUNT, tmp_path / "data").strip() == "{'count': 0}"

@@ -10,15 +10,15 @@ from unittest.mock import AsyncMock
 
 import pytest
 from aiohttp import web
-from typer.testing import CliRunner
 
-from nodes._redaction import redacted, redacted_url
 from nodes.broker_acl.files import AccessFolder
 from nodes.broker_acl.sync import AclSync
 from nodes.healthcheck import healthcheck
+from nodes.redaction import redacted, redacted_url
 from nodes.web.proxy import Call, NoNodeAnswers, Upstream
 from sim.cli import app
 from sim.worlds.process import free_port
+from tests.cli_runner import CliRunner
 from tests.nodes.contracts.playing import until
 from tests.nodes.running import running_node
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).parent.parent
 _PACKAGES = {"nodes", "sim", "recarga"}
-_OURS = ("test", "dev")
+_OURS = ("test", "dev", "docs")
 """Extras that only we install; the others are for users, who may leave them out."""
 
 

@@ -12,7 +12,7 @@ from ocpp.v201.enums import Action
 from sim.cli import app
 
 ROOT = Path(__file__).parents[1]
-PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), *ROOT.glob("bench/*.md")])
+PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), *ROOT.glob("bench/*.md")])
 _BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 _LINK = re.compile(r"\]\(([^)\s]+)\)|src=\"([^\"]+)\"")
 _COMMAND = re.compile(r"\brecarga ((?:[a-z][\w-]*\b|--[a-z][\w-]*)[^\n`|;&#)]*)")
@@ -20,18 +20,28 @@ _PATH = re.compile(r"`((?:nodes|sim|tests|bench|scenarios|docker)/[\w./]+)`")
 _NAME = re.compile(r"`([A-Za-z_][\w.]*)(?:\([^`]*\))?`")
 _CODE_WORD = re.compile(r"\w*_\w*|[A-Z]\w+")
 _MEMBER = re.compile(r"\b([A-Z][a-z]\w+)\.(?!js\b)([a-z_]\w*)")
+_PAGE = re.compile(r"\bdocs/[\w/]+\.md")
+_RELEASED_PAGES = """
+    alerts audit bills capacity cluster compatibility concurrency deploy economics experiments history kubernetes
+    ocpp points_files postgresql problems python readings remote_runs report scenario_reference scenarios
+    schedulers security session_files simulated_charger site_power smart_charging standby station_load tables
+    tariffs
+"""
+"""The pages directly in ``docs`` that the messages and files of 0.3.0 name."""
 _PRODUCT = ("nodes", "sim", "recarga", "bench", "docker", "scenarios")
 _NOT_IN_THE_CODE = {
-    "ocpp.md": {"TxStartedMeasurands", *Action},
+    "connect_a_station.md": {"TxStartedMeasurands", *Action},
+    "ocpp.md": set(Action),
     "points_files.md": {"step_size"},  # of OCPI
-    "postgresql.md": {  # of PostgreSQL and PgBouncer
+    "use_postgresql.md": {  # of PostgreSQL and PgBouncer
         *("synchronous_standby_names", "pg_cancel_backend", "client_idle_timeout", "query_timeout"),
         *("idle_transaction_timeout", "CREATE"),
     },
     "simulation.md": {"__del__"},
     # composed by the code
-    "client.md": {"early_start", "late_stop", "min_window", "max_window", "max_reserved"},
+    "use_the_terminal_client.md": {"early_start", "late_stop", "min_window", "max_window", "max_reserved"},
     "report.md": {"latency_ms_p99"},
+    "commands.md": {"AFTER", "BEFORE", "NAMES"},
     "security.md": {"recarga_refused_total"},
 }
 
@@ -99,6 +109,24 @@ def test_code_names_exist(page: Path) -> None:
     """A renamed class must not live on in the manual."""
     unknown = _unknown_names(page.read_text(), for_contributors=page.name == "CONTRIBUTING.md")
     assert unknown - _NOT_IN_THE_CODE.get(page.name, set()) == set()
+
+
+def test_every_page_is_in_the_navigation_and_the_index() -> None:
+    """A page that nothing leads to isn't read."""
+    pages = [str(page.relative_to(ROOT / "docs")) for page in ROOT.glob("docs/*/*.md")]
+    for listing in ("mkdocs.yml", "docs/index.md"):
+        assert [page for page in pages if page not in (ROOT / listing).read_text()] == [], listing
+
+
+def test_pages_that_the_product_names_exist() -> None:
+    """Messages and comments send their readers there."""
+    named = {path for text in _sources(for_contributors=False).values() for path in _PAGE.findall(text)}
+    assert [path for path in named if not (ROOT / path).exists()] == []
+    assert len(named) > 20
+
+
+def test_paths_that_released_versions_name_lead_on() -> None:
+    assert [name for name in _RELEASED_PAGES.split() if not (ROOT / f"docs/{name}.md").exists()] == []
 
 
 def test_names_that_are_gone_are_found() -> None:

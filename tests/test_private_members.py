@@ -2,15 +2,25 @@
 
 import asyncio
 import gc
+import socket
 from asyncio import events
 from importlib.metadata import version
 from inspect import signature
 from platform import python_version
+from typing import Annotated
 
 import aiohttp
+import aiomqtt
 import uvicorn
-from simpy import Environment
+from amqtt.broker import Broker
+from fastapi import Body, FastAPI, Request, Response
+from fastapi.routing import APIRoute
+from paho.mqtt import client as paho
+from simpy import Environment, Event
 from simpy.events import NORMAL
+from starlette.middleware.errors import ServerErrorMiddleware
+from starlette.middleware.gzip import GZipMiddleware
+from starlette.routing import Route
 from starlette.types import Receive, Scope, Send
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
@@ -19,6 +29,11 @@ from uvicorn.server import ServerState
 from sim.engine.loop import VirtualLoop
 
 UVICORN = f"uvicorn {version('uvicorn')}"
+FASTAPI = f"FastAPI {version('fastapi')}"
+STARLETTE = f"Starlette {version('starlette')}"
+PAHO = f"paho-mqtt {version('paho-mqtt')}"
+AIOMQTT = f"aiomqtt {version('aiomqtt')}"
+AMQTT = f"amqtt {version('amqtt')}"
 SIMPY = f"SimPy {version('simpy')}"
 ASYNCIO = f"asyncio of Python {python_version()}"
 
@@ -54,6 +69,12 @@ def changed_methods(owner: type, methods: dict[str, list[str]]) -> list[str]:
     ]
 
 
+def unused(owner, names):
+    """Return the names that no method of a class uses. Overriding or setting them would have no effect."""
+    methods = (method for method in vars(owner).values() if hasattr(method, "__code__"))
+    return set(names) - {name for method in methods for name in method.__code__.co_names}
+
+
 def test_uvicorns_http_protocol_has_the_methods_that_are_overridden() -> None:
     methods = {
         "connection_made": ["transport"],
@@ -66,9 +87,11 @@ def test_uvicorns_http_protocol_has_the_methods_that_are_overridden() -> None:
         "on_body": ["body"],
         "on_message_complete": [],
         "on_response_complete": [],
+        "_should_upgrade": [],
+        "_unset_keepalive_if_required": [],
     }
     changed = changed_methods(HttpToolsProtocol, methods)
-    assert not changed, f"{UVICORN}: HttpToolsProtocol has changed in {changed}, which BoundedHttp overrides"
+    assert not changed, f"{UVICORN}: HttpToolsProtocol has changed in {changed}, which LimitedHttpProtocol overrides"
 
 
 def test_uvicorns_websocket_protocol_has_the_methods_that_are_overridden() -> None:
@@ -90,7 +113,7 @@ async def test_uvicorns_http_protocol_has_the_attributes_that_are_read() -> None
     server_state = ServerState()
     protocol = HttpToolsProtocol(uvicorn.Config(empty_response, ws="none"), server_state=server_state, app_state={})
     missing = {"transport", "loop", "flow", "headers", "pipeline", "cycle"} - vars(protocol).keys()
-    assert not missing, f"{UVICORN}: HttpToolsProtocol has no {missing}, which BoundedHttp reads"
+    assert not missing, f"{UVICORN}: HttpToolsProtocol has no {missing}, which LimitedHttpProtocol reads"
     protocol.connection_made(SinkTransport())
     assert protocol.flow.read_paused is False, f"{UVICORN}: flow.read_paused no longer says whether reading is paused"
     protocol.data_received(b"GET / HTTP/1.1\r\nhost: a\r\n\r\n")
@@ -113,6 +136,121 @@ def test_uvicorns_server_has_the_methods_that_are_overridden_and_the_attributes_
     )
 
 
+def test_fastapi_describes_and_validates_the_parameters_of_an_endpoint():
+    async def endpoint(http: Request, number: int, body: Annotated[list[int], Body()], limit: int = 1):
+        return http, number, body, limit
+
+    takes = APIRoute("/{number}", endpoint, methods=["POST"]).dependant
+    why = f"{FASTAPI}: APIRoute.dependant has changed, by which DirectCalls calls endpoints"
+    assert takes.request_param_name == "http", why
+    assert not (takes.dependencies or takes.header_params or takes.cookie_params), why
+    fields = [*takes.path_params, *takes.body_params, *takes.query_params]
+    required = [(field.name, field.field_info.is_required()) for field in fields]
+    assert required == [("number", True), ("body", True), ("limit", False)], why
+    assert [fields[0].validate("7"), fields[1].validate([7])] == [(7, []), ([7], [])], why
+    assert fields[0].validate("seven")[1], why
+
+
+def test_fastapi_builds_its_middleware_late_and_from_a_list():
+    app = FastAPI()
+    why = f"{FASTAPI}: the middleware is built differently, which the node's application reorders"
+    assert app.middleware_stack is None, why
+    app.add_middleware(GZipMiddleware, minimum_size=1)
+    assert [tuple(entry) for entry in app.user_middleware] == [(GZipMiddleware, (), {"minimum_size": 1})], why
+    outermost = app.build_middleware_stack()
+    assert isinstance(outermost, ServerErrorMiddleware), why
+    assert callable(outermost.app), why
+
+
+def test_starlettes_response_has_only_the_attributes_that_are_set_without_its_constructor():
+    expected = {"status_code": 200, "background": None, "body": b"a", "raw_headers": [(b"content-length", b"1")]}
+    assert vars(Response(b"a")) == expected, f"{STARLETTE}: Response has other attributes than the API's answers set"
+
+
+async def test_a_router_passes_a_request_to_the_handle_of_its_route():
+    """Permissions are checked there."""
+    handled = []
+
+    async def handle(scope, _receive, _send):
+        handled.append(scope["path"])
+
+    router = FastAPI().router
+    for route in (Route("/plain", wait_for_nothing), APIRoute("/api", wait_for_nothing)):
+        route.handle = handle
+        router.routes.append(route)
+        await router({"type": "http", "method": "GET", "path": route.path, "headers": []}, None, None)
+    assert handled == ["/plain", "/api"], f"{FASTAPI}, {STARLETTE}: a route's handle can't be replaced"
+
+
+def test_pahos_client_has_the_members_that_are_overridden_and_used():
+    methods = {
+        "_sock_recv": ["bufsize"],
+        "_handle_connack": [],
+        "_create_socket": [],
+        "_send_pingreq": [],
+        "_sock_close": [],
+    }
+    attributes = {"_sock", "_ssl", "_ssl_context", "_websocket_path", "_last_bytes_received"}
+    missing = attributes - vars(paho.Client(paho.CallbackAPIVersion.VERSION2)).keys()
+    changed = {*changed_methods(paho.Client, methods), *unused(paho.Client, [*methods, *attributes]), *missing}
+    assert not changed, f"{PAHO}: Client has changed in {changed}, see BoundedPaho and BrokerConnection"
+
+
+def test_pahos_client_keeps_packets_where_they_are_bounded():
+    client = paho.Client(paho.CallbackAPIVersion.VERSION2)
+    client.on_socket_register_write = lambda *_: None  # as under aiomqtt, it then writes only when it is told to
+    ours, brokers = socket.socketpair()
+    with ours, brokers:
+        ours.setblocking(False)
+        client._sock = ours
+        brokers.sendall(b"\x34\x06\x00\x01t")  # the first part of a PUBLISH with QoS 2
+        client.loop_read()
+        assert client._in_packet["packet"] == bytearray(b"\x00\x01t"), f"{PAHO}: _in_packet isn't what has arrived"
+        brokers.sendall(b"\x00\x01x")
+        client.loop_read()
+        assert len(client._in_messages) == 1, f"{PAHO}: _in_messages doesn't have the messages with QoS 2"
+        assert len(client._out_packet) == 1, f"{PAHO}: _out_packet doesn't have the unsent acknowledgement"
+
+
+def test_pahos_websocket_has_the_methods_that_are_overridden_and_keeps_a_frame_while_it_is_read(monkeypatch):
+    wrapper = paho._WebsocketWrapper
+    methods = {"_create_frame": ["opcode", "data", "do_masking"], "_recv_impl": ["length"], "_send_impl": ["data"]}
+    constructor = {"__init__": ["socket", "host", "port", "is_ssl", "path", "extra_headers"]}
+    changed = {*changed_methods(wrapper, methods | constructor), *unused(wrapper, methods)}
+    assert not changed, f"{PAHO}: _WebsocketWrapper has changed in {changed}, which BoundedPaho's WebSocket overrides"
+    monkeypatch.setattr(wrapper, "_do_handshake", lambda *_: None)
+    ours, brokers = socket.socketpair()
+    with ours, brokers:
+        websocket = wrapper(ours, "localhost", 80, False, "/", None)
+        brokers.sendall(b"\x82\x03abc")
+        assert websocket.recv(2) == b"ab"
+        kept = websocket._readbuffer, websocket._payload_head
+        assert kept == (b"\x82\x03ab", 2), f"{PAHO}: _readbuffer and _payload_head aren't what was read of a frame"
+
+
+async def test_aiomqtts_client_has_pahos_and_a_future_for_each_end_of_a_connection():
+    client = aiomqtt.Client("localhost")
+    why = f"{AIOMQTT}: Client has changed in what BrokerConnection uses"
+    assert type(client._client) is paho.Client, why
+    assert client._client.on_socket_close == client._on_socket_close, why
+    assert not changed_methods(aiomqtt.Client, {"_on_socket_close": ["client", "userdata", "sock"]}), why
+    connected, disconnected = client._connected, client._disconnected
+    client._client.on_connect(client._client, None, None, 0, None)
+    assert (connected.done(), disconnected.done()) == (True, False), why
+    client._client.on_disconnect(client._client, None, None, 0, None)
+    assert disconnected.done(), why
+
+
+def test_amqtts_broker_has_the_methods_that_are_overridden_and_called():
+    methods = {
+        "_initialize_client_session": ["reader", "writer", "remote_address", "remote_port"],
+        "_publish_retained_messages_for_subscription": ["subscription", "session"],
+        "_del_all_subscriptions": ["session"],
+    }
+    changed = {*changed_methods(Broker, methods), *unused(Broker, [*methods, "parent", "clean_session"])}
+    assert not changed, f"{AMQTT}: Broker has changed in {changed}, which the embedded broker corrects"
+
+
 async def test_aiohttps_session_can_be_told_to_send_a_request_once() -> None:
     async with aiohttp.ClientSession() as session:
         assert getattr(session, "_retry_connection", None) is True, (
@@ -131,6 +269,12 @@ def test_simpys_queue_and_clock_can_be_used_directly() -> None:
     assert environment.now == 2, f"{SIMPY}: Environment._now is not the time, which VirtualLoop sets"
     environment.step()
     assert environment._now == 3, f"{SIMPY}: Environment.step does not set Environment._now"
+
+
+def test_a_simpy_event_can_be_given_its_outcome_directly():
+    event = Event(Environment())
+    event._ok, event._value = True, 7
+    assert (event.triggered, event.ok, event.value) == (True, True, 7), f"{SIMPY}: Event._ok and _value have changed"
 
 
 def test_asyncios_handles_have_the_attributes_that_are_set() -> None:

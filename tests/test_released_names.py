@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 from pydantic import BaseModel
 
+import sim  # noqa: F401 - gives the hook its tables
 from nodes.deprecated.import_hook import (
     ARGUMENTS,
     MODULES,
@@ -23,7 +24,7 @@ from nodes.deprecated.import_hook import (
     REQUEST_ARGUMENTS,
     find_released,
 )
-from tests.list_released_names import commands_and_routes, listed
+from tests.list_released_names import commands_and_routes, listed, new_python_names
 
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated. .*:DeprecationWarning")
 
@@ -45,6 +46,14 @@ def test_every_released_command_option_and_route_exists():
         if subject not in RELEASED_MODULES and (subject not in present or (name and name not in present[subject]))
     ]
     assert not missing, "\n".join(missing)
+
+
+def test_a_release_adds_only_the_python_names_that_the_reference_documents(tmp_path: Path):
+    reference = tmp_path / "docs/reference/python_api.md"
+    reference.parent.mkdir(parents=True)
+    reference.write_text("## `recarga.scenarios`\n## Class `Run`\n### `Run.verdict`\n### `Run.table(name, library)`\n")
+    known = {("recarga", "Run", ""), ("recarga", "Run.verdict", "")}
+    assert list(new_python_names(tmp_path, known)) == ["scenarios()", "Run", ".table(name,library=)"]
 
 
 def test_nothing_more_is_ever_removed():

@@ -12,7 +12,7 @@ from functools import partial
 
 from bench.simulators.adapter import Outcome, Task, run
 from bench.simulators.car_park import scenario
-from sim.experiments import replication, worker
+from sim.experiments import one_replication, replication
 
 _SITE = {"name": "Site", "chargers": 1, "vehicles_per_day": 5, "power": {"limit_w": 11_000}}
 _FIRST = {"name": "first", "time": {"duration_s": 86_400}, "network": {"sites": [_SITE]}}
@@ -24,7 +24,9 @@ def _kind(world: str) -> dict[str, bool]:
 
 def play(world: str, task: Task) -> Callable[[], Outcome]:
     """Play the task."""
-    found = worker.play(replication.Task("bench", 0, 1, scenario(task), "none", "bench", **_kind(world))).figures
+    found = one_replication.play(
+        replication.Task("bench", 0, 1, scenario(task), "none", "bench", **_kind(world))
+    ).figures
 
     def evaluate() -> Outcome:
         hours = task.duration_s / 3_600
@@ -40,6 +42,6 @@ def play(world: str, task: Task) -> Callable[[], Outcome]:
 
 if __name__ == "__main__":
     # A sweep's worker imports modules and builds validators once for all its replications, and then freezes them.
-    worker.play(replication.Task("first", 0, 1, _FIRST, "none", "bench", **_kind(sys.argv[2])))
+    one_replication.play(replication.Task("first", 0, 1, _FIRST, "none", "bench", **_kind(sys.argv[2])))
     gc.freeze()
     run(partial(play, sys.argv[2]))

@@ -1,4 +1,4 @@
-# See docs/kubernetes.md. Required: image, database.secret and one node.
+# See docs/guides/deploy_on_kubernetes.md. Required: image, database.secret and one node.
 
 # The image of docker/Dockerfile in your registry, with a tag or a digest.
 image: ""

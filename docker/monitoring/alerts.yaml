@@ -1,5 +1,5 @@
 # Prometheus rules for nodes with standbys, whose processes have the label recarga_node. They report what a node's own
-# alerts (docs/alerts.md) can't, or can't once it has stopped.
+# alerts (docs/guides/receive_alerts.md) can't, or can't once it has stopped.
 groups:
   - name: recarga
     rules:
@@ -11,11 +11,18 @@ groups:
         annotations:
           summary: No process of {{ $labels.recarga_node }} serves. Check PostgreSQL and the processes' logs.
       - alert: RecargaNoStandby
-        expr: max by (namespace, recarga_node) (recarga_standby) == 0
+        # as the serving process counts them; one of 0.3.0 doesn't
+        expr: max by (namespace, recarga_node) (recarga_standbys_waiting) == 0 or max by (namespace, recarga_node) (recarga_standby) == 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.recarga_node }} has no standby. Find out why its other process doesn't run."
+          summary: "{{ $labels.recarga_node }} has no standby that could take over. Start its other process, or read that one's log."
+      - alert: RecargaStandbyUnable
+        expr: recarga_standby_able == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A standby of {{ $labels.recarga_node }} ({{ $labels.instance }}) could not take over. Its log says why.
       - alert: RecargaFrequentTakeovers
         expr: changes((max by (namespace, recarga_node) (recarga_epoch))[1h:1m]) > 4
         labels: {severity: warning}

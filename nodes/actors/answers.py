@@ -32,6 +32,8 @@ from nodes.domain.refusals import Refusal, ReservationOver, SessionOver, Unknown
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.reservation_rules import may_cancel
 from nodes.domain.session import Session
+from nodes.domain.tariffs.catalog import name_in
+from nodes.domain.tariffs.rules import gap_warnings
 from nodes.requests.request import Action, Query, ReadCalendar, ReadReservation, ReadSession
 from nodes.responses.answer import Answer, CachedResponse, Witness
 from nodes.responses.problems import KEY_REUSED, problem, refusal_answer
@@ -71,7 +73,17 @@ def success_answer(
         affected = {"affected_reservations": affected_json(subject, _AFFECTED_MAX)}
         return Answer(200, json_bytes(point_json(subject, now_ms) | affected), witness)
     body = encode(subject, now_ms, point)
+    if isinstance(subject, Point) and (warnings := _gaps_after(command, subject, now_ms)):
+        body = json_bytes(point_json(subject, now_ms) | {"warnings": warnings})
     return Answer(201, body, witness, path_of(subject)) if created else Answer(200, body, witness)
+
+
+def _gaps_after(command: Command, point: Point, now_ms: int) -> list[str]:
+    """Return the gaps of a point's tariff if the command has set that, or the point's power."""
+    is_changed = isinstance(command, ChangePoint) and (command.tariff, command.max_power_w) != (None, None)
+    if point.spec.tariff_id is None or not (is_changed or isinstance(command, CreatePoint)):
+        return []
+    return gap_warnings(point.tariffs, name_in(point.spec.tariff_id), point.spec.max_power_w, now_ms)
 
 
 def retired_answer(point: Point, cancelled: Iterable[Reservation], witness: Witness, now_ms: int) -> Answer:

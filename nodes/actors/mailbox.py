@@ -1,16 +1,17 @@
-"""A bounded mailbox, the envelope of a request in it, and the backpressure that pauses it."""
+"""A bounded mailbox, the envelope of a request in it, its deadline, and the backpressure that pauses it."""
 
 import asyncio
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
+from math import inf
 from typing import Generic, Protocol, TypeVar
 
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.errors import DeadlineExceeded
-from nodes.ports import Buggify
+from nodes.ports import Buggify, Clock, Timer
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer, CachedResponse, Timing
 
@@ -187,3 +188,45 @@ class InjectedBackpressure:
             self._call_soon(callback)
         else:
             self._backpressure.when_room(callback)
+
+
+class Deadlines:
+    """Expires the envelopes that are still here at their deadline. There are at most ``requests_max``.
+
+    They share one timer: nearly all are answered in time, so a timer each would only be cancelled.
+    """
+
+    def __init__(self, clock: Clock) -> None:
+        self._clock = clock
+        self._waiting: dict[object, Envelope] = {}
+        """By their reply."""
+        self._timer: Timer | None = None
+        self._timer_s = inf
+        """When the timer fires: at the earliest deadline, or before it."""
+
+    def add(self, envelope: Envelope) -> None:
+        """Begin to watch a deadline."""
+        self._waiting[envelope.reply] = envelope
+        if envelope.deadline_s < self._timer_s:
+            self._arm(envelope.deadline_s)
+
+    def remove(self, envelope: Envelope) -> None:
+        """Stop watching it. The timer stays, for the requests that follow."""
+        del self._waiting[envelope.reply]
+
+    def _arm(self, due_s: float) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+        self._timer_s = due_s
+        self._timer = self._clock.call_later_s(due_s - self._clock.monotonic_s(), self._expire)
+
+    def _expire(self) -> None:
+        now_s = max(self._timer_s, self._clock.monotonic_s())  # timers round their time
+        self._timer, self._timer_s, next_s = None, inf, inf
+        for envelope in self._waiting.values():
+            if envelope.deadline_s <= now_s:
+                envelope.expire()
+            elif envelope.deadline_s < next_s:
+                next_s = envelope.deadline_s
+        if next_s < inf:
+            self._arm(next_s)

@@ -3,16 +3,15 @@
 import asyncio
 from collections.abc import Callable, Generator, Sequence
 from contextlib import contextmanager
+from typing import cast
 
 from nodes.actors.answers import subject_id
-from nodes.actors.deadlines import Deadlines
 from nodes.actors.idempotency_cache import IdempotencyCache
-from nodes.actors.mailbox import Envelope, InjectedBackpressure, RetryLookup
+from nodes.actors.mailbox import Deadlines, Envelope, InjectedBackpressure, RetryLookup
 from nodes.actors.point_actor import ActorContext, PointActor
 from nodes.actors.strategies import RESERVING, TRANSACTIONS, MakeTransactions
 from nodes.actors.timers import PointTimers
 from nodes.config import NodeConfig, Strategy
-from nodes.domain.catalog import Catalog
 from nodes.domain.commands import CreatePoint
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_session_id
@@ -21,11 +20,12 @@ from nodes.domain.refusals import UnknownPoint
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.errors import Draining, NodeBusy, PointBusy, StoreError
-from nodes.ports import Buggify, Clock, JournalEvent, Store
+from nodes.ports import Buggify, Clock, JournalEvent, Loader, Start, Store, T
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import refusal_answer
 from nodes.store.journal import Journal
+from nodes.store.queries import find_answer, find_reservation, find_session
 
 _DRAIN_POLL_S = 0.01
 _READS_MAX = 4
@@ -41,13 +41,14 @@ class NodeActor:
         clock: Clock,
         store: Store,
         *,
+        loaders: Sequence[Loader],
         on_durable: Callable[[Sequence[JournalEvent]], None],
         on_time: Callable[[str], None],
         on_failed: Callable[[StoreError], None],
         buggify: Buggify | None = None,
         transactions: MakeTransactions | None = None,
     ) -> None:
-        """Open the store and recover points, keys and trips. Raises ``StoreError``.
+        """Open the store and recover points and keys, and what the features' ``loaders`` read. Raises ``StoreError``.
 
         ``on_durable`` is called with events once they are on disk, ``on_time`` with the id of a point whose timer has
         fired. ``transactions`` replace the concurrency control of the configured strategy.
@@ -73,17 +74,9 @@ class NodeActor:
         self._on_time = on_time
         self._on_failed = on_failed
         self._buggify = buggify
-        recovered = store.open(now_ms := clock.now_ms())
-        self.recovered_trips = recovered.trips
-        """Trips that the previous process left without a decision, or whose decision not every owner has acknowledged."""
-        self.recovered_stations, self.recovered_cards = recovered.stations, recovered.cards
-        self.recovered_alerts, self.recovered_messages = recovered.alerts, recovered.messages
-        self.recovered_sites, self.recovered_allotments = recovered.sites, recovered.allotments
-        self.recovered_invitations, self.recovered_notices = recovered.invitations, recovered.notices
-        self.recovered_erasures, self.tariffs = recovered.erasures, Catalog(recovered.tariffs, recovered.groups)
-        self.recovered_company, self.recovered_withdrawals = recovered.company, recovered.withdrawals
-        self.tariffs.company = None if recovered.company is None else recovered.company.name
-        self.recovered_bill_number, self.recovered_due_bills = recovered.bill_number, recovered.due_bills
+        recovered = store.open(now_ms := clock.now_ms(), loaders)
+        self._loaded = recovered.loaded
+        self.tariffs = recovered.catalog
         limits = config.limits
         self.journal = Journal(
             store,
@@ -132,6 +125,10 @@ class NodeActor:
         """The epoch of this process: every start has a higher one."""
         return self.journal.epoch
 
+    def recovered(self, loader: Callable[[Start], T]) -> T:
+        """Return what one of the loaders has read when the store was opened."""
+        return cast("T", self._loaded[loader])
+
     def points(self) -> list[Point]:
         """Return all points, sorted by id. Their state may not be durable yet: see ``flushed``."""
         if len(self._sorted) != len(self.actors):  # none is ever removed
@@ -174,7 +171,7 @@ class NodeActor:
                     if request.key is not None:
                         envelope.evicted = self.idempotency_cache.evicted
                         if self._may_be_stored(request.key):
-                            envelope.stored = await self._store.find_answer(request.key)
+                            envelope.stored = await self._store.read(find_answer, request.key)
                     identifier = subject_id(request.action)
                     if identifier is not None and actor.in_force(identifier) is None:
                         await self._read_ended(envelope, actor, identifier)
@@ -264,8 +261,8 @@ class NodeActor:
         envelope.read_ended = True
         envelope.ended = actor.just_ended(identifier)  # the store may not have its end yet
         if envelope.ended is None:
-            find = self._store.find_session if is_session_id(identifier) else self._store.find_reservation
-            envelope.ended = await find(identifier)
+            find = find_session if is_session_id(identifier) else find_reservation
+            envelope.ended = await self._store.read(find, identifier)
 
     def _on_store_failed(self, error: StoreError) -> None:
         for actor in self.actors.values():

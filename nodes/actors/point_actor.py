@@ -16,7 +16,6 @@ from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.actors.mailbox import Backpressure, Envelope, Mailbox, PointLock, RetryLookup
 from nodes.actors.timers import PointTimers
 from nodes.config import Limits
-from nodes.domain._readings import Reading
 from nodes.domain.apply import Subject, apply_event
 from nodes.domain.commands import (
     BeginTransaction,
@@ -35,7 +34,8 @@ from nodes.domain.point import Point
 from nodes.domain.refusals import Refusal, UnknownPoint, UnknownReservation, UnknownSession
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.domain.transaction_rules import transaction_of
+from nodes.domain.stations.readings import Reading
+from nodes.domain.stations.transaction_rules import transaction_of
 from nodes.errors import DeadlineExceeded, StoreError, StoreFailed
 from nodes.ports import Buggify, Clock
 from nodes.requests.request import is_query, is_trip_action

@@ -14,6 +14,7 @@ from nodes.domain.commands import PrepareStop, Reserve, ReserveNow
 from nodes.errors import PointBusy
 from nodes.ports import Store
 from nodes.store.journal import Journal
+from nodes.store.queries import in_force
 
 RESERVING = (Reserve, ReserveNow, PrepareStop)
 """The commands that reserve a window."""
@@ -48,7 +49,7 @@ class RowLock:
             raise PointBusy(f"another transaction holds the row of {actor.point.id}")
         lock.hold()
         try:
-            await self._store.find_in_force(actor.point.id)
+            await self._store.read(in_force, actor.point.id)
             actor.handle(envelope)
             await self._journal.flushed()
         finally:
@@ -70,7 +71,7 @@ class Optimistic:
     async def take(self, actor: PointActor, envelope: Envelope) -> None:
         """See ``Transactions.take``."""
         for _ in range(self._tries):
-            version, _ = await self._store.find_in_force(actor.point.id)
+            version, _ = await self._store.read(in_force, actor.point.id)
             if version == actor.point.seq or envelope.reply.done():
                 actor.handle(envelope)
                 return

@@ -1,5 +1,6 @@
 """The FastAPI application of one node."""
 
+import asyncio
 from functools import lru_cache, partial
 from typing import Any
 
@@ -9,6 +10,7 @@ from starlette.middleware.errors import ServerErrorMiddleware
 from starlette.routing import Route
 from starlette.types import ASGIApp, Receive, Scope, Send
 
+from nodes.alerts.routes import alerts_router
 from nodes.api import errors
 from nodes.api.documentation import DESCRIPTION, add_problem_schema, add_security
 from nodes.api.examples import add_examples
@@ -18,18 +20,6 @@ from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
-from nodes.api.routes._alerts import alerts_router
-from nodes.api.routes._bills import bills_router
-from nodes.api.routes._charges import charges_router
-from nodes.api.routes._company import company_router
-from nodes.api.routes._drivers import drivers_router
-from nodes.api.routes._figures import figures_router
-from nodes.api.routes._groups import groups_router
-from nodes.api.routes._privacy import privacy_router
-from nodes.api.routes._quotes import quotes_router
-from nodes.api.routes._readings import readings_router
-from nodes.api.routes._sites import sites_router
-from nodes.api.routes._tariffs import tariffs_router
 from nodes.api.routes.docs_page import docs_routes
 from nodes.api.routes.export import export_router
 from nodes.api.routes.health import health_router
@@ -40,17 +30,24 @@ from nodes.api.routes.replication import replication_router
 from nodes.api.routes.reservations import reservations_router
 from nodes.api.routes.sessions import sessions_router
 from nodes.api.routes.sign_in import session_router
-from nodes.api.routes.stations import stations_router
-from nodes.api.routes.trip_stops import stops_router
-from nodes.api.routes.trips import trips_router
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.permissions import LegacyApi
+from nodes.billing.routes import bills_router, charges_router, figures_router
+from nodes.drivers.routes import drivers_router
+from nodes.history.routes import privacy_router
 from nodes.node import Node
+from nodes.sites.routes import sites_router
+from nodes.stations.routes.readings import readings_router
+from nodes.stations.routes.stations import stations_router
+from nodes.tariffs.routes.groups import groups_router
+from nodes.tariffs.routes.quotes import quotes_router
+from nodes.tariffs.routes.tariffs import company_router, tariffs_router
+from nodes.trips.routes import stops_router, trips_router
 from nodes.version import VERSION
-from nodes.web._tiles import OPENSTREETMAP, Tiles
 from nodes.web.files import web_routes
+from nodes.web.tiles import OPENSTREETMAP, Tiles
 
-_ROUTERS = (
+ROUTERS = (
     reservations_router,
     sessions_router,
     points_router,
@@ -139,7 +136,7 @@ def create_app(
     errors.install(app)
     handler = RequestHandler(node, authenticator)
     app.router.routes.append(_document_route(app, node))
-    routers = _ROUTERS if seed_contract is LegacyApi.OFF else (*_ROUTERS, legacy_router)
+    routers = ROUTERS if seed_contract is LegacyApi.OFF else (*ROUTERS, legacy_router)
     for make_router in routers:
         app.router.routes.extend(make_router(handler).routes)  # included routers are matched several times as slowly
     app.router.routes.extend(web_routes("/ui", web_broker, web_tiles))
@@ -161,12 +158,15 @@ def create_app(
 
 def _document_route(app: FastAPI, node: Node) -> Route:
     """Return the route of the OpenAPI document, whose examples change every hour."""
+    building = asyncio.Lock()
 
     @lru_cache(maxsize=1)
     def encoded(_hour: int) -> bytes:
         return orjson.dumps(app.openapi())
 
     async def openapi(_: Request) -> Response:
-        return Response(encoded(node.clock.now_ms() // 3_600_000), media_type="application/json")
+        async with building:  # the first time takes half a second
+            document = await asyncio.to_thread(encoded, node.clock.now_ms() // 3_600_000)
+        return Response(document, media_type="application/json")
 
     return Route("/openapi.json", openapi, include_in_schema=False)

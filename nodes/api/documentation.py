@@ -5,8 +5,6 @@ from typing import Any
 
 from nodes.api.middleware.caller import COOKIE
 from nodes.api.schemas.responses import ProblemAnswer
-from nodes.auth.permissions import permitted
-from nodes.requests.principal import Role
 from nodes.responses.problems import PROBLEMS
 
 Responses = dict[int | str, dict[str, Any]]
@@ -193,17 +191,11 @@ def _problem_response(*slugs: str) -> dict[str, Any]:
 
 
 def add_security(document: dict[str, Any]) -> None:
-    """Document how to authenticate, and which roles may use each operation."""
+    """Document how to authenticate."""
     document.setdefault("components", {})["securitySchemes"] = {
         "bearer": {"type": "http", "scheme": "bearer", "bearerFormat": "JWT", "description": _BEARER},
         "cookie": {"type": "apiKey", "in": "cookie", "name": f"{COOKIE}80", "description": _COOKIE},
     }
-    for path in document["paths"].values():
-        for operation in path.values():
-            roles = permitted(operation["operationId"])
-            is_open = Role.GUEST in roles
-            operation["security"] = [] if is_open else [{"bearer": []}, {"cookie": []}]
-            operation["x-roles"] = [] if is_open else sorted(roles)
 
 
 def add_problem_schema(document: dict[str, Any]) -> None:

@@ -2,8 +2,8 @@
 
 from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.reason import Reason, ReasonCode
+from nodes.domain.cluster import NodeState
 from nodes.node import Node
-from nodes.requests.request import NodeState
 from nodes.responses.record_json import Json
 
 

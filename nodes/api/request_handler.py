@@ -5,13 +5,15 @@ FastAPI's help.
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from typing import get_args
+from typing import Any, get_args
+from urllib.parse import urlencode
 
 import orjson
 from fastapi import Request as HttpRequest
 from fastapi import Response
 
-from nodes.api.middleware.caller import asked_prefix, caller_of
+from nodes.api.middleware.caller import asked_prefix, caller_of, check_token_for
+from nodes.api.parameters import invalid
 from nodes.auth.authenticator import Authenticator
 from nodes.cluster.peers.http_encoding import STALE, server_timing, witness_from
 from nodes.domain.commands import ChangePoint, ClearFault, CreatePoint, ReportFault
@@ -24,6 +26,7 @@ from nodes.node import Node
 from nodes.ports import Clock
 from nodes.requests.request import (
     Action,
+    CallApi,
     Query,
     ReadCalendar,
     ReadPoint,
@@ -33,7 +36,8 @@ from nodes.requests.request import (
     TripQuery,
 )
 from nodes.responses.answer import Answer, Witness
-from nodes.responses.problems import KEY_INVALID, KEY_MISSING, PRECONDITION_INVALID, ProblemType, problem
+from nodes.responses.problems import KEY_INVALID, KEY_MISSING, MISDIRECTED, PRECONDITION_INVALID, ProblemType, problem
+from nodes.stations.gateway import CALL_TIMEOUT_S
 from nodes.util.http_headers import is_unmodified
 
 
@@ -53,6 +57,8 @@ class Deadline:
 
 
 _READS = frozenset(get_args(Query | TripQuery))
+_FORWARDED_MS = int(2_000 * CALL_TIMEOUT_S)
+"""How long another node may take: it may wait for its station's response to an earlier call, and then to this one."""
 _KEY_CHARS_MAX = 128
 TIMEOUT_MS_MIN = 1_000
 """Shortest timeout of clients; shorter ones are raised to it, because a busy machine needs some time. Forwarded requests
@@ -88,9 +94,7 @@ class RequestHandler:
         self.node = node
         self.authenticator = authenticator
 
-    async def ask(
-        self, http: HttpRequest, operation: str, point_id: str, action: Action, *, needs_key: bool = False
-    ) -> Response:
+    async def send(self, http: HttpRequest, point_id: str, action: Action, *, needs_key: bool = False) -> Response:
         """Answer a request about one point."""
         headers = read_headers(http)
         if headers.flaw is not None:
@@ -117,15 +121,83 @@ class RequestHandler:
             answer = replaced(answer, epoch=self.node.actor.epoch)
         if headers.prefix and answer.location is not None:
             answer = replaced(answer, location=headers.prefix + answer.location)
-        self.node.metrics.answered(operation, answer.status, time.perf_counter() - started_s)
+        self.node.metrics.answered(http.scope["route"].operation_id, answer.status, time.perf_counter() - started_s)
         return respond_with_etag(answer, action, headers.if_none_match)
 
-    async def run(self, operation: str, handle: Callable[[], Awaitable[Answer]]) -> Response:
+    async def answer(self, http: HttpRequest, handle: Callable[[], Awaitable[Answer]]) -> Response:
         """Await an answer, and return it, or the error raised instead, as a response."""
         started_s = time.perf_counter()
         answer = await self.node.catch_errors(handle())
-        self.node.metrics.answered(operation, answer.status, time.perf_counter() - started_s)
+        self.node.metrics.answered(http.scope["route"].operation_id, answer.status, time.perf_counter() - started_s)
         return respond(answer)
+
+    async def answer_at(
+        self,
+        http: HttpRequest,
+        asked: str | None,
+        answer: Callable[[], Awaitable[Answer]],
+        body: dict[str, Any] | None = None,
+        *,
+        is_public: bool = False,
+        is_personal: bool = True,
+        timeout_ms: int | None = _FORWARDED_MS,
+    ) -> Response:
+        """Answer a request that concerns a node as a whole: here, or at the node that is asked for.
+
+        ``body`` is the request's. It must be given if that may have no query: ``DirectCalls`` has consumed it then.
+        ``is_public``: a token for other nodes gets an answer, too. Another node is then asked with this node's token, unless
+        the answer ``is_personal`` and the caller's token is for that node. ``timeout_ms``: for another node; None: as for
+        any request.
+        """
+        node = self.node
+        if asked is None or asked == node.id:
+            if not is_public:
+                check_token_for(http, node.id)
+            node.check_history()
+            return await self.answer(http, answer)
+        path = "/v1/" + http.scope["raw_path"].decode("ascii").partition("/v1/")[2]
+        query = urlencode([each for each in http.query_params.multi_items() if each[0] != "node"])
+        if body is None and http.method in ("PUT", "POST"):
+            body = orjson.loads(await http.body())
+        call = CallApi(http.method, f"{path}?{query}" if query else path, body)
+        caller = caller_of(http)
+        if is_public and caller is not None and not (is_personal and caller.principal.is_for(asked)):
+            caller = None
+        request = Request(asked, call, timeout_ms=timeout_ms, caller=caller)
+        return await self.answer(http, lambda: node.handle(request, forwarded_by=read_headers(http).forwarded_by))
+
+    async def answer_of_nodes(
+        self, http: HttpRequest, node_ids: list[str], answer: Callable[[], Awaitable[Answer]]
+    ) -> Response:
+        """Answer with what is gathered from these nodes. Another node may ask only for this one's part."""
+
+        async def checked() -> Answer:
+            self.node.check_history()
+            if read_headers(http).forwarded_by is not None and node_ids != [self.node.id]:
+                return problem(MISDIRECTED, f"{self.node.id} was asked for the data of another node")
+            return await answer()
+
+        return await self.answer(http, checked)
+
+    def check_is_this_node(self, asked: str | None) -> None:
+        """Raise a validation error if a request that is never forwarded names another node."""
+        node = self.node
+        if asked is not None and asked != node.id:
+            message = (
+                f"this is {node.id}, which doesn't forward this request; send it to the address of {asked} (/v1/nodes)"
+            )
+            raise invalid("query", "node", message, asked)
+
+    def callers_node(self, http: HttpRequest) -> str | None:
+        """Return a node that the caller's token is for, if it isn't for this one."""
+        caller = caller_of(http)
+        nodes = None if caller is None or read_headers(http).forwarded_by is not None else caller.principal.nodes
+        return None if nodes is None or self.node.id in nodes else min(nodes)
+
+
+def ok(data: object) -> Answer:
+    """Return data as an answer with status 200."""
+    return Answer(200, orjson.dumps(data))
 
 
 class _Answered(Response):

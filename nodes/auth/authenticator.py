@@ -4,9 +4,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from nodes.auth._grants import Authority, Secret, check_token, new_grant, sign_grant
+from nodes.auth.grants import Authority, Secret, check_token, new_grant, new_seal, read_chain, sign_grant
 from nodes.auth.key_file import KeySource
-from nodes.auth.keys import KeySet
+from nodes.auth.keys import Key, KeySet
 from nodes.auth.tokens import LIFETIME_S_MAX, Grant, key_of, sign, unverified_claims, verify
 from nodes.errors import DriverBlocked, Forbidden, Unauthenticated
 from nodes.ports import Clock
@@ -83,13 +83,19 @@ class Authenticator:
         return found
 
     def authority(self, operator: Caller) -> Authority:
-        """Return what signs an operator's invitations and blocks. Raises ``Forbidden`` if nothing can.
+        """Return what signs an operator's invitations and blocks, or a device's sign-out. Raises ``Forbidden`` if nothing can.
 
         That is the grant in the token. For a token without one, a node whose key may sign for operators makes it.
         """
         claims, who = unverified_claims(operator.token), operator.principal
         if "grants" in claims:
-            return Authority(claims["grants"], Secret(claims["secret"]))
+            secret, seal = Secret(claims["secret"]), claims.get("seal")
+            grant = read_chain(claims["grants"], self.keys(), self.cluster)
+            if grant.is_operators_link and seal is None:  # signed in at version 0.3.0
+                if grant.node != self._node_id:
+                    raise Forbidden(f"this device can do that only at {grant.node}; or sign in with a new link")
+                seal = new_seal(self.own_key(), secret)
+            return Authority(claims["grants"], secret, seal)
         key = self.keys().signing(who.role, who.sub, who.nodes)
         if key is None:
             raise Forbidden(
@@ -100,6 +106,11 @@ class Authenticator:
         grant = new_grant(secret, to, issued_s * 1000, lifetime_s, jti=claims["jti"])  # revoked with the token
         return Authority(sign_grant(key, grant), secret)
 
+    def device_of(self, caller: Caller) -> str | None:
+        """Return the id of the link with which a caller has signed in; None: their token isn't from a link."""
+        chain = unverified_claims(caller.token).get("grants")
+        return caller.principal.device if chain and read_chain(chain, self.keys(), self.cluster).node else None
+
     def own_token(self, to: str) -> str:
         """Return the token that this node sends to another one, and that is valid only there.
 
@@ -109,11 +120,16 @@ class Authenticator:
         keys, now_ms = self.keys(), self._clock.now_ms()
         own = self._own.get(to)
         if own is None or now_ms >= own.until_ms or not self._counts(own, keys):
-            key = keys.signing(Role.NODE, self._node_id)
-            assert key is not None, "key sources contain a key that signs for the node"
+            key = self.own_key()
             token = sign(key, Grant(self.cluster, Role.NODE, self._node_id, to), now_ms, OWN_TOKEN_S)
             own = self._own[to] = _OwnToken(token, key.kid, now_ms // 1000, now_ms + OWN_TOKEN_S * 500)
         return own.text
+
+    def own_key(self) -> Key:
+        """Return the key with which this node signs."""
+        key = self.keys().signing(Role.NODE, self._node_id)
+        assert key is not None, "key sources contain a key that signs for the node"
+        return key
 
     def _counts(self, own: "_OwnToken", keys: KeySet) -> bool:
         """Whether other nodes still accept it: its key exists, and it isn't revoked."""

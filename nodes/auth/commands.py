@@ -132,7 +132,7 @@ def token(
     ] = None,
 ) -> None:
     """Print a new token."""
-    from nodes.auth._grants import operator_token
+    from nodes.auth.grants import operator_token
     from nodes.auth.key_file import signing_key
     from nodes.auth.tokens import Grant, sign
 
@@ -164,16 +164,18 @@ def invite(
     ] = None,
 ) -> None:
     """Print a link that signs an operator's browser in for 180 days. It works once, within a day."""
-    from nodes._redaction import is_http_url
-    from nodes.auth._grants import CHAIN_CHARS_MAX, Secret, new_grant, sign_grant
+    from nodes.auth.grants import CHAIN_CHARS_MAX, Secret, new_grant, sign_grant
     from nodes.auth.key_file import signing_key
     from nodes.auth.tokens import Grant
-    from nodes.domain._drivers import DEVICE_S
+    from nodes.domain.drivers import DEVICE_S
+    from nodes.redaction import is_http_url
 
     with errors(json=False):
         if not is_http_url(url) or "#" in url:
             raise ConfigError("--url: expected the web client's address, such as https://example.org/ui/")
         checked_node_id(at, "--at")
+        if node and at not in node:
+            raise ConfigError(f"--at: {at} would get a token that isn't for it; name one of --node, and its --url")
         to = Grant(_cluster(cluster), Role.OPERATOR, sub, frozenset(node) if node else None)
         secret, now_s = Secret(), int(time.time())
         grant = new_grant(secret, to, now_s * 1000, DEVICE_S, node=at, use_by=now_s + _UNITS_S["d"])

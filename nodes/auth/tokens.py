@@ -12,6 +12,7 @@ import jwt
 
 from nodes.auth.keys import Key, KeySet
 from nodes.auth.revocations import NOTHING_REVOKED, Revoked
+from nodes.domain.drivers import LEEWAY_MS
 from nodes.domain.ids import is_node_id
 from nodes.errors import ConfigError, Unauthenticated
 from nodes.requests.principal import SIGNED_IN, Principal, Role
@@ -28,8 +29,6 @@ requests, and the owner of the data checks the limit (``Principal.check_node``).
 _SUB_CHARS_MAX = 100
 """The limit of driver ids."""
 _CLAIMS = ("iss", "aud", "sub", "role", "iat", "exp", "jti")
-_LEEWAY_MS = 60_000
-"""How far the signer's clock may be ahead."""
 LIFETIME_S_MAX = 366 * 86_400
 
 
@@ -109,7 +108,7 @@ def verify(
     """Return the principal of a token that was sent to ``node_id``.
 
     Raises ``Unauthenticated`` with the reason, which contains nothing of the token. ``check_grants`` decides whether the
-    key may sign a token with grants (``nodes.auth._grants``).
+    key may sign a token with grants (``nodes.auth.grants``).
     """
     # times are checked below, by the node's clock, which is simulated in virtual time
     options: Any = {"require": list(_CLAIMS), "verify_exp": False, "verify_iat": False, "verify_nbf": False}
@@ -163,7 +162,7 @@ def _principal(claims: dict[str, Any], now_ms: int) -> Principal:
     expires_ms = int(expires_s * 1000)
     if now_ms >= expires_ms:
         raise Unauthenticated("the token has expired")
-    if max(issued_s, begins_s) * 1000 > now_ms + _LEEWAY_MS:
+    if max(issued_s, begins_s) * 1000 > now_ms + LEEWAY_MS:
         raise Unauthenticated("the token is not valid yet")
     role, sub = claims["role"], claims["sub"]
     if role not in SIGNED_IN:

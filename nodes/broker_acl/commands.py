@@ -20,7 +20,11 @@ def access(
         typer.Option(help="id=FILE: the points file of a node. Its points are listed before the node runs."),
     ] = None,
     keys: Annotated[
-        Path | None, typer.Option(envvar="RECARGA_AUTH_KEYS", help="The network's key file; created if it is missing.")
+        Path | None,
+        typer.Option(
+            envvar="RECARGA_AUTH_KEYS",
+            help="The network's key file; created if it is missing and no node has keys yet.",
+        ),
     ] = None,
     token: Annotated[
         list[str] | None, typer.Option(help="NAME=ROLE: keep a valid token with this role in <name>/token.")
@@ -30,17 +34,19 @@ def access(
     once: Annotated[bool, typer.Option("--once", help="Write the files and exit.")] = False,
     secret: Annotated[
         list[str] | None,
-        typer.Option(help="FOLDER=SECRET: in a Kubernetes pod, keep the files of a folder in this existing Secret."),
+        typer.Option(help="FOLDER=SECRET: in a Kubernetes pod, keep the files of a folder in this Secret."),
     ] = None,
     service_account: Annotated[
         Path, typer.Option(help="With --secret: the folder with the pod's token, ca.crt and namespace.")
     ] = Path("/var/run/secrets/kubernetes.io/serviceaccount"),
 ) -> None:
     """Write Mosquitto's access list, passwords and tokens, and keep them up to date with the nodes' points."""
-    from nodes.broker_acl._secrets import SecretMirror
+    from nodes.broker_acl.secrets import SecretMirror
     from nodes.broker_acl.service import keep_access
     from nodes.documents import DocumentError
+    from nodes.util.process import Hangups
 
+    Hangups.catch()
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(levelname)s %(name)s: %(message)s")
     try:
         mirror = SecretMirror(secret, service_account) if secret else None

@@ -5,16 +5,16 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from nodes._redaction import is_http_url, redacted, redacted_url
 from nodes.auth.algorithm import Algorithm
 from nodes.auth.key_file import KeyFile, write_key_file
 from nodes.auth.keys import new_key
-from nodes.broker_acl._secrets import SecretMirror
 from nodes.broker_acl.files import AccessFolder
+from nodes.broker_acl.secrets import SecretMirror
 from nodes.broker_acl.sync import ACL_SYNC_ROLE, AclSync, NodeKeys, ServiceTokens
 from nodes.domain.ids import is_node_id, point_id
 from nodes.errors import ConfigError
 from nodes.points import read_points
+from nodes.redaction import is_http_url, redacted, redacted_url
 from nodes.requests.principal import SIGNED_IN, Role
 from nodes.util.clocks import LiveClock
 from nodes.util.process import stop_signals
@@ -57,6 +57,11 @@ def _tokens(
 ) -> Callable[[], str | None]:
     """Return a function that renews due tokens and node keys, and returns this program's own token."""
     if not file.exists():
+        if held := [node_id for node_id in node_ids if access.keys_of(node_id).exists()]:
+            raise ConfigError(
+                f"{file} is missing, but {held[0]} has keys of this network: restore it from your backup. To begin with "
+                "a new key, which ends all tokens and sign-ins, delete each node's keys.json (on Kubernetes, its Secret)"
+            )
         write_key_file(file, [new_key(Algorithm.EDDSA)], is_new=True)
     node_keys = NodeKeys(file, access, node_ids)
     node_keys.write()

@@ -10,7 +10,6 @@ from urllib.parse import quote
 import aiohttp
 from pydantic import BaseModel, Field, ValidationError
 
-from nodes._redaction import redacted, redacted_url
 from nodes.auth.algorithm import Algorithm
 from nodes.auth.key_file import KeySource, read_key_file, write_key_file
 from nodes.auth.keys import new_key, public_half
@@ -19,6 +18,7 @@ from nodes.auth.tokens import Grant, sign
 from nodes.broker_acl.files import AccessFolder, is_own
 from nodes.errors import ConfigError
 from nodes.ports import Clock
+from nodes.redaction import redacted, redacted_url
 from nodes.requests.principal import Role
 
 Jwk = dict[str, Any]

@@ -6,9 +6,9 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mappi
 from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
-from nodes.clients.errors import ClientError, InvalidResponse, NotFound, TemporaryFailure, Unreachable
+from nodes.clients.errors import ClientError, InvalidResponse, NotAllowed, NotFound, TemporaryFailure, Unreachable
 from nodes.clients.event_stream import EventStream
-from nodes.clients.http_client import HttpClient, Reply
+from nodes.clients.http_client import HttpClient, Query, Reply
 from nodes.clients.objects import (
     ApiObject,
     Calendar,
@@ -33,6 +33,7 @@ _PENDING_POLL_S = 0.3
 """Interval at which a pending trip is read again; most are decided within one."""
 _REQUESTS_MAX = 8
 """Concurrent requests of ``look_up``."""
+_GONE = frozenset({"LEFT", "REMOVED"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,23 +103,18 @@ class Network:
 
     async def points(self, filters: PointFilters | None = None) -> AsyncGenerator[Point]:
         """Yield the points in order of id, reading page by page."""
-        query: dict[str, Any] = (filters or PointFilters()).query() | {"limit": _PAGE_SIZE}
-        while True:
-            page = (await self.client.ask("GET", "/v1/points", query=query)).data
-            for item in _items(page):
-                yield Point.read(item)
-            if page.get("next_cursor") is None:
-                return
-            query["cursor"] = page["next_cursor"]
+        async for page in self.pages("/v1/points", **(filters or PointFilters()).query(), limit=_PAGE_SIZE):
+            for point in read_items(Point, page):
+                yield point
 
     async def point(self, point_id: str, *, fresh: bool = False) -> Point:
         """Return a point. ``fresh``: read from the node that owns it, instead of another node's replica."""
-        return await self._get(Point, f"/v1/points/{point_id}", fresh=fresh or None)
+        return await self.get(Point, f"/v1/points/{point_id}", fresh=fresh or None)
 
     async def calendar(self, point_id: str, from_ms: int, until_ms: int, *, fresh: bool = False) -> Calendar:
         """Return the windows reserved in ``[from_ms, until_ms)``. ``fresh``: as in ``point``."""
         path = f"/v1/points/{point_id}/calendar"
-        return await self._get(Calendar, path, from_ms=from_ms, until_ms=until_ms, fresh=fresh or None)
+        return await self.get(Calendar, path, from_ms=from_ms, until_ms=until_ms, fresh=fresh or None)
 
     async def reserve(
         self,
@@ -139,7 +135,7 @@ class Network:
         window = {"start_ms": start_ms, "end_ms": end_ms, "duration_s": duration_s}
         body: Json = {"point_id": point_id, "driver_id": driver_id, **window}
         body |= {"departure_ms": departure_ms, "wanted_wh": wanted_wh}
-        return Reservation.read((await self._command("POST", "/v1/reservations", body, key=key)).data)
+        return await self._command(Reservation, "POST", "/v1/reservations", body, key)
 
     async def reservations(self, driver_id: str, *, active: bool | None = None, most: int = _ITEMS_MAX) -> ListResult:
         """Return a driver's reservations on all nodes, newest first. ``active``: only those in force, or only past ones."""
@@ -147,12 +143,11 @@ class Network:
 
     async def reservation(self, reservation_id: str) -> Reservation:
         """Return a reservation; past ones stay readable."""
-        return await self._get(Reservation, f"/v1/reservations/{reservation_id}")
+        return await self.get(Reservation, f"/v1/reservations/{reservation_id}")
 
     async def cancel(self, reservation_id: str, driver_id: str | None = None, *, key: str | None = None) -> Reservation:
         """Cancel a reservation. ``driver_id``: only if it belongs to this driver."""
-        query = {"driver_id": driver_id}
-        reply = await self._command("DELETE", f"/v1/reservations/{reservation_id}", None, key=key, query=query)
+        reply = await self._delete(f"/v1/reservations/{reservation_id}", driver_id, key)
         return Reservation.read(reply.data)
 
     async def move(
@@ -166,9 +161,7 @@ class Network:
     ) -> Reservation:
         """Give a reservation a new start, a new end, or both. Raises ``Refused``, and then it is as it was."""
         body = {"driver_id": driver_id, "start_ms": start_ms, "end_ms": end_ms}
-        return Reservation.read(
-            (await self._command("PATCH", f"/v1/reservations/{reservation_id}", body, key=key)).data
-        )
+        return await self._command(Reservation, "PATCH", f"/v1/reservations/{reservation_id}", body, key)
 
     async def start(
         self,
@@ -183,9 +176,7 @@ class Network:
         """Start the charging session of a reservation. ``max_energy_wh``: free capacity of the battery."""
         body = {"driver_id": driver_id, "max_energy_wh": max_energy_wh}
         body |= {"departure_ms": departure_ms, "wanted_wh": wanted_wh}
-        return Session.read(
-            (await self._command("POST", f"/v1/reservations/{reservation_id}/start", body, key=key)).data
-        )
+        return await self._command(Session, "POST", f"/v1/reservations/{reservation_id}/start", body, key)
 
     async def plug_in(
         self,
@@ -206,7 +197,7 @@ class Network:
         window = {"end_ms": end_ms, "duration_s": duration_s}
         body = {"driver_id": driver_id, "max_energy_wh": max_energy_wh, **window}
         body |= {"departure_ms": departure_ms, "wanted_wh": wanted_wh}
-        return Session.read((await self._command("POST", f"/v1/points/{point_id}/start", body, key=key)).data)
+        return await self._command(Session, "POST", f"/v1/points/{point_id}/start", body, key)
 
     async def state_needs(
         self,
@@ -219,7 +210,7 @@ class Network:
     ) -> Session:
         """Say when the driver leaves, and the energy that they want in all, for a site's scheduler. Replaces both."""
         body = {"driver_id": driver_id, "departure_ms": departure_ms, "wanted_wh": wanted_wh}
-        return Session.read((await self._command("PUT", f"/v1/sessions/{session_id}/needs", body, key=key)).data)
+        return await self._command(Session, "PUT", f"/v1/sessions/{session_id}/needs", body, key)
 
     async def meter(
         self,
@@ -234,7 +225,7 @@ class Network:
         ``idle`` or ``paused``.
         """
         body = {"energy_wh": energy_wh, "driver_id": driver_id} | ({} if state is None else {"state": state})
-        return Session.read((await self._command("POST", f"/v1/sessions/{session_id}/meter", body, key=key)).data)
+        return await self._command(Session, "POST", f"/v1/sessions/{session_id}/meter", body, key)
 
     async def stop(
         self,
@@ -246,11 +237,11 @@ class Network:
     ) -> Session:
         """End a charging session. ``energy_wh``: the final meter reading; without it, the last one counts."""
         body = {"energy_wh": energy_wh, "driver_id": driver_id}
-        return Session.read((await self._command("POST", f"/v1/sessions/{session_id}/stop", body, key=key)).data)
+        return await self._command(Session, "POST", f"/v1/sessions/{session_id}/stop", body, key)
 
     async def session(self, session_id: str) -> Session:
         """Return a charging session; past ones stay readable."""
-        return await self._get(Session, f"/v1/sessions/{session_id}")
+        return await self.get(Session, f"/v1/sessions/{session_id}")
 
     async def sessions(self, driver_id: str, *, active: bool | None = None, most: int = _ITEMS_MAX) -> ListResult:
         """Return a driver's sessions on all nodes, newest first. ``active``: only running ones, or only past ones."""
@@ -270,11 +261,13 @@ class Network:
         ``InvalidRequest`` with the ``stop`` that failed and, if there is one, its ``alternative``.
         """
         body = {"driver_id": driver_id, "stops": [stop.body() for stop in stops], "coordinator": coordinator}
-        return await self._wait_for_decision(await self._command("POST", "/v1/trips", body, key=key))
+        return await self._wait_for_decision(
+            await self.client.ask("POST", "/v1/trips", body=body, key=key or new_key())
+        )
 
     async def trip(self, trip_id: str) -> Trip:
         """Return a trip."""
-        return await self._get(Trip, f"/v1/trips/{trip_id}")
+        return await self.get(Trip, f"/v1/trips/{trip_id}")
 
     async def trips(self, driver_id: str, *, most: int = _ITEMS_MAX) -> ListResult:
         """Return a driver's trips on all nodes, newest first."""
@@ -282,18 +275,17 @@ class Network:
 
     async def cancel_trip(self, trip_id: str, driver_id: str | None = None, *, key: str | None = None) -> Trip:
         """Cancel the stops of a trip, as far as their terms allow. At the deadline, the trip is returned as it is."""
-        query = {"driver_id": driver_id}
-        reply = await self._command("DELETE", f"/v1/trips/{trip_id}", None, key=key, query=query)
+        reply = await self._delete(f"/v1/trips/{trip_id}", driver_id, key)
         return await self._wait_for_decision(reply)
 
     async def nodes(self) -> list[KnownNode]:
         """Return the membership view of the node that answers; itself first."""
-        return [KnownNode.read(item) for item in _items((await self.client.ask("GET", "/v1/nodes")).data)]
+        return await self.items(KnownNode, "/v1/nodes")
 
     async def identity(self) -> Identity:
         """Return the identity in the token. Raises ``NotAllowed`` if a token is required and missing or invalid."""
         try:
-            return await self._get(Identity, "/v1/session")
+            return await self.get(Identity, "/v1/session")
         except NotFound:  # a node whose version has no authentication
             return Identity(authentication=False)
 
@@ -301,13 +293,66 @@ class Network:
         """Return the event stream of a point, of a node with its points, or of the whole network."""
         return EventStream(self.client, point_id=point_id, node_id=node_id)
 
-    async def _get(self, kind: type[T], path: str, **query: str | int | bool | None) -> T:
-        return kind.read((await self.client.ask("GET", path, query=query)).data)
+    async def read(
+        self, kind: type[T], method: str, path: str, body: Json | None = None, query: Query | None = None
+    ) -> T:
+        """Send a request without an idempotency key, and return the response as an object of this class."""
+        return kind.read((await self.client.ask(method, path, body=body, query=query)).data)
 
-    async def _command(
-        self, method: str, path: str, body: Json | None, *, key: str | None, query: dict[str, str | None] | None = None
-    ) -> Reply:
-        return await self.client.ask(method, path, body=body, key=key or new_key(), query=query)
+    async def get(self, kind: type[T], path: str, **query: str | float | None) -> T:
+        """Return the object at a path."""
+        return await self.read(kind, "GET", path, query=query)
+
+    async def items(self, kind: type[T], path: str, **query: str | None) -> list[T]:
+        """Return the items of a list, or of its first page."""
+        return read_items(kind, (await self.client.ask("GET", path, query=query)).data)
+
+    async def pages(self, path: str, **query: str | float | None) -> AsyncGenerator[Any]:
+        """Yield the pages of a list."""
+        while True:
+            page = (await self.client.ask("GET", path, query=query)).data
+            yield page
+            query["cursor"] = page.get("next_cursor")
+            if query["cursor"] is None:
+                return
+
+    async def list_everywhere(self, kind: type[T], path: str, order: Callable[[T], Any]) -> ListResult:
+        """Return the items that each node has at a path, sorted by the key ``order``."""
+        found = await self.everywhere(lambda node_id: self.items(kind, path, node=node_id))
+        found.items.sort(key=order)
+        return found
+
+    async def everywhere(self, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
+        """Ask every node that is there; one that has crashed is an error. Those that the token isn't for, and older ones without
+        the route, are left out, unless there is no other.
+        """
+        nodes = [node for node in await self.nodes() if node.state not in _GONE]
+        dead = [node.id for node in nodes if node.state == "DEAD"]
+        results = await asyncio.gather(*(ask(node.id) for node in nodes if node.id not in dead), return_exceptions=True)
+        items: list[Any] = []
+        errors: list[ClientError] = [
+            Unreachable(f"{node_id}: it is down; repeat this when it is back") for node_id in dead
+        ]
+        useless: list[ClientError] = []
+        for result in results:
+            match result:
+                case NotAllowed() | NotFound():
+                    useless.append(result)
+                case TemporaryFailure() | Unreachable():
+                    errors.append(result)
+                case BaseException():
+                    raise result
+                case _:
+                    items += result
+        if useless and len(useless) == len(results):
+            raise useless[0]
+        return ListResult(items, errors)
+
+    async def _command(self, kind: type[T], method: str, path: str, body: Json, key: str | None) -> T:
+        return kind.read((await self.client.ask(method, path, body=body, key=key or new_key())).data)
+
+    async def _delete(self, path: str, driver_id: str | None, key: str | None) -> Reply:
+        return await self.client.ask("DELETE", path, key=key or new_key(), query={"driver_id": driver_id})
 
     async def _wait_for_decision(self, reply: Reply) -> Trip:
         """Poll a trip that was accepted (202) until its status changes or the deadline passes. Return its last known state."""
@@ -332,9 +377,8 @@ class Network:
         while len(found) < most:
             page_query = {**query, "limit": min(_PAGE_SIZE, most - len(found)), "cursor": cursor}
             page = (await self.client.ask("GET", path, query=page_query)).data
-            found += [kind.read(item) for item in _items(page)]
-            for item in _items({"items": page.get("missing", [])}):
-                missing = UnavailableNode.read(item)
+            found += read_items(kind, page)
+            for missing in read_items(UnavailableNode, {"items": page.get("missing", [])}):
                 errors[missing.node] = Unreachable(f"{missing.node}: {missing.detail}")
             cursor = page.get("next_cursor")
             if cursor is None:
@@ -342,12 +386,12 @@ class Network:
         return ListResult(found, list(errors.values()))
 
 
-def _items(page: Any) -> list[Any]:
+def read_items(kind: type[T], page: Any) -> list[T]:
     """Return the items of a page. Raises ``InvalidResponse``."""
     items = page.get("items") if isinstance(page, dict) else None
     if not isinstance(items, list):
         raise InvalidResponse("expected a page with a list of items")
-    return items
+    return [kind.read(item) for item in items]
 
 
 async def look_up(get: Callable[[str], Awaitable[Identified]], ids: Iterable[str]) -> ListResult:

@@ -20,7 +20,7 @@ from nodes.clients.errors import (
 )
 from nodes.clients.http_client import HttpClient
 from nodes.clients.objects import ApiObject, Json
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 
 _SILENCE_S = 40.0
 """Read timeout: nodes send a comment every 15 s, so two in a row may be lost."""

@@ -12,7 +12,6 @@ import aiohttp
 import orjson
 from yarl import URL
 
-from nodes._redaction import redacted_url
 from nodes.clients.errors import (
     OUTCOME_UNKNOWN,
     TEMPORARY_STATUSES,
@@ -24,7 +23,9 @@ from nodes.clients.errors import (
     Unreachable,
     problem_from,
 )
-from nodes.util._backoff import backoff
+from nodes.redaction import redacted_url
+from nodes.util.backoff import backoff
+from nodes.util.http_headers import retry_after_s
 from nodes.version import VERSION
 
 Query = Mapping[str, str | int | float | bool | None]
@@ -151,7 +152,7 @@ class HttpClient:
 
         Raises ``Problem`` for an error response, ``Unreachable`` if no node answered in time, ``InvalidResponse``.
         """
-        request = _Request(method, path + _query_text(query), body, key, version)
+        request = _Request(method, path + query_text(query), body, key, version)
         loop = asyncio.get_running_loop()
         deadline_s = loop.time() + self.retry_policy.deadline_s
         attempts = 0
@@ -159,7 +160,7 @@ class HttpClient:
         is_unknown = False  # whether an attempt may have changed something without a response that says so
         while True:
             # 1. One attempt. A final answer ends the loop; an expired token is reloaded and does not count as a failure.
-            retry_after_s = 0.0
+            asked_s = 0.0
             try:
                 left_s = max(1.0, deadline_s - loop.time())
                 return await self._attempt(self.url, request, min(self.retry_policy.attempt_s, left_s))
@@ -172,7 +173,7 @@ class HttpClient:
                     # authenticate before they look up the key.
                     raise _with_outcome(error, key, is_unknown=is_unknown and isinstance(error, NotAllowed)) from None
                 failure: ClientError = error
-                retry_after_s = float(error.retry_after_s or 0)
+                asked_s = float(error.retry_after_s or 0)
             except Unreachable as error:
                 is_unknown |= can_change and error.outcome == OUTCOME_UNKNOWN
                 failure = error
@@ -184,7 +185,7 @@ class HttpClient:
             self._current = (self._current + 1) % len(self.urls)
             if attempts % len(self.urls) == 0:
                 policy, rounds = self.retry_policy, attempts // len(self.urls)
-                wait_s = max(retry_after_s, backoff(policy.pause_first_s, policy.pause_max_s, rounds - 1))
+                wait_s = max(asked_s, backoff(policy.pause_first_s, policy.pause_max_s, rounds - 1))
                 if loop.time() + wait_s >= deadline_s:
                     raise _with_outcome(failure, key, is_unknown=is_unknown) from None
                 await asyncio.sleep(wait_s)
@@ -210,7 +211,7 @@ class HttpClient:
 
     async def ask_at(self, url: str, path: str, *, query: Query | None = None) -> Reply:
         """Send a GET request to this node only, without retries. Raises the same exceptions as ``ask``."""
-        request = _Request("GET", path + _query_text(query), None, None)
+        request = _Request("GET", path + query_text(query), None, None)
         try:
             return await self._attempt(url, request, self.retry_policy.attempt_s)
         except Problem as error:
@@ -265,7 +266,7 @@ class HttpClient:
             raise Unreachable(f"{url}: {_text_of(error)}", outcome=OUTCOME_UNKNOWN, key=request.key) from error
         if response.status < 400:
             return Reply(response.status, data, response.headers.get("Location"))
-        raise problem_from(response.status, data if isinstance(data, dict) else {}, _retry_after_s(response.headers))
+        raise problem_from(response.status, data if isinstance(data, dict) else {}, retry_after_s(response.headers))
 
     def _open_session(self) -> aiohttp.ClientSession:
         if self._session is None:
@@ -338,18 +339,14 @@ def _target(url: str, path: str) -> URL:
     return URL(url + path, encoded=True)
 
 
-def _query_text(query: Query | None) -> str:
+def query_text(query: Query | None) -> str:
+    """Return the query of a URL, without the values that are None."""
     given = {name: _query_value(value) for name, value in (query or {}).items() if value is not None}
     return "?" + urlencode(given) if given else ""
 
 
 def _query_value(value: str | float | bool | None) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
-
-
-def _retry_after_s(headers: Mapping[str, str]) -> int | None:
-    text = headers.get("Retry-After", "")
-    return int(text) if text.isascii() and text.isdecimal() and len(text) <= 6 else None
 
 
 def _text_of(error: BaseException) -> str:

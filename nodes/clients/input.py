@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 from nodes.clients.errors import BadInput
 from nodes.clients.output import plain
 from nodes.clients.times import parse_duration_ms, parse_time_ms
+from nodes.domain.amounts import CURRENCY_PATTERN, minor_digits
 from nodes.domain.ids import is_point_id
-from nodes.domain.tariff import CURRENCY_PATTERN, minor_digits
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network, StopRequest
@@ -39,7 +39,7 @@ def parse_currency(text: str) -> str:
 def parse_price(text: str, currency: str) -> int:
     """Parse a price into the currency's minor unit: 1.89, BRL -> 189. Raises ``BadInput``."""
     digits = minor_digits(currency)
-    return int(_parse_amount(text, digits, 1.89 if digits else 150).scaleb(digits))
+    return int(parse_amount(text, digits, 1.89 if digits else 150).scaleb(digits))
 
 
 def price_text(minor: int, currency: str, separator: str = ".") -> str:
@@ -49,7 +49,7 @@ def price_text(minor: int, currency: str, separator: str = ".") -> str:
 
 def parse_power(text: str) -> int:
     """Parse a power in kW into W: 7.4 -> 7400. Raises ``BadInput``."""
-    amount = _parse_amount(text, _POWER_DECIMALS, 7.4)
+    amount = parse_amount(text, _POWER_DECIMALS, 7.4)
     if not amount:
         raise BadInput("bad.number", typed=text[:40], example=7.4)
     return int(amount.scaleb(3))
@@ -85,7 +85,8 @@ def parse_position(text: str) -> tuple[float, float]:
     return parse_degrees(found[1], 90), parse_degrees(found[2], 180)
 
 
-def _parse_amount(text: str, decimals: int, example: float) -> Decimal:
+def parse_amount(text: str, decimals: int, example: float) -> Decimal:
+    """Return a typed amount. Raises ``BadInput``."""
     typed = text.strip()
     if not _AMOUNT.fullmatch(typed):
         raise BadInput("bad.number", typed=text[:40], example=example)

@@ -1,14 +1,16 @@
 """Response objects of the API, as far as clients read them. ``raw`` holds the whole JSON object."""
 
-from enum import Enum
 from typing import Any, Self
 
 from pydantic import BaseModel, ConfigDict, PrivateAttr, ValidationError
 
+from nodes.api.schemas import responses
 from nodes.clients.errors import PROBLEM_PREFIX, InvalidResponse, Refused
-from nodes.domain import point, reservation, session, trip
-from nodes.domain.fields import Member
-from nodes.responses.record_models import ModelOf, TypedAs, or_none
+from nodes.domain import point, reservation, session
+from nodes.domain.stations import station
+from nodes.domain.trips import trip
+from nodes.responses.record_models import ClientModelOf, TypedAs
+from nodes.stations import schemas as stations
 
 Json = dict[str, Any]
 RESERVATION_OPEN = frozenset({"PENDING", "RESERVED", "ACTIVE"})
@@ -57,53 +59,28 @@ class Identified(ApiObject):
     id: str
 
 
-def _client_field(member: Member) -> tuple[Any, Any]:
-    """How ``ModelOf`` makes a field of a record's member: no ranges, enums as text, and members with defaults optional."""
-    kind = str if isinstance(member.type, type) and issubclass(member.type, Enum) else member.type
-    is_required = member.default is not None and member.layout.since == 1
-    return or_none(member, kind), ... if is_required else member.default
-
-
-class Location(ModelOf[BaseModel, point.Location, _client_field], TypedAs[point.Location, None], frozen=True):
+# Here and below, mypy reports a mutable class that derives from a frozen one: it doesn't read ``model_config``.
+class Location(ClientModelOf[responses.LocationAnswer, None], TypedAs[point.Location, None]):  # type: ignore[misc]
     """Address and position (WGS 84 degrees) of a point."""
 
+    model_config = ConfigDict(frozen=True)
 
-class NextFree(BaseModel):
+
+class NextFree(ClientModelOf[responses.NextFree, None]):
     """The next free window; ``end_ms`` None: no reservation follows."""
 
-    start_ms: int
-    end_ms: int | None
 
-
-class Taken(BaseModel):
+class Taken(ClientModelOf[responses.Taken, None]):
     """Until when a point is taken; ``open_ended``: or later, as long as nobody reserves the time after that."""
 
-    until_ms: int
-    open_ended: bool
-    no_show_ms: int | None
 
-
-class _OfNode(Identified):
-    node: str
-
-
-# mypy reports a mutable class that derives from a frozen one: it doesn't see that ``ApiObject.model_config`` freezes this one.
-class Point(ModelOf[_OfNode, point.PointSpec, _client_field], TypedAs[point.PointSpec, None]):  # type: ignore[misc]
+class Point(Identified, ClientModelOf[responses.PointAnswer, "updated_ms", "witness"], TypedAs[point.PointSpec, None]):  # type: ignore[misc]
     """A charging point."""
 
     location: Location
-    terms: dict[str, int]  # type: ignore[assignment] # not the record's ``Terms``: a newer node may send other terms
-    status: str
-    maintenance: bool
-    fault: str | None
-    station_state: str | None = None
-    """Why its charging station isn't ready for a car."""
+    terms: dict[str, int]  # type: ignore[assignment] # not the API's terms: a newer node may send other terms
     next_free: NextFree
     taken: Taken | None = None
-    session_id: str | None
-    as_of_ms: int
-    stale: bool
-    distance_m: int | None = None
 
     def differs(self, other: Self) -> bool:
         """Whether more has changed than ``as_of_ms``, which is also when the next free window starts if it is free now."""
@@ -123,18 +100,12 @@ class Calendar(ApiObject):
     known_until_ms: int | None
 
 
-class Reservation(ModelOf[Identified, reservation.Reservation, _client_field], TypedAs[reservation.Reservation, None]):
+class Reservation(
+    Identified, ClientModelOf[responses.ReservationAnswer, "witness"], TypedAs[reservation.Reservation, None]
+):
     """A reservation; a trip's stops are reservations, too."""
 
     created_ms: int = 0
-    no_show_ms: int | None = None
-    """When it is released if no car is plugged in. This and the following are None unless it is ``RESERVED``."""
-    cancel_until_ms: int | None = None
-    point_status: str | None = None
-    """The status of a point that is out of service."""
-    departure_ms: int | None = None
-    wanted_wh: int | None = None
-    """This and the departure: as the driver stated them."""
 
     @property
     def shown_status(self) -> str:
@@ -153,14 +124,8 @@ def affected_reservations(point: Point) -> list[Reservation]:
     return [Reservation.read(each) for each in point.raw.get("affected_reservations") or ()]
 
 
-class Session(ModelOf[Identified, session.Session, _client_field], TypedAs[session.Session, None]):
+class Session(Identified, ClientModelOf[responses.SessionAnswer, "power", "witness"], TypedAs[session.Session, None]):
     """A charging session."""
-
-    stop_pending: bool = False
-    """Whether it has ended, and its station hasn't confirmed the stop: energy may still flow."""
-    departure_ms: int | None = None
-    wanted_wh: int | None = None
-    """This and the departure: as the driver stated them."""
 
     @property
     def is_open(self) -> bool:
@@ -168,14 +133,10 @@ class Session(ModelOf[Identified, session.Session, _client_field], TypedAs[sessi
         return self.status == "ACTIVE"
 
 
-class _OfCoordinator(Identified):
-    coordinator: str
-
-
-class Trip(ModelOf[_OfCoordinator, trip.Trip, _client_field], TypedAs[trip.Trip, None]):
+class Trip(Identified, ClientModelOf[responses.TripAnswer, None], TypedAs[trip.Trip, None]):
     """A trip; its ``stops`` are listed once it is confirmed."""
 
-    stops: list[Reservation]  # type: ignore[assignment] # not the record's ``HeldStop``s: the API sends reservations
+    stops: list[Reservation]  # type: ignore[assignment] # clients treat stops as reservations
 
     @property
     def is_open(self) -> bool:
@@ -197,11 +158,8 @@ class Trip(ModelOf[_OfCoordinator, trip.Trip, _client_field], TypedAs[trip.Trip,
         return Refused(409, body)
 
 
-class StationConnector(BaseModel):
+class StationConnector(ClientModelOf[stations.ConnectorAnswer, "fault", "site_id"]):
     """A connector of a charging station (in OCPP 2.0.1 an EVSE): its point, and its status in OCPP's words."""
-
-    point_id: str | None = None
-    status: str | None = None
 
 
 class UnassignedReport(BaseModel):
@@ -216,23 +174,22 @@ class UnassignedReport(BaseModel):
     energy_wh: int | None = None
 
 
-class Station(Identified):
+class Station(
+    Identified,
+    ClientModelOf[
+        stations.StationAnswer,
+        "version",
+        "serial",
+        "has_password",
+        "meter_keys",
+        "certificate_request",
+        "refused_cards",
+    ],
+):
     """A charging station that connects by OCPP."""
 
-    node: str
-    protocol: str | None = None
-    vendor: str | None = None
-    model: str | None = None
-    firmware: str | None = None
-    connected: bool
-    last_seen_ms: int | None = None
-    registration: str
-    certificate_name: str | None = None
-    lenient: bool = False
-    warning: str | None = None
-    warning_ms: int | None = None
-    unassigned: tuple[UnassignedReport, ...] = ()
-    connectors: dict[str, StationConnector]
+    unassigned: tuple[UnassignedReport, ...] = ()  # type: ignore[assignment] # the client's model
+    connectors: dict[str, StationConnector]  # type: ignore[assignment] # the client's model
 
     @property
     def is_waiting(self) -> bool:
@@ -240,15 +197,8 @@ class Station(Identified):
         return self.registration == "PENDING"
 
 
-class Card(ApiObject):
+class Card(ApiObject, ClientModelOf[stations.CardAnswer, None], TypedAs[station.Card, None]):  # type: ignore[misc]
     """A card with which a driver charges at stations."""
-
-    id_tag: str
-    driver_id: str
-    status: str
-    expires_ms: int | None = None
-    parent: str | None = None
-    concurrent: bool = False
 
 
 def is_unfinished(item: Reservation | Session | Trip) -> bool:
@@ -283,12 +233,8 @@ class Lag(BaseModel):
     events: int
 
 
-class BrokerState(BaseModel):
+class BrokerState(ClientModelOf[responses.BrokerAnswer, None]):
     """A node's connection to the message broker, and what the broker refuses."""
-
-    connected: bool
-    refused: str | None = None
-    detail: str | None = None
 
 
 class ReasonValues(BaseModel):
@@ -299,24 +245,13 @@ class ReasonValues(BaseModel):
     indirect: int | None = None
 
 
-class KnownNode(ApiObject):
+class KnownNode(ApiObject, ClientModelOf[responses.NodeAnswer, "incarnation", "ver"]):
     """A node in the membership view of the node that answers."""
 
-    id: str
-    self: bool
-    state: str
-    epoch: int
-    url: str | None
-    points: int
-    points_seen: int
-    since_ms: int
-    heard_ms: int
-    stale: bool
-    lag: Lag
-    reason: str
-    reason_code: str = ""
+    lag: Lag  # type: ignore[assignment] # the client's model
+    reason_code: str = ""  # type: ignore[assignment] # any text
     """Empty if the node is of an older version."""
-    reason_values: ReasonValues = ReasonValues()
+    reason_values: ReasonValues = ReasonValues()  # type: ignore[assignment] # the client's model
     broker: BrokerState | None = None
     """Only for the node that answers, if it has a broker."""
 

@@ -1,4 +1,4 @@
-"""Text output of the clients: sanitizing, localization (English, Portuguese), colours, and the description of a point."""
+"""Text output of the clients: sanitizing and localization (English, Portuguese)."""
 
 import json
 import os
@@ -7,24 +7,16 @@ from datetime import tzinfo
 from typing import TYPE_CHECKING, Any
 
 import orjson
-from rich.text import Text
 
-from nodes.clients._tariff_line import tariff_line
 from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Problem, Undecided, Unreachable
 from nodes.clients.texts import find_text
 from nodes.clients.times import find_zone, local_time, midnight_ms, moments_of, next_minute_ms
-from nodes.domain.tariff import cost_minor, minor_digits
+from nodes.domain.amounts import CURRENCY_SIGNS, minor_digits
 from nodes.responses.problem_types import PROBLEM_TYPES
 
 if TYPE_CHECKING:
     from nodes.clients.objects import (
         KnownNode,
-        Point,
-        Reservation,
-        Session,
-        Station,
-        StationConnector,
-        UnassignedReport,
     )
 
 # Text from other people or from servers may hold escape sequences or bidirectional overrides: it passes through ``plain``
@@ -56,7 +48,6 @@ def _escaped(char: str) -> str:
 
 LANGUAGES = ("en", "pt")
 """In the order of the texts in ``texts.TEXTS``."""
-_CURRENCY_SIGNS = {"BRL": "R$", "EUR": "€", "GBP": "£", "USD": "$"}
 CONNECTORS = {
     "IEC_62196_T2": "Type 2",
     "IEC_62196_T2_COMBO": "CCS2",
@@ -190,12 +181,11 @@ class Localizer:
     def money(self, minor: int, currency: str) -> str:
         """189, BRL -> R$ 1.89."""
         digits = minor_digits(currency)
-        return f"{_CURRENCY_SIGNS.get(currency, plain(currency))} {self.number(minor / 10**digits, digits)}"
+        return f"{CURRENCY_SIGNS.get(currency, plain(currency))} {self.number(minor / 10**digits, digits)}"
 
     def tariff(self, summary: dict[str, Any]) -> str:
         """Return a tariff's summary as one line: R$ 1.899/kWh; R$ 0.50/min idle after 10 min."""
-        sign = _CURRENCY_SIGNS.get(summary["currency"], summary["currency"])
-        line = tariff_line(summary, self, lambda text: f"{sign} {text.replace('.', self.separator)}")
+        line = summary.get("lines", {}).get(self.language) or summary.get("line", summary["currency"])
         return "; ".join(map(plain, line.split("; ")))
 
     def power(self, watts: int) -> str:
@@ -281,191 +271,3 @@ class Localizer:
 
     def _pick(self, texts: tuple[str, str]) -> str:
         return texts[LANGUAGES.index(self.language)]
-
-
-# Colours only support the text of a status; they never replace it.
-
-_STYLES = {
-    "AVAILABLE": "green",
-    "RESERVED": "yellow",
-    "BLOCKED": "yellow",
-    "CHARGING": "cyan",
-    "ACTIVE": "cyan",
-    "PENDING": "yellow",
-    "FULFILLED": "green",
-    "COMPLETED": "green",
-    "CONFIRMED": "green",
-    "ALIVE": "green",
-    "SUSPECT": "yellow",
-}
-_DIM = frozenset({"CANCELED", "NO_SHOW", "REJECTED", "LEFT", "REMOVED", "UNKNOWN"})
-
-
-def style_of(status: str) -> str:
-    """Return the rich style of a status; red for those that need attention."""
-    return _STYLES.get(status, "dim" if status in _DIM else "red")
-
-
-def shown_status(point: "Point") -> str:
-    """Return a point's status; in place of ``INOPERATIVE`` without maintenance, what is wrong with its station."""
-    if point.retired_ms is not None:
-        return "RETIRED"
-    if point.status == "INOPERATIVE" and not point.maintenance:
-        return "OFFLINE" if point.station_state == "OFFLINE" else "UNAVAILABLE"
-    return point.status
-
-
-def session_status(session: "Session", localizer: Localizer) -> Text:
-    """Return a session's status, or that its station hasn't confirmed the stop, or never began it."""
-    status = "STOP_PENDING" if session.stop_pending else session.status
-    if session.reason == "station" and session.station_id is None:
-        status = "NOT_BEGUN"
-    return Text(localizer.status(status), style_of(status))
-
-
-def point_status(point: "Point", localizer: Localizer, now_ms: int, *, is_short: bool = False) -> Text:
-    """Return a point's status and when it changes next. ``is_short``: for a table's cell, with an arrow."""
-    status = shown_status(point)
-    is_out = not is_short and find_text(f"out.{status}") is not None
-    text = Text(localizer(f"out.{status}") if is_out else localizer.status(status), style_of(status))
-    free = point.next_free
-    if point.status == "AVAILABLE" and free.end_ms is not None:
-        when = f" → {localizer.soon(free.end_ms, now_ms)}"
-        text.append(when if is_short else f" {localizer('until', when=localizer.moment(free.end_ms, now_ms))}")
-    elif point.status in ("RESERVED", "CHARGING"):
-        free_ms = next_minute_ms(free.start_ms)
-        when = f" → {localizer.soon(free_ms, now_ms)}"
-        text.append(when if is_short else f", {localizer('next_free')} {localizer.moment(free_ms, now_ms)}")
-        if point.taken is not None and point.taken.open_ended and not is_short:
-            text.append(f" {localizer('or_later')}")
-    return text.append(" ?", "yellow") if point.stale else text
-
-
-def point_clock(point: "Point", localizer: Localizer, now_ms: int) -> str:
-    """Return the time at a point if clocks there differ from the local ones, else ``""``."""
-    there = localizer.at(point.time_zone).clock(now_ms)
-    if there == localizer.clock(now_ms):
-        return ""
-    return localizer("point_time", clock=there, zone=plain(point.time_zone))
-
-
-def price_of(item: "Point | Reservation | Session", localizer: Localizer) -> str:
-    """Return a price per kWh, or a tariff's line: a point's present one, or the one that a booking was made at."""
-    price = localizer("per_kwh", price=localizer.money(item.price_per_kwh_minor, item.currency))
-    if item.tariff_id is None:
-        return price
-    summary = localizer.tariffs.get(item.tariff_id)
-    return localizer.tariff(summary) if summary else localizer("by_tariff", price=price, name=plain(item.tariff_id))
-
-
-def point_notes(point: "Point", localizer: Localizer, now_ms: int) -> Text:
-    """Return what a user has to know beside the status, a line each: faults, outdated data, other clocks."""
-    notes = Text()
-    if point.maintenance and point.status != "INOPERATIVE":  # there is a fault as well
-        notes.append(f"\n{localizer('maintenance')}", "red")
-    if point.fault:
-        notes.append(f"\n{localizer('fault')}: {plain(point.fault)}", "red")
-    if point.stale:
-        notes.append(f"\n{localizer('stale', when=localizer.moment(point.as_of_ms, now_ms))}", "yellow")
-    if clock := point_clock(point, localizer, now_ms):
-        notes.append(f"\n{clock}", "yellow")
-    return notes
-
-
-def cost_so_far(session: "Session") -> int:
-    """Return a session's cost in the currency's minor unit; of a running one, the cost so far."""
-    if session.is_open and session.tariff_id is None:
-        return cost_minor(session.energy_wh, session.price_per_kwh_minor)
-    return session.cost_minor
-
-
-def idle_note(session: "Session", localizer: Localizer, now_ms: int) -> str | None:
-    """Return that a session's vehicle takes no power, and from when that costs money; None if it isn't idle."""
-    if session.idle_since_ms is None:
-        return None
-    since = localizer("idle_since", when=localizer.moment(session.idle_since_ms, now_ms))
-    if (fee_ms := session.idle_fee_from_ms) is None:
-        return since
-    when = localizer.moment(fee_ms, now_ms)
-    fee = localizer("idle_fee_from", when=when) if fee_ms > now_ms else localizer("idle_fee_since", when=when)
-    return f"{since}; {fee}"
-
-
-def point_sheet(point: "Point", localizer: Localizer, now_ms: int) -> Text:
-    """Return a point's full description: address, power, connector, price, status, faults and terms."""
-    sheet = Text.assemble((plain(point.name), "bold"), f"\n{plain(point.id)}")
-    if point.company:
-        sheet.append(f"\n{plain(point.company)}")
-    where = point.location
-    if where.address:
-        sheet.append(f"\n{plain(where.address)}")
-    if where.lat is not None and where.lon is not None:
-        sheet.append(f"\n{where.lat:.5f}, {where.lon:.5f}")
-    plug = localizer.connector(point.connector, point.connector_label)
-    sheet.append(f"\n{localizer.power(point.max_power_w)} · {plug}\n{price_of(point, localizer)}\n")
-    sheet.append_text(point_status(point, localizer, now_ms))
-    sheet.append_text(point_notes(point, localizer, now_ms))
-    if point.session_id is not None:
-        sheet.append(f"\n{localizer('charge')}: {plain(point.session_id)}")
-    sheet.append("\n")
-    for term, seconds in point.terms.items():
-        if find_text(f"length.{term}") is not None:
-            is_zero = seconds == 0 and find_text(f"zero.{term}") is not None
-            length = localizer(f"zero.{term}") if is_zero else localizer.duration(1000 * seconds)
-            sheet.append(f"\n{localizer(f'length.{term}')}: {length}")
-    if most := point.terms.get("max_reservations"):
-        sheet.append(f"\n{localizer('term.max_reservations')}: {most}")
-    return sheet
-
-
-def station_status(station: "Station", localizer: Localizer) -> Text:
-    """Return whether a station is connected; or that it waits to be accepted, or is rejected."""
-    if station.registration != "ACCEPTED":
-        name = localizer.named("station", station.registration)
-        return Text(name, "yellow" if station.is_waiting else "red")
-    return (
-        Text(localizer("station.online"), "green") if station.connected else Text(localizer("station.offline"), "red")
-    )
-
-
-def connector_text(number: str, connector: "StationConnector", localizer: Localizer) -> str:
-    """1: server1.centro-01, charging."""
-    point = plain(connector.point_id or localizer("no_point"))
-    return f"{plain(number)}: {point}, {localizer.named('connector', connector.status)}"
-
-
-def station_sheet(station: "Station", localizer: Localizer, now_ms: int) -> Text:
-    """Return a station's full description: status, model, and the points and statuses of its connectors."""
-    sheet = Text.assemble((plain(station.id), "bold"), f"\n{localizer('node')}: {plain(station.node)}\n")
-    sheet.append_text(station_status(station, localizer))
-    if not station.connected and station.last_seen_ms is not None:
-        sheet.append(f", {localizer('station_seen', when=localizer.moment(station.last_seen_ms, now_ms))}")
-    facts = (station.vendor, station.model, station.firmware, station.protocol)
-    sheet.append("\n" + " · ".join(plain(fact) for fact in facts if fact))
-    if station.certificate_name is not None:
-        sheet.append(f"\n{localizer('certificate')}: {plain(station.certificate_name)}")
-    if station.lenient:
-        sheet.append(f"\n{localizer('station_lenient')}")
-    for number, connector in station.connectors.items():
-        sheet.append(f"\n{connector_text(number, connector, localizer)}")
-    if station.warning is not None and station.warning_ms is not None:
-        when = localizer.moment(station.warning_ms, now_ms)
-        sheet.append(f"\n{localizer('station_warning')}, {when}: {plain(station.warning)}", "yellow")
-    for report in station.unassigned:
-        sheet.append(f"\n{_unassigned_text(report, localizer, now_ms)}", "yellow")
-    return sheet
-
-
-def _unassigned_text(report: "UnassignedReport", localizer: Localizer, now_ms: int) -> str:
-    """Not billed, no. 1: today 10:05, connector 2, 0.7 kWh (it fits no charge)."""
-    facts = [localizer.moment(report.last_ms, now_ms)]
-    if report.connector is not None:
-        facts.append(localizer("connector_no", n=report.connector))
-    if report.id_tag is not None:
-        facts.append(f"{localizer('card')} {plain(report.id_tag)}")
-    if report.energy_wh is not None:
-        facts.append(localizer.energy(report.energy_wh))
-    elif report.last_wh is not None:
-        facts.append(localizer("unassigned_meter", energy=localizer.energy(report.last_wh)))
-    cause = localizer.named("unassigned", report.cause)
-    return f"{localizer('unassigned_no', n=report.number)}: {', '.join(facts)} ({cause})"

@@ -5,7 +5,6 @@ from urllib.parse import quote
 
 from nodes.clients.api import ListResult, Network
 from nodes.clients.objects import ApiObject, Identified, Json
-from nodes.clients.station_api import _everywhere, _read_items
 
 
 class GridLimit(ApiObject):
@@ -56,34 +55,34 @@ class SitePower(ApiObject):
     problems: list[Json]
 
 
+class SiteCheck(ApiObject):
+    """What is known of a site's stations, and whether a check is under way."""
+
+    is_running: bool
+    points: list[Json]
+
+
 class Sites:
     """Operators' requests about sites, at any node. A site's id names its node: ``server1.depot``."""
 
     def __init__(self, network: Network) -> None:
         self._network = network
-        self._client = network.client
 
     async def list(self) -> ListResult:
         """Return the sites of all nodes, sorted by id."""
-
-        async def read(node_id: str) -> Sequence[Site]:
-            return _read_items(Site, (await self._client.ask("GET", "/v1/sites", query={"node": node_id})).data)
-
-        found = await _everywhere(self._network, read)
-        found.items.sort(key=lambda site: site.id)
-        return found
+        return await self._network.list_everywhere(Site, "/v1/sites", lambda site: site.id)
 
     async def get(self, site_id: str) -> Site:
         """Return a site. Raises ``NotFound``."""
-        return await self._ask("GET", _path(site_id))
+        return await self._network.get(Site, _path(site_id))
 
     async def put(self, site_id: str, definition: Json) -> Site:
         """Create or replace a site. Raises ``InvalidRequest``, whose ``body["errors"]`` names what is wrong."""
-        return await self._ask("PUT", _path(site_id), definition)
+        return await self._network.read(Site, "PUT", _path(site_id), definition)
 
     async def delete(self, site_id: str) -> Site:
         """Delete a site, and return it as it was. Its points are no longer limited."""
-        return await self._ask("DELETE", _path(site_id))
+        return await self._network.read(Site, "DELETE", _path(site_id))
 
     async def limit(
         self,
@@ -97,25 +96,26 @@ class Sites:
     ) -> Site:
         """Set the grid limit of that name, from ``start_ms`` or now."""
         body = {"start_ms": start_ms, "end_ms": end_ms, "limit_w": limit_w, "limit_a": limit_a}
-        return await self._ask("PUT", _path(site_id, "limits", name), body)
+        return await self._network.read(Site, "PUT", _path(site_id, "limits", name), body)
 
     async def lift(self, site_id: str, name: str) -> Site:
         """Delete the grid limit of that name."""
-        return await self._ask("DELETE", _path(site_id, "limits", name))
+        return await self._network.read(Site, "DELETE", _path(site_id, "limits", name))
 
     async def meter(
         self, site_id: str, *, power_w: float | None = None, currents_a: Sequence[float] | None = None
     ) -> MeterEffect:
         """Report what everything but the site's points takes now: in all, or on L1, L2 and L3."""
         body = {"power_w": power_w, "currents_a": currents_a}
-        return MeterEffect.read((await self._client.ask("POST", _path(site_id, "meter"), body=body)).data)
+        return await self._network.read(MeterEffect, "POST", _path(site_id, "meter"), body)
 
     async def power(self, site_id: str) -> SitePower:
         """Return how a site's power is shared now."""
-        return SitePower.read((await self._client.ask("GET", _path(site_id, "power"))).data)
+        return await self._network.get(SitePower, _path(site_id, "power"))
 
-    async def _ask(self, method: str, path: str, body: Json | None = None) -> Site:
-        return Site.read((await self._client.ask(method, path, body=body)).data)
+    async def check(self, site_id: str, *, begins: bool = True) -> SiteCheck:
+        """Return what is known of a site's stations; ``begins``: and begin to check them."""
+        return await self._network.read(SiteCheck, "POST" if begins else "GET", _path(site_id, "check"))
 
 
 def _path(*parts: str) -> str:

@@ -1,33 +1,28 @@
-"""Typed client for operators' requests about charging stations (OCPP) and drivers' cards, on all nodes."""
+"""Typed client for charging stations (OCPP) and drivers' cards on all nodes, and the readings of their meters."""
 
-import asyncio
 import secrets
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from functools import partial
+from typing import Any
 from urllib.parse import quote, urlencode
 
-from nodes.clients.api import ListResult, Network
+from nodes.clients.api import ListResult, Network, T, read_items
 from nodes.clients.errors import (
     OUTCOME_UNKNOWN,
     PROBLEM_PREFIX,
-    ClientError,
     InvalidResponse,
-    NotAllowed,
     NotFound,
     Refused,
-    TemporaryFailure,
     Undecided,
-    Unreachable,
 )
 from nodes.clients.objects import ApiObject, Card, Json, Station
-
-T = TypeVar("T", bound=ApiObject)
+from nodes.responses.record_models import ClientModelOf
+from nodes.stations import schemas
 
 COMMAND_TIMEOUT_S = 70.0
 """For a request that waits for a station: nodes give it 30 s to respond, and as long for a call before."""
 _ACCEPTED = frozenset({"Accepted", "Scheduled", "Unlocked"})
-_GONE = frozenset({"LEFT", "REMOVED"})
 
 Call = tuple[str, Json]
 """Action and payload of a call to a station."""
@@ -83,42 +78,45 @@ class CommandResult:
             raise Refused(409, problem | {"detail": detail, "outcome": "none", "response": self.response})
 
 
+class _Reading(ClientModelOf[schemas.ReadingAnswer, "register_wh"]):
+    """A reading."""
+
+
+class Readings(ApiObject, ClientModelOf[schemas.ReadingsAnswer, "session_id"]):
+    """A session's readings and states, oldest first."""
+
+    readings: list[_Reading]  # type: ignore[assignment] # the client's model
+
+
+class _SignedValue(ClientModelOf[schemas.SignedValueAnswer, "at_ms", "context", "data", "ocmf"]):
+    """A signed value."""
+
+
+class SignedValues(ApiObject, ClientModelOf[schemas.SignedValuesAnswer, "session_id"]):
+    """What the check of a session's signed values has found."""
+
+    values: list[_SignedValue]  # type: ignore[assignment] # the client's model
+
+
 class Stations:
     """Operators' requests about stations and cards. Each station belongs to one node; any node passes requests on to it."""
 
     def __init__(self, network: Network, timeout_s: float = COMMAND_TIMEOUT_S) -> None:
         """``timeout_s``: for requests that wait for a station."""
         self._network = network
-        self._client = network.client
         self._timeout_s = timeout_s
 
     async def list(self) -> ListResult:
         """Return the stations of all nodes; those that wait to be accepted come first."""
-
-        async def read(node_id: str) -> Sequence[Station]:
-            return _read_items(Station, (await self._client.ask("GET", "/v1/stations", query={"node": node_id})).data)
-
-        found = await _everywhere(self._network, read)
-        found.items.sort(key=lambda each: (not each.is_waiting, each.node, each.id))
-        return found
+        return await self._network.list_everywhere(
+            Station, "/v1/stations", lambda station: (not station.is_waiting, station.node, station.id)
+        )
 
     async def get(self, station_id: str) -> Station:
         """Return a station, on whichever node it is. Raises ``NotFound``."""
-        missing: list[NotFound] = []
-
-        async def read(node_id: str) -> Sequence[Station]:
-            try:
-                reply = await self._client.ask("GET", _path(station_id, node_id))
-            except NotFound as error:
-                missing.append(error)
-                return ()
-            return (Station.read(reply.data),)
-
-        found = await _everywhere(self._network, read)
-        if found.items:
-            stations: Sequence[Station] = found.items
-            return max(stations, key=lambda each: (each.connected, each.registration == "ACCEPTED"))
-        raise found.errors[0] if found.errors else missing[0]
+        found = await self._where_known(Station, "GET", partial(_path, station_id))
+        stations: Sequence[Station] = found.items
+        return max(stations, key=lambda station: (station.connected, station.registration == "ACCEPTED"))
 
     async def change(
         self,
@@ -145,24 +143,24 @@ class Stations:
             body["meter_keys"] = list(meter_keys)
         path = _path(station_id, node_id)
         if password is None:
-            return Station.read((await self._client.ask("PUT", path, body=body)).data)
-        return Station.read((await self._client.ask_once("PUT", path, body=body, timeout_s=self._timeout_s)).data)
+            return await self._network.read(Station, "PUT", path, body)
+        return Station.read(await self._ask_once("PUT", path, body))
 
     async def delete(self, station: Station, *, is_forced: bool = False) -> Station:
         """Delete a station, and return it as it was. ``is_forced``: even if it may have energy to report."""
         path = _path(station.id, station.node) + ("&force=true" if is_forced else "")
-        return Station.read((await self._client.ask_once("DELETE", path, body=None, timeout_s=self._timeout_s)).data)
+        return Station.read(await self._ask_once("DELETE", path, None))
 
     async def dismiss(self, station: Station, number: int) -> Station:
         """Remove one of a station's unassigned reports, and return the station."""
         path = _path(station.id, station.node, f"/unassigned/{number}")
-        return Station.read((await self._client.ask("DELETE", path)).data)
+        return await self._network.read(Station, "DELETE", path)
 
     async def command(self, station: Station, action: str, payload: Json) -> CommandResult:
         """Send a call to a station, and return what it responds."""
         path = _path(station.id, station.node, "/commands")
         body = {"action": action, "payload": payload}
-        data = (await self._client.ask_once("POST", path, body=body, timeout_s=self._timeout_s)).data
+        data = await self._ask_once("POST", path, body)
         match data:
             case {"status": str(status), "response": dict(response)}:
                 return CommandResult(status, response, data)
@@ -172,15 +170,10 @@ class Stations:
         """Return the cards of all nodes. One that is the same on several nodes is listed once."""
 
         async def read(node_id: str) -> Sequence[Card]:
-            cards: list[Card] = []
-            cursor: str | None = None
-            while True:
-                page = (await self._client.ask("GET", "/v1/cards", query={"node": node_id, "cursor": cursor})).data
-                cards += _read_items(Card, page)
-                if (cursor := page.get("next_cursor")) is None:
-                    return cards
+            pages = self._network.pages("/v1/cards", node=node_id)
+            return [card async for page in pages for card in read_items(Card, page)]
 
-        found = await _everywhere(self._network, read)
+        found = await self._network.everywhere(read)
         distinct = {tuple(getattr(card, name) for name in Card.model_fields): card for card in found.items}
         return ListResult(sorted(distinct.values(), key=lambda card: card.id_tag), found.errors)
 
@@ -202,56 +195,38 @@ class Stations:
 
         async def put(node_id: str) -> Sequence[Card]:
             path = _card_path(id_tag, node_id) + ("&if_new=true" if if_new else "")
-            return (Card.read((await self._client.ask("PUT", path, body=body)).data),)
+            return (await self._network.read(Card, "PUT", path, body),)
 
         async def put_if_known(node_id: str) -> Sequence[Card]:
-            page = (await self._client.ask("GET", "/v1/cards", query={"node": node_id, "id_tag": id_tag})).data
-            return await put(node_id) if _read_items(Card, page) else ()
+            known = await self._network.items(Card, "/v1/cards", node=node_id, id_tag=id_tag)
+            return await put(node_id) if known else ()
 
         if if_new:  # nodes that know it refuse before the others get it
-            await _everywhere(self._network, put_if_known)
-        return await _everywhere(self._network, put)
+            await self._network.everywhere(put_if_known)
+        return await self._network.everywhere(put)
 
     async def delete_card(self, id_tag: str) -> ListResult:
         """Delete a card on all nodes. Returns it as each had it. Raises ``NotFound``, and ``Refused`` if a node keeps it."""
+        return await self._where_known(Card, "DELETE", partial(_card_path, id_tag))
+
+    async def _ask_once(self, method: str, path: str, body: Json | None) -> Any:
+        return (await self._network.client.ask_once(method, path, body=body, timeout_s=self._timeout_s)).data
+
+    async def _where_known(self, kind: type[T], method: str, path_at: Callable[[str], str]) -> ListResult:
+        """Send a request to each node, and return the responses of those that know the object. Raises if none does."""
         missing: list[NotFound] = []
 
-        async def delete(node_id: str) -> Sequence[Card]:
+        async def ask(node_id: str) -> Sequence[T]:
             try:
-                return (Card.read((await self._client.ask("DELETE", _card_path(id_tag, node_id))).data),)
-            except NotFound as error:  # a node that is down may still have it
+                return (await self._network.read(kind, method, path_at(node_id)),)
+            except NotFound as error:
                 missing.append(error)
                 return ()
 
-        deleted = await _everywhere(self._network, delete)
-        if not deleted.items:
-            raise deleted.errors[0] if deleted.errors else missing[0]
-        return deleted
-
-
-async def _everywhere(network: Network, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
-    """Ask every node that is there; one that has crashed is an error. Those that the token isn't for, and older ones without
-    the route, are left out, unless there is no other.
-    """
-    nodes = [node for node in await network.nodes() if node.state not in _GONE]
-    dead = [node.id for node in nodes if node.state == "DEAD"]
-    results = await asyncio.gather(*(ask(node.id) for node in nodes if node.id not in dead), return_exceptions=True)
-    items: list[Any] = []
-    errors: list[ClientError] = [Unreachable(f"{node_id}: it is down; repeat this when it is back") for node_id in dead]
-    useless: list[ClientError] = []
-    for result in results:
-        match result:
-            case NotAllowed() | NotFound():
-                useless.append(result)
-            case TemporaryFailure() | Unreachable():
-                errors.append(result)
-            case BaseException():
-                raise result
-            case _:
-                items += result
-    if useless and len(useless) == len(results):
-        raise useless[0]
-    return ListResult(items, errors)
+        found = await self._network.everywhere(ask)
+        if not found.items:  # a node that is down may have it
+            raise found.errors[0] if found.errors else missing[0]
+        return found
 
 
 def _path(station_id: str, node_id: str, more: str = "") -> str:
@@ -260,10 +235,3 @@ def _path(station_id: str, node_id: str, more: str = "") -> str:
 
 def _card_path(id_tag: str, node_id: str) -> str:
     return f"/v1/cards/{quote(id_tag, safe='')}?{urlencode({'node': node_id})}"
-
-
-def _read_items(kind: type[T], page: Any) -> list[T]:
-    items = page.get("items") if isinstance(page, dict) else None
-    if not isinstance(items, list):
-        raise InvalidResponse("expected a page with a list of items")
-    return [kind.read(item) for item in items]

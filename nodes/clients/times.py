@@ -49,7 +49,7 @@ def find_zone(name: str) -> ZoneInfo | None:
         return None
 
 
-def _local_zone() -> str | None:
+def local_zone() -> str | None:
     """Return the IANA name of this machine's time zone, if it can be found. The file names the zone in any case."""
     name = os.environ.get("TZ", "").removeprefix(":") or os.path.realpath("/etc/localtime").partition("zoneinfo/")[2]
     return name if name[:1].isupper() and find_zone(name) is not None else None

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from dataclasses import field
 from functools import partial
 
-from nodes.cluster._event_members import OF_TARIFF, PUBLIC, RESTRICTED
+from nodes.cluster.event_members import OF_TARIFF, PUBLIC, RESTRICTED
 from nodes.cluster.gossip.view import NodeView
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.frozen import statically_frozen

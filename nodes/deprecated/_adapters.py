@@ -4,6 +4,7 @@
 
 from collections.abc import Callable
 from functools import wraps
+from importlib import import_module
 from typing import Any
 
 _Rows = dict[str, list[dict[str, Any]]]
@@ -50,9 +51,48 @@ def _run_on_postgres(writer: Any, rows: _Rows) -> None:
     writer._released.run(rows)
 
 
+def _take_operation_names(module: Any) -> None:
+    from nodes.deprecated.handler import ask, run
+
+    module.RequestHandler.ask, module.RequestHandler.run = ask, run
+
+
+def _add_released_reads(store_class: Any) -> None:
+    """Give a store its released methods: see ``nodes.deprecated.store.reads``."""
+    import_module("nodes.deprecated.store.reads").add_released_methods(store_class)
+
+
+def _complete_ports(module: Any) -> None:
+    _add_released_reads(module.Store)
+    import_module("nodes.deprecated.store.recovered").add_released_fields(module)
+
+
+def _complete_node_actor(module: Any) -> None:
+    import_module("nodes.deprecated.store.recovered").add_released_attributes(module)
+
+
+def _complete_database(module: Any) -> None:
+    from nodes.deprecated.store.reads import accept_released_store
+
+    present = module.Database.__init__
+
+    @wraps(present)
+    def init(database: Any, *positional: Any, **named: Any) -> None:
+        present(database, *positional, **named)
+        accept_released_store(database)
+
+    module.Database.__init__ = init
+    _add_released_reads(module.Database)
+    _accept_events_alone(module)
+
+
 ADAPTERS: dict[str, Callable[[Any], None]] = {
-    "nodes.store.database": _accept_events_alone,
-    "nodes.store.postgres._batch_writer": lambda module: setattr(module.PostgresBatchWriter, "run", _run_on_postgres),
-    "nodes.store.sqlite._batch_writer": lambda module: setattr(module.SqliteBatchWriter, "run", _run_on_sqlite),
+    "nodes.actors.node_actor": _complete_node_actor,
+    "nodes.api.request_handler": _take_operation_names,
+    "nodes.ports": _complete_ports,
+    "nodes.store.database": _complete_database,
+    "nodes.store.sql_store": lambda module: _add_released_reads(module.SqlStore),
+    "nodes.store.postgres.batch_writer": lambda module: setattr(module.PostgresBatchWriter, "run", _run_on_postgres),
+    "nodes.store.sqlite.batch_writer": lambda module: setattr(module.SqliteBatchWriter, "run", _run_on_sqlite),
 }
 """By present module."""

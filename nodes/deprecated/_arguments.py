@@ -8,7 +8,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
         "PointActor.__init__": {"office": "context"},
         "ActorContext.__init__": {"gate": "backpressure", "answers": "idempotency_cache", "alarms": "timers"},
     },
-    "nodes.api.routes.driver_bookings": {"list_bookings": {"exchange": "handler"}},
+    "nodes.deprecated.handler": {"list_bookings": {"exchange": "handler"}},
     "nodes.api.routes.export": {"export_router": {"exchange": "handler"}},
     "nodes.api.routes.health": {"health_router": {"exchange": "handler"}},
     "nodes.api.routes.legacy": {"legacy_router": {"exchange": "handler"}},
@@ -18,9 +18,8 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.api.routes.reservations": {"reservations_router": {"exchange": "handler"}},
     "nodes.api.routes.sessions": {"sessions_router": {"exchange": "handler"}},
     "nodes.api.routes.sign_in": {"session_router": {"exchange": "handler"}},
-    "nodes.api.routes.stations": {"stations_router": {"exchange": "handler"}},
-    "nodes.api.routes.trip_stops": {"stops_router": {"exchange": "handler"}},
-    "nodes.api.routes.trips": {"trips_router": {"exchange": "handler"}},
+    "nodes.stations.routes.stations": {"stations_router": {"exchange": "handler"}},
+    "nodes.trips.routes": {"stops_router trips_router": {"exchange": "handler"}},
     "nodes.clients.api": {"look_up": {"ask": "get"}, "ListResult.__init__": {"away": "errors"}},
     "nodes.clients.commands.command": {
         "CommandContext.print_object": {"told": "item"},
@@ -42,11 +41,11 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.clients.event_stream": {"follow": {"look": "fetch", "away": "on_disconnect"}},
     "nodes.clients.http_client": {"HttpClient.__init__ HttpClient.with_retry_policy": {"patience": "retry_policy"}},
     "nodes.clients.input": {"resolve_driver driver_of": {"said": "option"}},
-    "nodes.clients.output": {
+    "nodes.clients.descriptions": {
         "point_status point_sheet": {"speech": "localizer"},
         "price_of": {"speech": "localizer", "point": "item"},
     },
-    "nodes.clients.terminal._base_app": {"BaseApp.show_message": {"is_bad": "is_error"}},
+    "nodes.clients.terminal.base_app": {"BaseApp.show_message": {"is_bad": "is_error"}},
     "nodes.clients.terminal.app": {"ClientApp.__init__": {"speech": "localizer"}},
     "nodes.clients.terminal.booking_screen": {
         "BookingScreen.__init__": {"question": "title", "words": "label", "speech": "localizer", "ask": "send"}
@@ -60,13 +59,13 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.clients.terminal.forms": {
         "FormScreen.__init__": {"question": "title", "words": "label", "speech": "localizer", "ask": "send"}
     },
+    "nodes.clients.terminal.keyed_table": {"KeyedTable.fill": {"heads": "headers"}},
     "nodes.clients.terminal.live": {"LiveUpdates.__init__": {"board": "state"}},
     "nodes.clients.terminal.panes": {
         "MinePane.__init__ NodesPane.__init__ OperatorPane.__init__ TripPane.__init__": {
             "board": "state",
             "speech": "localizer",
         },
-        "KeyedTable.fill": {"heads": "headers"},
         "StatusBar.__init__": {"speech": "localizer"},
         "StatusBar.show": {"board": "state"},
     },
@@ -88,7 +87,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     },
     "nodes.dispatcher": {"Dispatcher.__init__": {"server": "node_actor"}},
     "nodes.domain.ids": {"slug_from": {"station": "name"}},
-    "nodes.driver_bookings": {"DriverBookings.__init__": {"server": "node_actor"}},
+    "nodes.drivers.bookings": {"DriverBookings.__init__": {"server": "node_actor"}},
     "nodes.node_events": {
         "NodeBusListener.__init__": {
             "catalogue": "point_index",
@@ -97,11 +96,11 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
             "gossiper": "publisher",
         }
     },
-    "nodes.ocpp.connectors": {"Connectors.__init__": {"server": "node_actor"}},
-    "nodes.ocpp.gateway": {"StationGateway.__init__": {"server": "node_actor"}},
-    "nodes.ocpp.operator": {"StationOperator.__init__": {"server": "node_actor"}},
-    "nodes.ocpp.station": {"StationActor.__init__": {"server": "node_actor"}},
-    "nodes.ocpp.transactions": {"Transactions.__init__": {"server": "node_actor"}},
+    "nodes.stations.connectors": {"Connectors.__init__": {"server": "node_actor"}},
+    "nodes.stations.gateway": {"StationGateway.__init__": {"server": "node_actor"}},
+    "nodes.stations.operator": {"StationOperator.__init__": {"server": "node_actor"}},
+    "nodes.stations.actor": {"StationActor.__init__": {"server": "node_actor"}},
+    "nodes.stations.transactions": {"Transactions.__init__": {"server": "node_actor"}},
     "nodes.points.importer": {"PointsImporter.__init__": {"server": "node_actor"}},
     "nodes.points.index": {
         "PointSearch.__init__": {"catalogue": "point_index", "server": "node_actor"},
@@ -125,70 +124,7 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
             "run": "active"
         },
     },
-    "nodes.trips.trips": {"Trips.__init__": {"catalogue": "point_index", "server": "node_actor"}},
-    "sim.audit.export": {"elle_lines porcupine_lines": {"evidence": "audit_input"}},
-    "sim.audit.history": {"History.__init__": {"circumstances": "metadata"}},
-    "sim.audit.p10_bounds": {"check_bounds": {"evidence": "audit_input"}},
-    "sim.audit.p11_energy": {"check_energy": {"evidence": "audit_input"}},
-    "sim.audit.p1_double_booking": {"check_no_double_booking": {"evidence": "audit_input"}},
-    "sim.audit.p2_durability": {"check_durability": {"evidence": "audit_input"}},
-    "sim.audit.p2_tables": {"check_journal_order check_tables_agree": {"evidence": "audit_input"}},
-    "sim.audit.p3_trips": {"check_trips": {"evidence": "audit_input"}},
-    "sim.audit.p4_idempotency": {
-        "check_reused_keys check_trip_keys check_kept_answers check_idempotency": {"evidence": "audit_input"}
-    },
-    "sim.audit.p5_black_box": {"overlap_groups check_black_box": {"evidence": "audit_input"}},
-    "sim.audit.p5_explanations": {
-        "decided_between": {"circumstances": "metadata"},
-        "objection_to_repeat": {"evidence": "audit_input"},
-    },
-    "sim.audit.p5_linearizability": {
-        "check_preconditions check_real_time check_authorization check_linearizability": {"evidence": "audit_input"}
-    },
-    "sim.audit.p6_ownership": {"check_ownership": {"evidence": "audit_input"}},
-    "sim.audit.p7_convergence": {"check_convergence": {"evidence": "audit_input"}},
-    "sim.audit.p7_membership": {"check_membership": {"evidence": "audit_input"}},
-    "sim.audit.p8_leaks": {"check_no_shows check_progress check_leaks": {"evidence": "audit_input"}},
-    "sim.audit.p9_billing": {"check_billing": {"evidence": "audit_input"}},
-    "sim.engine.loop": {
-        "defer_sigint": {"note": "on_sigint"},
-        "VirtualLoop.hold VirtualLoop.release VirtualLoop.kill": {"life": "process"},
-    },
-    "sim.experiments.measuring": {"vehicles_present Records.__init__": {"visits": "vehicles"}},
-    "sim.experiments.running": {"SweepRunner.__init__": {"on_news": "on_progress"}},
-    "sim.experiments.schedule": {"Schedule.__init__": {"enough": "stopping_rule"}},
-    "sim.experiments.summary": {
-        "summarise": {"asked": "options"},
-        "SweepOptions.__init__": {"enough": "stopping_rule"},
-    },
-    "sim.explore.task": {"Task.__init__": {"limit_s": "cpu_limit_s wall_limit_s"}},
-    "sim.fleet.client": {"FleetClient.__init__": {"line": "queue"}},
-    "sim.fleet.crowds": {"Crowds.__init__": {"desk": "client"}},
-    "sim.fleet.driver": {"Driver.__init__": {"desk": "client"}, "Driver.end": {"fate": "outcome"}},
-    "sim.fleet.fleet": {"Fleet.start": {"desk": "client"}},
-    "sim.fleet.misbehaving_client": {"MisbehavingClient.__init__": {"desk": "client"}},
-    "sim.fleet.operator": {"Operator.__init__ Watcher.__init__": {"desk": "client"}},
-    "sim.fleet.point_queue": {
-        "PointQueue.keep_position PointQueue.leave PointQueue.is_claimed_before": {"place": "position"}
-    },
-    "sim.fleet.target": {"Target.search_points": {"look": "search"}},
-    "sim.fleet.vehicle": {"Vehicle.__init__": {"desk": "client"}},
-    "sim.measure.recording": {"Recording.__init__": {"fates": "vehicle_outcomes"}},
-    "sim.planted_bugs.planting": {"PlantedBug.__init__": {"story": "description", "edits": "changes"}},
-    "sim.runs.liveness_phase": {"LivenessPhase.__init__": {"desk": "client"}},
-    "sim.runs.run_folder": {"RunRecord.__init__": {"desk": "client"}, "RunRecord.gauges": {"told": "gauges"}},
-    "sim.worlds.http_target": {"HttpTarget.search_points point_search_path": {"look": "search"}},
-    "sim.worlds.process": {"Mosquitto.__init__ Child.__init__": {"inside": "prefix"}},
-    "sim.worlds.virtual.broker": {"VirtualBus.__init__": {"enter": "call_in_process"}},
-    "sim.worlds.virtual.host": {"Host.__init__": {"around": "shared"}},
-    "sim.worlds.virtual.machines": {
-        "FencedOffHost.__init__": {"knows_better": "knows_successor"},
-        "Machines.__init__": {"around": "shared"},
-    },
-    "sim.worlds.virtual.node_adapter": {
-        "NodeAdapter.search_points DirectAdapter.search_points ApiAdapter.search_points": {"look": "search"}
-    },
-    "sim.worlds.virtual.peers": {"VirtualTarget.search_points": {"look": "search"}},
+    "nodes.trips.service": {"Trips.__init__": {"catalogue": "point_index", "server": "node_actor"}},
 }
 """Renamed arguments of released functions, by present module and functions: old name and new name, or several new names."""
 
@@ -199,10 +135,6 @@ REQUEST_ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     },
     "nodes.actors.mailbox": {"Envelope.__init__": {"past": "ended", "looked": "read_ended", "seen": "assumed"}},
     "nodes.responses.record_json": {"record_json spec_json terms_json": {"spec": "record", "terms": "record"}},
-    "sim.fleet.client": {
-        "FleetClient.search_points": {"look": "search"},
-        "FleetClient.record_vehicle_outcome": {"fate": "outcome"},
-    },
 }
 """The same for functions that every request calls, and whose module or name has changed. They are only wrapped when a program
 imports something from a path of the release that leads to their module.
@@ -221,7 +153,7 @@ POSITIONS: dict[str, dict[str, str]] = {
             "epoch seq max_energy_wh energy_wh cost_minor metered_ms ended_ms reason"
         )
     },
-    "nodes.domain.trip": {
+    "nodes.domain.trips.trip": {
         "Trip": (
             "id driver_id key fingerprint wanted created_ms epoch seq status stops reason failed_stop "
             "decided_ms is_settled cancel_asked outcomes"

@@ -4,12 +4,6 @@ PORTS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.auth.authenticator": {"Authenticator.__init__": {"source": "nodes.auth.key_file:KeySource"}},
     "nodes.node": {"Node.__init__": {"store": "nodes.ports:Store"}},
     "nodes.store.database": {"Database.__init__": {"medium": "nodes.store.medium:Medium"}},
-    "sim.experiments.running": {"SweepRunner.__init__": {"engine": "sim.experiments.engines:Engine"}},
-    "sim.fleet.client": {"FleetClient.__init__": {"target": "sim.fleet.target:Target"}},
-    "sim.worlds.virtual.peers": {
-        "VirtualPeers.__init__": {"find()": "sim.worlds.virtual.peers:Peer"},
-        "VirtualTarget.__init__": {"hosts[]": "sim.worlds.virtual.peers:Peer"},
-    },
 }
 """By present module and function: the argument and its port. ``name[]`` is a mapping of such objects, ``name()`` a function
 that returns one."""

@@ -3,7 +3,7 @@
 from typing import Any
 
 from nodes.domain.point import Connector, Location, PointSpec, Terms
-from nodes.domain.trip import HeldStop, WantedStop
+from nodes.domain.trips.trip import HeldStop, WantedStop
 
 
 def decode_spec(data: dict[str, Any]) -> PointSpec:

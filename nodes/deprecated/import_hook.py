@@ -1,8 +1,9 @@
 """Keeps released import paths, names, members and arguments working after they have changed.
 
 ``import nodes.catalogue``, ``from nodes.actors.server import Server``, ``node.greet()`` and ``Mailbox(..., gate=journal)``
-go on working: an import hook finds the present names in the tables beside this module, and a ``DeprecationWarning`` says
-what to write instead. ``docs/compatibility.md`` states the guarantee; ``tests/test_released_names.py`` walks everything released.
+go on working: an import hook finds the present names in the tables beside this module and in ``sim.deprecated``, and a
+``DeprecationWarning`` says what to write instead. ``docs/reference/compatibility.md`` states the guarantee;
+``tests/test_released_names.py`` walks everything released.
 
 Modules are changed when they are loaded, so that a program pays only for those that it uses. Present names cost nothing,
 except that a function with renamed arguments is wrapped; ``REQUEST_ARGUMENTS`` avoids that for those that every request calls.
@@ -25,16 +26,24 @@ from nodes.deprecated._members import MEMBERS
 from nodes.deprecated._modules import MODULES
 from nodes.deprecated._names import NAMES
 from nodes.deprecated._ports import PORTS
-from nodes.deprecated._removed import REMOVED
+
+REMOVED: dict[str, str] = {}
+"""Released names that no longer work, with the reason. Only the laboratory has any."""
 
 _PROGRAMS = {"nodes.problems": "nodes.api_documents.problems_page"}
 """What ``python -m`` runs for a released module, if that isn't its present module."""
 
-_FORMER_PARENTS = {module.rpartition(".")[0] for module in MODULES}
+_FORMER_PARENTS: set[str] = set()
 
 
-def install() -> None:
-    """Let this process import released paths. Called by the packages ``nodes`` and ``sim``; a second call does nothing."""
+def install(**tables: Any) -> None:
+    """Let this process import released paths. Called by the packages ``nodes`` and ``sim``.
+
+    ``tables`` has further entries for the tables of this module, by the table's name.
+    """
+    for name, entries in tables.items():
+        globals()[name].update(entries)
+    _FORMER_PARENTS.update(module.rpartition(".")[0] for module in MODULES)
     if not any(isinstance(finder, _ReleasedPaths) for finder in sys.meta_path):
         sys.meta_path.insert(0, _ReleasedPaths())
     for package in {"nodes", "sim"} & sys.modules.keys():
@@ -83,7 +92,7 @@ class _ReleasedPaths:
             return None
         found = PathFinder.find_spec(fullname, path, target)
         if found is not None and found.origin is not None:
-            found.loader = _PresentModule(fullname, found.origin)
+            found.loader = PresentModule(fullname, found.origin)
         return found
 
 
@@ -98,7 +107,7 @@ class _MovedModule:
         _add_names(module)
 
 
-class _PresentModule(SourceFileLoader):
+class PresentModule(SourceFileLoader):
     """Loads a present module, and adds what was renamed in it."""
 
     def exec_module(self, module: ModuleType) -> None:
@@ -179,7 +188,7 @@ def _star_names(module: str) -> list[str]:
 
 def _warn(old: str, new: str) -> None:
     """Warn the program that called the function that calls this one."""
-    advice = "Recarga itself doesn't use it any more" if new.startswith("nodes.deprecated.") else f"use {new}"
+    advice = "Recarga itself doesn't use it any more" if ".deprecated." in new else f"use {new}"
     warnings.warn(f"{old} is deprecated: {advice}", DeprecationWarning, stacklevel=3)
 
 

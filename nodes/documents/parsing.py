@@ -33,9 +33,9 @@ from nodes.documents.problems import (
     Path,
     Plain,
     Problem,
-    _without_comma,
     found,
     quoted,
+    without_comma,
 )
 
 MAX_VALUES = 1_000_000  # with aliases expanded; 20,000 points of 16 values, three times over
@@ -199,7 +199,7 @@ class _Builder:
         while (event := next(self._events)).kind != "end":
             if last is not None and _is_decimal_comma(last, event):
                 number, name = f"{last.text},{event.text}", next(reversed(data))
-                message = f"expected a decimal point, found a comma; write {_without_comma(number)} instead of {number}"
+                message = f"expected a decimal point, found a comma; write {without_comma(number)} instead of {number}"
                 self._flaw(last.mark, message, (*path, name))
                 next(self._events)  # the empty value
                 continue
@@ -467,6 +467,6 @@ def json_flaw(error: json.JSONDecodeError, text: str) -> tuple[str, Mark]:
         text, max(line_start, offset - _MAX_INTEGER_CHARS), offset + _MAX_INTEGER_CHARS
     ):
         if number.start() < offset < number.end():
-            point = _without_comma(number[0])
+            point = without_comma(number[0])
             message, offset = f"expected a decimal point, found a comma; write {point}", number.start()
     return f"not JSON: {message}", Lines(text).mark(offset)

@@ -117,7 +117,7 @@ def one_line(message: str) -> str:
     return flat if len(flat) <= _MAX_MESSAGE_CHARS else flat[:_MAX_MESSAGE_CHARS] + "…"
 
 
-def _without_comma(number: str) -> str:
+def without_comma(number: str) -> str:
     """Return how to write a number that has a comma. ``120,000`` has two readings, and both are named."""
     point = number.replace(",", ".")
     if re.fullmatch(r"[-+]?[1-9][0-9]{0,2},[0-9]{3}", number):

@@ -7,11 +7,11 @@ from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from typing import Any
 
-from nodes.documents._workbooks import is_workbook, parse_workbook
 from nodes.documents.document import Document, parse_document
 from nodes.documents.parsing import MAX_DEPTH, fail, json_flaw
 from nodes.documents.problems import DocumentError, Path, Problem, dotted, one_line
 from nodes.documents.tables import Row, Table, column_name, encoding_of, parse_table, read_content
+from nodes.documents.workbooks import is_workbook, parse_workbook
 
 _LIST_KEYS = ("_items", "sessions", "data", "items", "results", "result", "cdrs", "transactions")
 _KEY_OF_SINGLE = "start_date_time"

@@ -16,10 +16,10 @@ from nodes.documents.problems import (
     TOO_MANY_PROBLEMS,
     Path,
     Plain,
-    _without_comma,
     found,
     quoted,
     suggestion,
+    without_comma,
 )
 
 Model = TypeVar("Model", bound=BaseModel)
@@ -169,7 +169,7 @@ def mismatch(expectations: Iterable[str], value: Plain) -> str:
         advice = "; write it without quotes"
     elif any("number" in each for each in wanted) and _NUMBER_WITH_COMMA.fullmatch(value):
         is_thousand = "a number" not in wanted and len(value.rpartition(",")[2]) == len("000")
-        advice = f"; write {value.replace(',', '') if is_thousand else _without_comma(value)}"
+        advice = f"; write {value.replace(',', '') if is_thousand else without_comma(value)}"
     elif any("number" in each for each in wanted) and _NUMBER_WITH_UNIT.fullmatch(value):
         advice = "; write the number alone, in the unit that the key names"
     else:

@@ -13,6 +13,7 @@ from nodes.domain.events import (
     ReservationReleased,
     ReservationReserved,
     SessionAttached,
+    SessionClockNoted,
     SessionMetered,
     SessionNeedsStated,
     SessionRecorded,
@@ -24,7 +25,7 @@ from nodes.domain.events import (
 )
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.session import Session, SessionStatus
+from nodes.domain.session import OF_SITE, ChargeState, Session, SessionStatus
 
 Subject = Point | Reservation | Session
 """The subject of an event."""
@@ -57,7 +58,7 @@ def apply_event(point: Point, event: Event, at_ms: int, key: str | None = None) 
             return (_settled(point, event),)
         case SessionAttached():
             return (_attached(point, event),)
-        case SessionNeedsStated() | SessionStateChanged():
+        case SessionNeedsStated() | SessionStateChanged() | SessionClockNoted():
             return (_stated(point, event),)
         case SessionRecorded():
             return _recorded(point, event), _empty_reservation(point, event, key)
@@ -201,6 +202,7 @@ def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]
         tariff_id=event.tariff_id,
         time_zone=event.time_zone,
         reserved_ms=reserved_ms,
+        states=((event.start_ms, ChargeState.AWAITED.value),) if event.awaits_car and reserved_ms else (),
     )
     if (
         reservation.driver_id == event.driver_id
@@ -212,15 +214,33 @@ def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]
     return point.session, reservation
 
 
-def _stated(point: Point, event: SessionNeedsStated | SessionStateChanged) -> Session:
+def _stated(point: Point, event: SessionNeedsStated | SessionStateChanged | SessionClockNoted) -> Session:
     session = _known(point, event.session_id)
     if isinstance(event, SessionNeedsStated):
         session.departure_ms, session.wanted_wh = event.departure_ms, event.wanted_wh
+    elif isinstance(event, SessionClockNoted):
+        _clock_noted(session, event)
     else:
         session.states, session.cost_minor = (*session.states, (event.at_ms, event.state)), event.cost_minor
         session.idle_since_ms, session.idle_fee_from_ms = event.idle_since_ms, event.idle_fee_from_ms
     session.epoch, session.seq = point.epoch, point.seq
     return session
+
+
+def _clock_noted(session: Session, event: SessionClockNoted) -> None:
+    """The states of a site have the node's times, so they stay."""
+    session.lag_ms, session.is_lag_steady, by_ms = event.lag_ms, event.is_lag_steady, event.moved_ms
+    if session.ended_ms == session.started_ms:  # it never had a window
+        session.ended_ms += by_ms
+    session.started_ms += by_ms
+    session.metered_ms = session.metered_ms and session.metered_ms + by_ms
+    session.curve = tuple((at_ms + by_ms, energy_wh) for at_ms, energy_wh in session.curve)
+    session.states = tuple(
+        (at_ms if at_ms > event.until_ms or state in OF_SITE else at_ms + by_ms, state)
+        for at_ms, state in session.states
+    )
+    if event.skipped_ms:
+        session.states += (event.until_ms, ChargeState.SKIPPED), (event.until_ms + event.skipped_ms, ChargeState.TIMED)
 
 
 def _attached(point: Point, event: SessionAttached) -> Session:

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 
 from nodes.domain import ids
+from nodes.domain.amounts import cost_minor, plausible_energy_wh
 from nodes.domain.calendar import Entry
 from nodes.domain.commands import Meter, PlugIn, Reserve, ReserveNow, StartReservation, StateNeeds, Stop
 from nodes.domain.events import (
@@ -37,7 +38,6 @@ from nodes.domain.reservation_rules import (
     reserve_open_ended,
 )
 from nodes.domain.session import Session, SessionStatus
-from nodes.domain.tariff import cost_minor, plausible_energy_wh
 
 CLOSING_READING_MS = 86_400_000
 """How long after a session's end its closing reading still completes the bill: a day, because a charger that was offline
@@ -130,6 +130,8 @@ def with_reading(session: Session, reading_wh: int, until_ms: int) -> Session | 
     A reading lower than an implausible one replaces it: otherwise one wrong value would block all later ones.
     """
     last_wh = session.reading_wh
+    if session.is_awaited:  # only its station can say that a car has come
+        reading_wh = last_wh
     if reading_wh < (last_wh if session.implausible_wh is None else 0):
         return MeterWentBack(reading_wh, last_wh)
     plausible_wh = plausible_energy_wh(session.max_power_w, until_ms - session.started_ms, session.max_energy_wh)
@@ -191,6 +193,7 @@ def _start(
             wanted_wh=command.wanted_wh,
             tariff_id=reservation.tariff_id,
             time_zone=reservation.time_zone,
+            awaits_car=point.has_station and point.could_be_used(reservation),
         )
     ]
 

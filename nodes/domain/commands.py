@@ -2,6 +2,7 @@
 
 from typing import Annotated
 
+from nodes.domain.events import SessionClockNoted
 from nodes.domain.fields import Layout
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.point import PointSpec, StationState
@@ -256,6 +257,13 @@ class ReportChargeState:
 
 
 @statically_frozen
+class NoteClock:
+    """Record what a station's reports show of its clock, for a session that is open at that station."""
+
+    event: SessionClockNoted
+
+
+@statically_frozen
 class DropSession:
     """End a session that the station didn't begin: it refused, or can't be reached. No energy was delivered."""
 
@@ -294,6 +302,7 @@ Command = (
     | BeginTransaction
     | ReportTransaction
     | ReportChargeState
+    | NoteClock
     | DropSession
     | ReportStationState
     | Tick

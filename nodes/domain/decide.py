@@ -1,23 +1,14 @@
 """Decides a command: ``decide(point, command, now_ms) -> events | refusal``. Does not change the point.
 
 Rules for windows are in ``reservation_rules``, for trip stops in ``trip_stop_rules``, for sessions in
-``charging_rules``, for the operator's changes in ``_point_rules``; those for faults and the passing of time are here.
+``charging_rules``, for the operator's changes in ``point_rules``; those for faults and the passing of time are here.
 """
 
 from collections.abc import Sequence
 from dataclasses import replace
 
-from nodes.domain import (
-    _point_rules,
-    charging_rules,
-    reservation_rules,
-    tariff_rules,
-    transaction_rules,
-    trip_stop_rules,
-)
-from nodes.domain._driver_limits import over_limit
-from nodes.domain._move_rules import move
-from nodes.domain._usage_rules import priced_session, with_usage
+from nodes.domain import charging_rules, point_rules, reservation_rules
+from nodes.domain.billing.running_cost import priced_session, with_usage
 from nodes.domain.commands import (
     AbortStop,
     BeginTransaction,
@@ -30,6 +21,7 @@ from nodes.domain.commands import (
     DropSession,
     Meter,
     MoveReservation,
+    NoteClock,
     PlugIn,
     PrepareStop,
     ReportChargeState,
@@ -51,10 +43,15 @@ from nodes.domain.events import (
     ReservationReleased,
     StationStateChanged,
 )
+from nodes.domain.move_rules import move
 from nodes.domain.point import Point, PointSpec
 from nodes.domain.refusals import PointExists, PointInvalid, Refusal, UnknownPoint
 from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.reservation_rules import over_limit
 from nodes.domain.session import SessionStatus
+from nodes.domain.stations import transaction_rules
+from nodes.domain.tariffs import rules
+from nodes.domain.trips import stop_rules
 
 Decision = Sequence[Event] | Refusal
 """The events of an accepted command, in order (none if nothing changes), or the reason of a refusal."""
@@ -109,10 +106,10 @@ def _by_rule(point: Point, command: Command, now_ms: int) -> Decision:
             return _of_reservation(point, command, now_ms)
         case BeginTransaction() | ReportTransaction() | DropSession():
             return transaction_rules.decide_transaction(point, command, now_ms)
-        case ReportChargeState():
-            return []  # ``with_usage`` adds its event
+        case ReportChargeState() | NoteClock():
+            return [command.event] if isinstance(command, NoteClock) else []  # ``with_usage`` adds a state's event
         case PrepareStop() | CommitStop() | AbortStop():
-            return trip_stop_rules.decide_stop(point, command, now_ms)
+            return stop_rules.decide_stop(point, command, now_ms)
         case CreatePoint() | ChangePoint() | ReportFault() | ClearFault() | ReportStationState():
             return _of_point(point, command, now_ms)
 
@@ -142,7 +139,7 @@ def _of_point(
         case CreatePoint():
             return PointExists(point.id) if point.seq else _create(point, command.spec, now_ms)
         case ChangePoint():
-            return _point_rules.change(point, command, now_ms)
+            return point_rules.change(point, command, now_ms)
         case ReportFault():
             return _report_fault(point, command, now_ms)
         case ClearFault():
@@ -153,14 +150,14 @@ def _of_point(
 
 def _create(point: Point, spec: PointSpec, now_ms: int) -> Decision:
     is_of_file = spec.file_digest is not None  # checked with the file's sites, which come later
-    if not is_of_file and (reason := tariff_rules.why_not_in_force(point.tariffs, point.id, spec, None)):
+    if not is_of_file and (reason := rules.why_not_in_force(point.tariffs, point.id, spec, None)):
         return PointInvalid(f"tariff: {reason}")
-    return [PointCreated(_point_rules.completed(point, spec, now_ms))]
+    return [PointCreated(point_rules.completed(point, spec, now_ms))]
 
 
 def _repriced(point: Point, now_ms: int) -> Decision:
     """Return the change of a point whose tariff has a new version or another price by now, or whose company another name."""
-    spec = _point_rules.completed(point, point.spec, now_ms)
+    spec = point_rules.completed(point, point.spec, now_ms)
     return [] if spec is point.spec or spec == point.spec else [PointChanged(spec, point.maintenance, point.fault)]
 
 

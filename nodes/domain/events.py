@@ -150,6 +150,8 @@ class SessionStarted:
     """This and the departure: as stated with the start. None: as its driver stated with the reservation."""
     tariff_id: str | None = None
     time_zone: str | None = None
+    awaits_car: bool = False
+    """Whether it was started through the API, at a station that is ready and has no car."""
 
 
 @statically_frozen
@@ -248,6 +250,22 @@ class SessionStateChanged:
 
 
 @statically_frozen
+class SessionClockNoted:
+    """The reports of a session under a tariff have shown how far its station's clock is behind, or that it was set."""
+
+    type: ClassVar[str] = "session.clock"
+    session_id: str
+    lag_ms: int | None
+    is_lag_steady: bool = False
+    moved_ms: int = 0
+    """By how much the session's start, curve and states move, because the clock was set forward."""
+    until_ms: int = 0
+    """What the clock would show otherwise. A later state has its time from the clock as it is now, and stays."""
+    skipped_ms: int = 0
+    """How much time after ``until_ms`` may not have passed, and is a pause."""
+
+
+@statically_frozen
 class SessionStopped:
     """The session and its reservation ended; the window is free from ``end_ms``."""
 
@@ -309,6 +327,7 @@ Event = (
     | SessionRecorded
     | SessionMetered
     | SessionStateChanged
+    | SessionClockNoted
     | SessionStopped
     | SessionSettled
 )

@@ -11,6 +11,7 @@ from math import inf
 from types import NoneType
 from typing import Annotated, Any, get_args, get_origin, get_type_hints
 
+from nodes.domain.amounts import CURRENCY_PATTERN
 from nodes.domain.ids import (
     NODE_ID_PATTERN,
     POINT_ID_PATTERN,
@@ -19,7 +20,6 @@ from nodes.domain.ids import (
     SLUG_PATTERN,
     TRIP_ID_PATTERN,
 )
-from nodes.domain.tariff import CURRENCY_PATTERN
 
 MS_MAX = 253_402_300_799_999
 """The last millisecond of the year 9999, which is as far as RFC 3339 goes."""

@@ -6,7 +6,6 @@ from enum import StrEnum
 from typing import Annotated
 
 from nodes.domain.calendar import Calendar
-from nodes.domain.catalog import Catalog
 from nodes.domain.fields import (
     FLAT,
     IN_MEMORY,
@@ -30,12 +29,13 @@ from nodes.domain.fields import (
 )
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
+from nodes.domain.tariffs.catalog import Catalog
 
 _DAY_S = 86_400
 _LIMIT = Layout(is_sparse=True, since=10)
 CANCEL_ANYWAY_MS = 300_000
 """For how long after it was made a reservation can be cancelled if its start is nearer than ``cancel_until_s``."""
-_SET_BY_NODE = ("tariff_id", "retired_ms", "company")
+SET_BY_NODE = ("tariff_id", "retired_ms", "company")
 """Public fields of ``PointSpec`` that neither a new point nor a points file can give."""
 
 
@@ -218,6 +218,8 @@ class Point:
     """Those of its node."""
     holdings: Annotated[Holdings, IN_MEMORY] = field(default_factory=dict, compare=False, repr=False)
     """Shared by all points of its node."""
+    has_station: Annotated[bool, IN_MEMORY] = field(default=False, compare=False)
+    """Whether it is the connector of an OCPP station."""
 
     @property
     def out_of_service(self) -> PointStatus | None:
@@ -272,6 +274,10 @@ class Point:
         charge.
         """
         return self.out_of_service is not None or self.restored_ms > reservation.start_ms
+
+    def could_be_used(self, reservation: Reservation) -> bool:
+        """Whether nothing speaks against the point or its station, so that a driver who gives up is a no-show."""
+        return self.station_state is None and not self.is_excused(reservation)
 
     def unused_until_ms(self, reservation: Reservation) -> int | None:
         """Return when the reservation is released if its driver doesn't come; None if that doesn't apply: the driver is

@@ -1,4 +1,4 @@
-"""Rules for reservations: reserve a window, and cancel."""
+"""Rules for reservations: reserve a window, cancel, and how much one driver may hold."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -6,7 +6,7 @@ from dataclasses import replace
 from nodes.domain import ids
 from nodes.domain.calendar import Entry
 from nodes.domain.commands import Cancel, Reserve, ReserveNow
-from nodes.domain.events import Event, ReservationReleased, ReservationReserved
+from nodes.domain.events import Event, ReservationMoved, ReservationPrepared, ReservationReleased, ReservationReserved
 from nodes.domain.point import Point
 from nodes.domain.refusals import (
     DepartureTooEarly,
@@ -16,6 +16,8 @@ from nodes.domain.refusals import (
     ReservationOver,
     ReservationPending,
     TooLateToCancel,
+    TooManyReservations,
+    TooMuchReserved,
     UnknownReservation,
     WindowBeyondHorizon,
     WindowInPast,
@@ -25,7 +27,7 @@ from nodes.domain.refusals import (
     WindowTooShort,
 )
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.tariff_rules import offer
+from nodes.domain.tariffs.rules import offer
 
 OPEN_ENDED_S = 7_200
 """First window of a driver who names no end: most cars are charged by then, and others can plan with it."""
@@ -44,7 +46,7 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
         return WindowInvalid(command.start_ms, command.end_ms)
     if command.start_ms < now_ms - START_TOLERANCE_MS or command.end_ms <= now_ms:
         return WindowInPast(command.start_ms, now_ms)
-    if (unlawful := _against_terms(point, command.start_ms, command.end_ms, now_ms)) is not None:
+    if (unlawful := against_terms(point, command.start_ms, command.end_ms, now_ms)) is not None:
         return unlawful
     start_ms, end_ms = max(command.start_ms, now_ms), command.end_ms
     if (too_early := departure_too_early(command.departure_ms, start_ms)) is not None:
@@ -174,7 +176,8 @@ def reservation_of(point: Point, reservation_id: str, driver_id: str | None) -> 
     return reservation
 
 
-def _against_terms(point: Point, start_ms: int, end_ms: int, now_ms: int) -> Refusal | None:
+def against_terms(point: Point, start_ms: int, end_ms: int, now_ms: int) -> Refusal | None:
+    """Return why the point's terms don't allow a window, if so."""
     terms, length_ms = point.spec.terms, end_ms - start_ms
     if length_ms < terms.min_window_s * 1000:
         return WindowTooShort(length_ms, terms.min_window_s)
@@ -184,3 +187,39 @@ def _against_terms(point: Point, start_ms: int, end_ms: int, now_ms: int) -> Ref
     if start_ms > latest_start_ms:
         return WindowBeyondHorizon(start_ms, latest_start_ms)
     return None
+
+
+def over_limit(point: Point, events: Sequence[Event], now_ms: int) -> Refusal | None:
+    """Return the refusal of a driver's command whose events would give them more than the terms allow.
+
+    The terms of the point that is asked count for all points of its node together. That is exact, because a node decides and
+    applies one command at a time, whichever point it is for.
+    """
+    terms, event = point.spec.terms, events[0] if events else None
+    if not isinstance(event, (ReservationReserved, ReservationPrepared, ReservationMoved)):
+        return None
+    held, wanted_ms = held_by(point, event.driver_id), _time_left_ms(event, now_ms)
+    if isinstance(event, ReservationMoved):
+        if wanted_ms <= _time_left_ms(point.reservations[event.reservation_id], now_ms):
+            return None  # also if the limit was lowered meanwhile
+        held = [each for each in held if each.id != event.reservation_id]
+    else:
+        if len(events) > 1:  # a walk-in: reservations for later don't keep a driver from charging now
+            held = [each for each in held if each.status is ReservationStatus.ACTIVE]
+            if not held:
+                return None
+        if 0 < terms.max_reservations <= len(held):
+            return TooManyReservations(len(held), terms.max_reservations)
+    total_ms = wanted_ms + sum(_time_left_ms(each, now_ms) for each in held)
+    return TooMuchReserved(total_ms, terms.max_reserved_s) if 0 < terms.max_reserved_s * 1000 < total_ms else None
+
+
+def held_by(point: Point, driver_id: str) -> list[Reservation]:
+    """Return the driver's reservations in force at the point's node, also stops in doubt and those of running sessions."""
+    return list(point.holdings.get(driver_id, {}).values())
+
+
+def _time_left_ms(
+    window: Reservation | ReservationReserved | ReservationPrepared | ReservationMoved, now_ms: int
+) -> int:
+    return max(0, window.end_ms - max(window.start_ms, now_ms))

@@ -31,7 +31,7 @@ class SessionStatus(StrEnum):
 
 
 class ChargeState(StrEnum):
-    """What is reported of a session under a tariff. Its vehicle, its site and its station's link each have one at a time."""
+    """What is reported of a session under a tariff. Its vehicle, site, link, bay and clock each have one at a time."""
 
     CHARGING = "charging"
     IDLE = "idle"
@@ -47,12 +47,23 @@ class ChargeState(StrEnum):
     """The site has taken back what an idle vehicle didn't use."""
     ONLINE = "online"
     OFFLINE = "offline"
+    CLEARED = "cleared"
+    """Neither of the following is known to hold."""
+    AWAITED = "awaited"
+    """The session was started from afar under a reservation, and its station, which is ready, has seen no car."""
+    PARKED = "parked"
+    """The driver or the car has stopped the charge, and the cable is still plugged in."""
+    TIMED = "timed"
+    SKIPPED = "skipped"
+    """The station's clock may have jumped over this time."""
 
 
 OF_VEHICLE = (ChargeState.CHARGING, ChargeState.IDLE, ChargeState.PAUSED)
 OF_SITE = (ChargeState.OFFERED, ChargeState.LOWERED, ChargeState.LIMITED, ChargeState.UNUSED)
 OF_LINK = (ChargeState.ONLINE, ChargeState.OFFLINE)
-"""The three tracks of states. A session begins with the first of each."""
+OF_BAY = (ChargeState.CLEARED, ChargeState.AWAITED, ChargeState.PARKED)
+OF_CLOCK = (ChargeState.TIMED, ChargeState.SKIPPED)
+"""The tracks of states. A session begins with the first of each."""
 _OF_USAGE = Layout(is_public=False, is_nullable=True, since=9)
 
 
@@ -102,7 +113,7 @@ class Session:
     )
     meter_stop_wh: Annotated[int | None, Value("its last reading", 1_211_500), Layout(since=4)] = None
     meter_peak_wh: Annotated[int | None, Layout(is_public=False, since=4)] = None
-    """The reading before the register went back, in case that was an error (``nodes.domain.station_meter``)."""
+    """The reading before the register went back, in case that was an error (``nodes.domain.stations.meter``)."""
     start_key: Annotated[str | None, Layout(is_public=False, since=7)] = None
     """Digest of the ``StartTransaction`` of OCPP 1.6, which tells a repetition from another start with the same id."""
     departure_ms: Annotated[int | None, Layout(is_public=False, since=8)] = None
@@ -118,11 +129,34 @@ class Session:
         int | None, Value("from when that costs money; it may be still to come"), Layout(since=9)
     ] = None
     reserved_ms: Annotated[int | None, Layout(is_public=False, since=9)] = None
-    """Since when the point had been kept for it. This and the following: only under a tariff (``nodes.domain.usage``)."""
+    """Since when the point had been kept for it. This and the following: only under a tariff (``nodes.domain.billing.usage``)."""
     curve: Annotated[tuple[tuple[int, int], ...], _OF_USAGE] = ()
     """Times and energies since the start, in order."""
     states: Annotated[tuple[tuple[int, str], ...], _OF_USAGE] = ()
     """Times and values of ``ChargeState``, as they were recorded."""
+    lag_ms: Annotated[int | None, Layout(is_public=False, since=12)] = None
+    """How far its station's clock is behind at most; None: it is right (``nodes.stations.clock``)."""
+    is_lag_steady: Annotated[bool | None, Layout(is_public=False, since=12)] = None
+    """Whether the clock is known to be that far behind."""
+
+    def last_of(self, track: tuple[ChargeState, ...]) -> tuple[int, str]:
+        """Return the present state of a track, after its time."""
+        return next((each for each in reversed(self.states) if each[1] in track), (self.started_ms, track[0]))
+
+    @property
+    def is_awaited(self) -> bool:
+        """Whether no car has come to a station that was ready for it."""
+        return self.station_id is None and self.last_of(OF_BAY)[1] == ChargeState.AWAITED
+
+    @property
+    def is_parked(self) -> bool:
+        """Whether its car is still plugged in after the driver's stop."""
+        return self.last_of(OF_BAY)[1] == ChargeState.PARKED
+
+    @property
+    def clock_error_ms(self) -> int:
+        """How far its station's clock is known to be behind."""
+        return self.lag_ms or 0 if self.is_lag_steady else 0
 
     def curve_with(self, points: tuple[tuple[int, int], ...]) -> tuple[tuple[int, int], ...]:
         """Return its curve, replaced by the points from the first of them on."""

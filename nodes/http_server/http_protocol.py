@@ -13,7 +13,7 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from nodes.auth.rate_limits import address_name
 from nodes.config import Limits
-from nodes.http_server._forwarded import caller_of, is_trusted
+from nodes.http_server.forwarded import caller_of, is_trusted
 
 _STATIONS = "stations"
 """The name that accepted stations are counted under, instead of their address."""

@@ -18,11 +18,11 @@ _ACCEPT_RETRY_S = 1.0
 _log = logging.getLogger(__name__)
 
 
-def mutual_tls_context(tls: tuple[Path, Path], authorities: Path) -> ssl.SSLContext:
+def mutual_tls_context(tls: tuple[Path, Path], authorities: Path, password: str | None = None) -> ssl.SSLContext:
     """Return a server's context that demands a client certificate of one of these authorities. Raises ``OSError``."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
-    context.load_cert_chain(*tls)
+    context.load_cert_chain(*tls, password=password)
     context.load_verify_locations(authorities)
     context.verify_mode = ssl.CERT_REQUIRED
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # an intermediate authority can be trusted without its root
@@ -43,7 +43,8 @@ class TlsListener:
     ) -> None:
         """Begin to accept. The caller keeps the socket."""
         self._listener = listener
-        self._context = context
+        self.context = context
+        """That of new connections; it may be replaced."""
         self._make_http = make_http
         self._loop = asyncio.get_running_loop()
         self._tasks: set[asyncio.Task[None]] = set()
@@ -86,7 +87,7 @@ class TlsListener:
     async def _shake_hands(self, connection: socket.socket, http: LimitedHttpProtocol) -> None:
         try:
             await self._loop.connect_accepted_socket(
-                lambda: http, connection, ssl=self._context, ssl_handshake_timeout=http.limits.head_timeout_s
+                lambda: http, connection, ssl=self.context, ssl_handshake_timeout=http.limits.head_timeout_s
             )
         except ssl.SSLCertVerificationError as error:
             _log.info("the client certificate of %s is refused: %s", http.address, error.verify_message)

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import logging
 import socket
 import ssl
 from collections.abc import Generator, Mapping
@@ -12,12 +13,15 @@ from urllib.parse import urlsplit
 
 import uvicorn
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
+from uvicorn.config import create_ssl_context
 
 from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.http_server.http_protocol import LimitedHttpProtocol, close_idle_connections
-from nodes.http_server.tls_listener import TlsListener
+from nodes.http_server.tls_listener import TlsListener, mutual_tls_context
 from nodes.http_server.websocket_protocol import MESSAGE_BYTES_MAX, LimitedWebSocket
+from nodes.util.files import versions_of
+from nodes.util.process import Hangups
 from nodes.util.tasks import end
 
 SECURITY_HEADERS = [
@@ -28,6 +32,10 @@ SECURITY_HEADERS = [
 """No MIME sniffing, no framing, no referrer."""
 _HSTS = (b"strict-transport-security", b"max-age=31536000")
 """For a year. Sent over TLS only."""
+_NO_PASSWORD = "-"  # noqa: S105 - no secret
+"""Without any, OpenSSL would stop the event loop to ask for that of an encrypted key."""
+
+_log = logging.getLogger(__name__)
 
 
 class InsistsOnTls:
@@ -79,7 +87,7 @@ def uvicorn_config(
         loop="none",
         http=LimitedHttpProtocol.with_limits(limits),
         headers=list(SECURITY_HEADERS),
-        proxy_headers=False,  # it would trust 127.0.0.1; see ``nodes.http_server._forwarded``
+        proxy_headers=False,  # it would trust 127.0.0.1; see ``nodes.http_server.forwarded``
         ws=LimitedWebSocket if has_websockets else "none",
         ws_max_size=MESSAGE_BYTES_MAX,
         ws_ping_interval=None,  # ``LimitedWebSocket`` pings: older versions of uvicorn don't
@@ -98,11 +106,28 @@ def uvicorn_config(
 class HttpServer(uvicorn.Server):
     """uvicorn without its signal handlers: the caller decides when it stops."""
 
-    def __init__(self, config: uvicorn.Config, contexts: Mapping[socket.socket, ssl.SSLContext] | None = None) -> None:
-        """``contexts``: of sockets whose TLS differs from the configuration's."""
+    def __init__(
+        self,
+        config: uvicorn.Config,
+        contexts: Mapping[socket.socket, ssl.SSLContext] | None = None,
+        authorities: Path | None = None,
+    ) -> None:
+        """``contexts``: of sockets whose TLS differs from the configuration's. They are renewed only if their clients'
+        ``authorities`` are named.
+        """
         super().__init__(config)
         self._contexts = contexts or {}
         self.listening = asyncio.Event()
+        self._stop_requested = asyncio.Event()
+        self._authorities = authorities
+        self._listeners: dict[socket.socket, TlsListener] = {}
+        self._files: list[Any] = [each for each in (config.ssl_certfile, config.ssl_keyfile, authorities) if each]
+        self._loaded = Hangups.count, versions_of(self._files)
+
+    def stop(self) -> None:
+        """Begin the shutdown now. uvicorn looks at ``should_exit`` only ten times a second."""
+        self.should_exit = True
+        self._stop_requested.set()
 
     @contextlib.contextmanager
     def capture_signals(self) -> Generator[None, None, None]:
@@ -121,7 +146,8 @@ class HttpServer(uvicorn.Server):
             if (context := self._contexts.get(each, config.ssl)) is None:
                 servers.append(await loop.create_server(make, sock=each, backlog=config.backlog))
             else:
-                servers.append(TlsListener(each, context, make, config.backlog))
+                self._listeners[each] = TlsListener(each, context, make, config.backlog)
+                servers.append(self._listeners[each])
         self.servers = servers
         self.started = True
         self.listening.set()
@@ -129,19 +155,55 @@ class HttpServer(uvicorn.Server):
     async def main_loop(self) -> None:
         """See ``uvicorn.Server``. Meanwhile the timeouts of connections are checked."""
         checking = asyncio.create_task(close_idle_connections(self.server_state.connections))
+        ticking = asyncio.create_task(super().main_loop())
+        ticking.add_done_callback(lambda _: self.stop())
         try:
-            await super().main_loop()
+            await self._stop_requested.wait()
         finally:
+            await end(ticking)
             await end(checking)
+        if not ticking.cancelled():
+            ticking.result()  # raises its error
+
+    async def on_tick(self, counter: int) -> bool:
+        """See ``uvicorn.Server``, which calls it ten times a second. Renews the certificate after a change or SIGHUP."""
+        if self._listeners and counter % 5 == 0 and (now := (Hangups.count, versions_of(self._files))) != self._loaded:
+            self._loaded = now
+            try:
+                for each, listener in self._listeners.items():
+                    listener.context = self._renewed(each)
+                _log.info("the TLS certificate %s is loaded again", self._files[0])
+            except OSError as error:  # which ssl.SSLError is
+                _log.warning(
+                    "the former TLS certificate stays in use until %s and its key fit: %s", self._files[0], error
+                )
+        return await super().on_tick(counter)
+
+    def _renewed(self, listener: socket.socket) -> ssl.SSLContext:
+        """Return a new context: loading into the old one would break it if the key doesn't fit. Raises ``OSError``."""
+        config, (cert, key, *_) = self.config, self._files
+        if listener not in self._contexts:
+            return create_ssl_context(
+                cert, key, _NO_PASSWORD, config.ssl_version, config.ssl_cert_reqs, None, config.ssl_ciphers
+            )
+        if self._authorities is None:
+            return self._contexts[listener]
+        return mutual_tls_context((cert, key), self._authorities, _NO_PASSWORD)
 
 
 def listen(host: str, port: int) -> socket.socket:
-    """Return a listening socket. Raises ``ConfigError``. Port 0: any free one."""
+    """Return a listening socket. Raises ``ConfigError``. Port 0: any free one. ``::``: all addresses of IPv4, and of
+    IPv6 if the system has it.
+    """
+    if host == "::" and not socket.has_dualstack_ipv6():
+        host = "0.0.0.0"  # noqa: S104 - as asked
     family = socket.AF_INET6 if ":" in host else socket.AF_INET
     # asyncio sets TCP_NODELAY only if the protocol is given explicitly. Without it, responses on persistent connections
     # are delayed by 40 ms (Nagle's algorithm and delayed ACK).
     listener = socket.socket(family, socket.SOCK_STREAM, socket.IPPROTO_TCP)
     listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    if host == "::":
+        listener.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
     try:
         listener.bind((host, port))
     except OSError as error:

@@ -1,10 +1,1 @@
-"""OCPP: charging stations connect to the node that owns their points (``docs/ocpp.md``).
-
-The node asks a station for a message (``TriggerMessage``) in these cases:
-
-- An operator has accepted it, and it hasn't booted again within 30 s.
-- It speaks 1.6 and may have forgotten a transaction, or it is about to be deleted.
-- A site has lowered its car: every 6 s for up to a minute, until the meter shows it.
-- A connector has no state after the node's restart, because states aren't stored. The node asks once per connection, 10 s
-  after the station has connected or last reported a state. A station that has booted reports by itself.
-"""
+"""The protocol OCPP: frames, schemas, and the messages of its versions (docs/reference/ocpp.md). It knows no node."""

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple, Protocol
 
 import orjson
 
-from nodes.ocpp._frames import ID_CHARS_MAX, head_of, read_frame
+from nodes.ocpp.frames import ID_CHARS_MAX, head_of, read_frame
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version, check, error_code
 
 _CALL, _RESULT, _ERROR = 2, 3, 4

@@ -5,10 +5,10 @@ from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Protocol
 
-from nodes.domain._ocmf import SignedValue
-from nodes.domain._readings import Reading
 from nodes.domain.frozen import statically_frozen
-from nodes.domain.station import Card, CardStatus, Registration
+from nodes.domain.stations.ocmf import SignedValue
+from nodes.domain.stations.readings import Reading
+from nodes.domain.stations.station import Card, CardStatus, Registration
 from nodes.ocpp.schemas import Json, Version
 from nodes.ocpp.times import time_text
 
@@ -46,7 +46,7 @@ class StatusReport:
     plug: int = 0
     """Of OCPP 2.0.1, where ``connector`` is an EVSE: which of its plugs; 0: all."""
     at_ms: int | None = None
-    """Of OCPP 1.6: since when; None: it doesn't say."""
+    """Since when; None: it doesn't say."""
     has_error: bool = False
     """Of OCPP 1.6: whether it has an error code, which any status may."""
 

@@ -3,13 +3,13 @@
 from collections.abc import Iterable
 from decimal import Decimal, InvalidOperation
 
-from nodes.domain._ocmf import ocmf_text, registers_in
+from nodes.domain.stations.ocmf import ocmf_text, registers_in
 from nodes.ocpp.schemas import Json
 from nodes.ocpp.times import read_time
 
 _REGISTER = "Energy.Active.Import.Register"
 _UNITS = {"Wh": Decimal(1), "kWh": Decimal(1000)}
-_FLOW_UNITS = {"W": Decimal(1), "kW": Decimal(1000), "A": Decimal(1)}
+_FLOW_UNITS = {"W": Decimal(1), "kW": Decimal(1000), "A": Decimal(1), None: Decimal(1)}
 _OUTLET = "Outlet"
 _DIGITS_MAX = 15
 _MOST_WH = 10**_DIGITS_MAX
@@ -31,13 +31,19 @@ def registers(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[int, int
 def flow_of(meter_values: list[Json]) -> tuple[float | None, float | None]:
     """Return, of the last meter value, the power in W if the central system has asked for it, and the highest current in A.
 
-    A current without a phase is left out: some stations add the phases up.
+    A current without a phase is left out: some stations add the phases up. Values at the outlet go before those elsewhere.
     """
     powers_w: dict[str | None, float] = {}
-    currents_a = []
-    for sample in meter_values[-1]["sampledValue"] if meter_values else ():
+    currents_a = {}
+    last = [
+        each
+        for value in meter_values
+        if value["timestamp"] == meter_values[-1]["timestamp"]
+        for each in value["sampledValue"]
+    ]
+    for sample in sorted(last, key=lambda each: each.get("location", _OUTLET) == _OUTLET):
         measurand, phase = sample.get("measurand"), sample.get("phase")
-        if measurand not in ("Power.Active.Import", "Current.Import") or sample.get("location", _OUTLET) != _OUTLET:
+        if measurand not in ("Power.Active.Import", "Current.Import"):
             continue
         of_201 = sample.get("unitOfMeasure", {})
         factor, power = _FLOW_UNITS.get(sample.get("unit") or of_201.get("unit")), of_201.get("multiplier", 0)
@@ -47,11 +53,11 @@ def flow_of(meter_values: list[Json]) -> tuple[float | None, float | None]:
             or (value := _number(sample["value"], factor.scaleb(power))) is None
         ):
             continue
-        if measurand == "Current.Import" and phase in ("L1", "L2", "L3"):
-            currents_a.append(float(value))
+        if measurand == "Current.Import" and phase not in (None, "N"):
+            currents_a[phase[:2]] = float(value)
         elif measurand == "Power.Active.Import" and sample.get("context") == "Trigger":
             powers_w[phase and phase[:2]] = float(value)
-    return powers_w.get(None, sum(powers_w.values())) if powers_w else None, max(currents_a, default=None)
+    return powers_w.get(None, sum(powers_w.values())) if powers_w else None, max(currents_a.values(), default=None)
 
 
 def reading_at(at_ms: int, register_wh: int) -> tuple[tuple[int, int], ...]:

@@ -3,8 +3,7 @@
 import hashlib
 from contextlib import suppress
 
-from nodes.domain.station import Card, CardStatus
-from nodes.ocpp._samples import samples_of
+from nodes.domain.stations.station import Card, CardStatus
 from nodes.ocpp.messages import (
     Authorize,
     Boot,
@@ -23,6 +22,7 @@ from nodes.ocpp.messages import (
 )
 from nodes.ocpp.meter_values import reading_at, registers
 from nodes.ocpp.passwords import in_hexadecimal
+from nodes.ocpp.samples import samples_of
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
 from nodes.ocpp.times import UnreadableTime, read_time, time_text
 
@@ -152,14 +152,18 @@ def _parent_tag(parent: str) -> str:
     )
 
 
+def status_time(payload: Json, now_ms: int) -> int | None:
+    """Return the time of a status, which also counts without one."""
+    with suppress(KeyError, UnreadableTime):
+        return read_time(payload["timestamp"], now_ms)
+    return None
+
+
 def _status(payload: Json, now_ms: int) -> StatusReport:
     is_faulty = payload["status"] == "Faulted"
     texts = (payload["errorCode"], payload.get("info"), payload.get("vendorErrorCode"))
     fault = ", ".join(text for text in texts if text) if is_faulty else None
-    at_ms = None
-    with suppress(KeyError, UnreadableTime):  # it is optional, and the status counts without it
-        at_ms = read_time(payload["timestamp"], now_ms)
-    has_error = payload["errorCode"] != "NoError"
+    at_ms, has_error = status_time(payload, now_ms), payload["errorCode"] != "NoError"
     return StatusReport(payload["connectorId"], payload["status"], fault, at_ms=at_ms, has_error=has_error)
 
 

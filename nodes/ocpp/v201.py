@@ -3,9 +3,8 @@
 from contextlib import suppress
 from functools import partial
 
-from nodes.domain.station import Card
-from nodes.domain.tariff import minor_digits
-from nodes.ocpp._samples import samples_of
+from nodes.domain.amounts import minor_digits
+from nodes.domain.stations.station import Card
 from nodes.ocpp.messages import (
     Authorize,
     Boot,
@@ -25,9 +24,10 @@ from nodes.ocpp.messages import (
     TransactionReport,
 )
 from nodes.ocpp.meter_values import registers
+from nodes.ocpp.samples import samples_of
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
 from nodes.ocpp.times import UnreadableTime, read_time, time_text
-from nodes.ocpp.v16 import CARD_STATUS
+from nodes.ocpp.v16 import CARD_STATUS, status_time
 
 _BATTERY_MAX_WH = 2_000_000
 _CARD_USES = {"Authorized": CardUse.SHOWN, "RemoteStart": CardUse.REMOTE, "StopAuthorized": CardUse.STOPS}
@@ -77,7 +77,9 @@ class Dialect201(Dialect):
             case "StatusNotification":
                 status = payload["connectorStatus"]
                 fault = "Faulted" if status == "Faulted" else None
-                return StatusReport(payload["evseId"], status, fault, payload["connectorId"])
+                return StatusReport(
+                    payload["evseId"], status, fault, payload["connectorId"], status_time(payload, now_ms)
+                )
             case "Authorize":
                 return Authorize(payload["idToken"]["idToken"])
             case "BootNotification":

@@ -1,4 +1,4 @@
-"""Points files in many formats (docs/points_files.md), their import, and the index of all nodes' points.
+"""Points files in many formats (docs/reference/points_files.md), their import, and the index of all nodes' points.
 
 =====================  ============================================================================
 ``points_file``        reads a file: ``read_points_file``, ``PointEntry``, ``power_warning``
@@ -16,9 +16,8 @@
 ``draft``              a point while its file is being read; units and connector names of other formats
 ``table_document``     a table's positions, for messages
 ``context``            the date whose prices are read, and the notes about what was rounded, assumed or left out
-``_sites``             the sites of a file, and their import
-``_tariffs``           its tariffs and groups, and their import
-``_catalog``           changes a node's tariffs and groups
+``site_entries``       the sites of a file, and their import
+``tariff_entries``     its tariffs and groups, and their import
 ``importer``           creates and changes a node's points as its file says
 ``index``              search over the points of all nodes
 ``places``             the points by location, for that search

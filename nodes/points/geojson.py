@@ -1,4 +1,4 @@
-"""Reads GeoJSON (RFC 7946): a FeatureCollection of Points. docs/points_files.md lists the properties.
+"""Reads GeoJSON (RFC 7946): a FeatureCollection of Points. docs/reference/points_files.md lists the properties.
 
 Other properties are ignored, as the RFC requires, and so are null values.
 """

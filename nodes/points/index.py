@@ -8,12 +8,12 @@ import orjson
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import PointView, View
 from nodes.domain.calendar import Window
+from nodes.domain.cluster import NodeState
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Connector, Point, PointStatus
 from nodes.points.places import Near, Places
 from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
-from nodes.requests.request import NodeState
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.record_json import Json, point_json
 

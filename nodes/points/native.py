@@ -10,7 +10,7 @@ from nodes.documents import Document, Problem
 from nodes.documents.problems import found, suggestion
 from nodes.domain.fields import MAX_ADDRESS_CHARS, Member
 from nodes.domain.ids import is_slug, slug_from
-from nodes.domain.point import _SET_BY_NODE, Connector, Location, PointSpec, Terms
+from nodes.domain.point import SET_BY_NODE, Connector, Location, PointSpec, Terms
 from nodes.points.draft import DEFAULTS_KEY, Draft
 from nodes.responses.record_models import ModelOf, described, field, or_none
 from nodes.util.time_zones import checked_time_zone
@@ -56,7 +56,7 @@ class _Entry(_Strict):
 
 def _entry_field(member: Member) -> tuple[Any, Any] | None:
     """Field rule of an entry: the file names a known connector, so no label is needed."""
-    if member.name in ("connector_label", *_SET_BY_NODE):
+    if member.name in ("connector_label", *SET_BY_NODE):
         return None
     value = member.value
     lengths = Field(min_length=value.min_chars, max_length=value.max_chars)

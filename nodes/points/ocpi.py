@@ -1,4 +1,4 @@
-"""Reads OCPI 2.1.1, 2.2 and 2.3 Locations: one point for each EVSE. docs/points_files.md lists the fields.
+"""Reads OCPI 2.1.1, 2.2 and 2.3 Locations: one point for each EVSE. docs/reference/points_files.md lists the fields.
 
 The file is a list of Locations, or a mapping that has the list, or a single Location, under ``data`` (as in an OCPI server's
 response) or ``locations``, or a Location alone. The mapping may also have ``tariffs`` and ``defaults``. Other fields are ignored.

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from nodes.documents import Document, Path, Plain, Problem
 from nodes.documents.problems import found
-from nodes.domain.pricing import TariffReading, read_tariff
+from nodes.domain.tariffs.pricing import TariffReading, read_tariff
 from nodes.points.context import Context, Notes
 from nodes.points.draft import Draft, exact, minor_units, rounded_minor_units
 

@@ -8,10 +8,10 @@ from nodes.documents import Path, Plain, Problem
 from nodes.documents.problems import found
 from nodes.documents.table_cells import is_total
 from nodes.documents.tables import Row, Table, simplified
+from nodes.domain.amounts import minor_digits
 from nodes.domain.fields import MAX_POWER_W
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Connector
-from nodes.domain.tariff import minor_digits
 from nodes.points.columns import SYMBOLS, Column
 from nodes.points.context import Context
 from nodes.points.draft import Draft, exact
@@ -21,7 +21,7 @@ from nodes.points.table_document import TableDocument
 
 COLUMNS_ADVICE = (
     "name the right ones, or give defaults, in a file that names this one "
-    "(docs/points_files.md#files-that-somebody-else-writes)"
+    "(docs/reference/points_files.md#files-that-somebody-else-writes)"
 )
 _LEAST_W = 1_000
 """No charging point for cars has less, so that a smaller number is in kilowatts."""

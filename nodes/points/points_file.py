@@ -12,11 +12,9 @@ import orjson
 from nodes.documents import Document, DocumentError, Plain, Problem, check
 from nodes.documents.problems import found, suggestion
 from nodes.documents.validation import split_field
+from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.fields import MAX_NAME_CHARS
 from nodes.domain.point import Connector, PointSpec
-from nodes.domain.tariff import NO_CURRENCY
-from nodes.points._sites import SiteEntry, read_sites
-from nodes.points._tariffs import CatalogEntries, TariffsReader
 from nodes.points.context import UNUSABLE, Context, named
 from nodes.points.draft import DEFAULTS_KEY, USUAL_POWER_W_MIN, Draft, connector_from, defaults_of
 from nodes.points.geojson import FEATURES_KEY, read_geojson
@@ -26,9 +24,11 @@ from nodes.points.open_charge_map import is_open_charge_map, read_open_charge_ma
 from nodes.points.openstreetmap import is_openstreetmap, read_openstreetmap
 from nodes.points.own_table import read_own_table
 from nodes.points.registers import read_register
+from nodes.points.site_entries import SiteEntry, read_sites
 from nodes.points.source import DEFAULTS_ADVICE, FILE_KEY, NEAR_ADVICE, Source, open_points_file
 from nodes.points.stations import usual_power_w
 from nodes.points.table_document import TableDocument
+from nodes.points.tariff_entries import CatalogEntries, TariffsReader
 from nodes.responses.record_json import spec_json
 
 MAX_POINTS = 20_000  # twice what a node was measured with

@@ -8,9 +8,9 @@ from typing import Annotated, Literal
 from pydantic import BaseModel, ConfigDict, Field
 
 from nodes.documents import Document, DocumentError, Plain, Problem, read_document
-from nodes.documents._workbooks import is_workbook
 from nodes.documents.table_json import read_records
 from nodes.documents.tables import Table, read_table
+from nodes.documents.workbooks import is_workbook
 from nodes.points.columns import Column, columns_of, fields_of
 from nodes.points.draft import defaults_of
 from nodes.points.ocpi import is_location

@@ -42,6 +42,10 @@ class Principal:
     issued_ms: int = field(default=0, compare=False)
     """When their token was made."""
 
+    def is_for(self, node_id: str) -> bool:
+        """Whether their token is for that node."""
+        return self.nodes is None or node_id in self.nodes
+
     def check_node(self, node_id: str) -> None:
         """Raise ``TokenForOtherNodes`` unless their token is for that node."""
         if self.nodes is not None and node_id not in self.nodes:

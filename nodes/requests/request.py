@@ -13,6 +13,7 @@ import orjson
 from pydantic import ConfigDict, Field, TypeAdapter
 from typing_extensions import TypeIs
 
+from nodes.domain.cluster import NodeState
 from nodes.domain.commands import Cancel, ChangePoint, Command, CreatePoint, Meter, PlugIn, Stop
 from nodes.domain.fields import without_later
 from nodes.domain.frozen import statically_frozen
@@ -25,25 +26,6 @@ CLAIMS_MAX = 64
 _Count = Annotated[int, Field(ge=0, le=2**53 - 1, strict=True)]
 _NodeId = Annotated[str, Field(pattern=NODE_ID_PATTERN)]
 _Url = Annotated[str, Field(max_length=300, pattern=r"^https?://[!-~]+$")]
-
-
-class NodeState(StrEnum):
-    """The state of a node in the membership."""
-
-    UNKNOWN = "UNKNOWN"
-    """No contact yet: it is known from the configuration or from gossip."""
-    ALIVE = "ALIVE"
-    FORKED = "FORKED"
-    """Its database is an outdated copy, such as a restored backup, so its data is not used. Every node determines this
-    itself, by comparing versions; a claim by another node is ignored."""
-    SUSPECT = "SUSPECT"
-    """It did not respond, or the broker lost its connection. It has some time to refute this."""
-    DEAD = "DEAD"
-    """That time has passed. It is still pinged now and then."""
-    LEFT = "LEFT"
-    """It left in order."""
-    REMOVED = "REMOVED"
-    """An operator removed it after it had died or left: it is listed no more, until it comes back."""
 
 
 _RANKS = {state: rank for rank, state in enumerate(NodeState)}
@@ -216,6 +198,8 @@ class CallApi:
     path: str
     """Path and query."""
     body: dict[str, Any] | None = None
+    has_secret: bool = False
+    """Whether no third node may see the body."""
 
 
 Query = (

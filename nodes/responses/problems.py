@@ -1,6 +1,6 @@
 """Problem details (RFC 9457): one problem type for each class of refusal or error.
 
-``python -m nodes.api_documents.problems_page`` prints ``docs/problems.md``. The types and their texts are in
+``python -m nodes.api_documents.problems_page`` prints ``docs/reference/errors.md``. The types and their texts are in
 ``nodes/responses/problem_types.json``.
 """
 
@@ -133,7 +133,10 @@ def error_answer(error: errors.RecargaError) -> Answer:
         kind = DEADLINE_STARTED if error.started else DEADLINE_NOT_STARTED
         return problem(kind, str(error), retry_after_s=error.retry_after_s)
     if isinstance(error, errors.StoreError):
-        return problem(type_of(errors.StoreError), "the node stops; ask again with the same key", retry_after_s=5)
+        what = (
+            "its database can't be read at present" if isinstance(error, errors.StoreUnreadable) else "the node stops"
+        )
+        return problem(type_of(errors.StoreError), f"{what}; ask again with the same key", retry_after_s=5)
     if isinstance(error, errors.StaleEpoch):
         return problem(type_of(errors.StaleEpoch), str(error), epoch=error.epoch, vouched=error.vouched)
     if isinstance(error, errors.TokenForOtherNodes):

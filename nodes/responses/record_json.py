@@ -5,18 +5,24 @@ from dataclasses import is_dataclass
 from functools import cache
 from itertools import islice
 from typing import Any
+from zlib import crc32
 
 import orjson
 
 from nodes.domain.apply import Subject
+from nodes.domain.billing.usage import as_of
 from nodes.domain.fields import members
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Point, PointSpec, Terms
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
-from nodes.domain.usage import as_of
 
 Json = dict[str, Any]
+
+
+def version_of(content: object) -> int:
+    """Return the ``version`` of a record that has no counter: a checksum of what a form may replace, and never 0."""
+    return crc32(orjson.dumps(content)) + 1
 
 
 def json_bytes(data: object) -> bytes:

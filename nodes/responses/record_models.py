@@ -5,22 +5,28 @@ may send. So a model names its base, its records and its rule, and declares only
 
     class PointAnswer(ModelOf[AnswerModel, PointSpec, response_field]):
         status: PointStatus
+
+The models of clients derive from those of responses in turn (``ClientModelOf``).
 """
 
 from collections.abc import Callable
+from enum import EnumType
+from functools import cache
 from math import inf
-from typing import TYPE_CHECKING, Annotated, Any
+from types import NoneType, UnionType
+from typing import TYPE_CHECKING, Annotated, Any, Literal, Union, get_args, get_origin
 
-from pydantic import BaseModel, Field, create_model
+from pydantic import BaseModel, ConfigDict, Field, create_model
 
 from nodes.domain.fields import Member, Value, members
 
-__all__ = ["FieldRule", "ModelOf", "TypedAs", "described", "field", "field_of", "or_none"]
+__all__ = ["ClientModelOf", "FieldRule", "ModelOf", "TypedAs", "described", "field", "field_of", "or_none"]
 
 FieldRule = Callable[[Member], tuple[Any, Any] | None]
 """Returns a member's type and default (``...``: required), as ``create_model`` takes them; None: the model is without it."""
 
 if TYPE_CHECKING:
+    from typing import Annotated as ClientModelOf
     from typing import Annotated as ModelOf
     from typing import Annotated as TypedAs
 else:
@@ -34,6 +40,17 @@ else:
             found = {member.name: rule(member) for member in members(record) if member.layout.is_public}
             given = {name: definition for name, definition in found.items() if definition is not None}
             return create_model(f"{record.__name__}Of{base.__name__}", __base__=base, **given)
+
+    class ClientModelOf:
+        """``ClientModelOf[Answer, "unread", …]``: a base class with the members of a response model of the API.
+
+        The named members are left out (``None``: there are none), so that they can't fail a read. Type checkers see the
+        API's model, with those members and with its enums.
+        """
+
+        def __class_getitem__(cls, parameters: tuple[Any, ...]) -> type[BaseModel]:
+            """Return the class."""
+            return _client_model(*parameters)
 
     class TypedAs:
         """``TypedAs[Record, None]``, as a further base: tells type checkers that the record's members are there."""
@@ -71,3 +88,27 @@ def _field(kind: type, value: Value, **more: Any) -> Any:
         limits["le"] = value.maximum
     examples = None if value.example is None else [value.example]
     return Field(pattern=value.pattern, description=value.description, examples=examples, **limits, **more)
+
+
+@cache
+def _client_model(answer: type[BaseModel], *unread: str | None) -> type[BaseModel]:
+    """Return a model without ranges and patterns. A member that may be null may also be missing, as with older nodes."""
+    fields: dict[str, Any] = {}
+    for name, field in answer.model_fields.items():
+        if name not in unread:
+            is_nullable = NoneType in get_args(field.annotation)
+            default = None if is_nullable else ... if field.is_required() else field.default
+            fields[name] = _client_type(field.annotation), default
+    return create_model(answer.__name__, __config__=ConfigDict(defer_build=True), **fields)
+
+
+def _client_type(kind: Any) -> Any:
+    """Return a type in which enums and literals are any text, since newer nodes may send other values."""
+    origin, arguments = get_origin(kind), get_args(kind)
+    if origin is Annotated:
+        return _client_type(arguments[0])
+    if origin is Literal or isinstance(kind, EnumType):
+        return str
+    if origin is not None:
+        return (Union if origin is UnionType else origin)[tuple(map(_client_type, arguments))]
+    return _client_model(kind) if isinstance(kind, type) and issubclass(kind, BaseModel) else kind

@@ -13,8 +13,8 @@ from nodes.api.middleware import request_log
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.key_file import FixedKeys, KeyFile, KeySource
 from nodes.auth.permissions import LegacyApi
-from nodes.cluster._lease import Lease
 from nodes.cluster.gossip.mqtt import BrokerAddress, MqttBus
+from nodes.cluster.lease import Lease
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.config import NodeConfig
 from nodes.errors import ConfigError
@@ -23,7 +23,7 @@ from nodes.node import Node
 from nodes.requests.principal import Role
 from nodes.store.sql_store import SqlStore
 from nodes.util.clocks import LaboratoryTime, LiveClock
-from nodes.web._tiles import OPENSTREETMAP, Tiles
+from nodes.web.tiles import OPENSTREETMAP, Tiles
 
 if TYPE_CHECKING:
     from nodes.runtime.traces import Traces  # needs an extra
@@ -95,9 +95,9 @@ def assemble(
     """Return the node, not started, and its authenticator. A standby brings its ``store``. Raises ``RecargaError``."""
     rng = random.Random()  # noqa: S311 - jitter
     config = replace(settings.config, hears_addresses=not settings.has_keys)
-    clock = _clock_of(settings)
+    clock = clock_of(settings)
     authenticator = _authenticator(settings, clock)
-    url, holder = _url_of(settings, port), _holder_of(settings, port)
+    url, holder = _url_of(settings, port), holder_of(settings, port)
     place = settings.data if settings.database is None else settings.database
     store = store or SqlStore(place, config.node_id, answer_retention_s=config.limits.answer_retention_s, holder=holder)
     bus = None if address is None else MqttBus(address, _client_id(config.node_id), clock, rng, config.limits)
@@ -126,7 +126,8 @@ def assemble(
     return node, authenticator
 
 
-def _clock_of(settings: Settings) -> LiveClock:
+def clock_of(settings: Settings) -> LiveClock:
+    """Return the clock that the settings ask for."""
     return LiveClock(None if settings.civil_time is None else LaboratoryTime(settings.civil_time))
 
 
@@ -134,7 +135,7 @@ def _url_of(settings: Settings, port: int) -> str:
     return settings.url or url_of(settings.host, port, is_tls=settings.tls is not None)
 
 
-def _holder_of(settings: Settings, port: int) -> str:
+def holder_of(settings: Settings, port: int) -> str:
     """Return how this process describes itself to others that find the database taken."""
     return f"pid {os.getpid()}, node {settings.config.node_id} at {_url_of(settings, port)}"
 

@@ -12,26 +12,26 @@ from typing import TYPE_CHECKING
 
 from starlette.types import ASGIApp
 
-from nodes.alerts._webhooks import Receiver
+from nodes.alerts.webhooks import Receiver
 from nodes.api.app import create_app
 from nodes.api.middleware.request_log import RequestLog
 from nodes.auth.authenticator import Authenticator
 from nodes.cluster.peers.http_peers import without_login
 from nodes.documents import DocumentError
-from nodes.drivers._notices import Notices
+from nodes.drivers.notices import Notices
 from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
 from nodes.http_server.tls_listener import mutual_tls_context
 from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
 from nodes.node import Node
-from nodes.ocpp.endpoint import StationEndpoint
 from nodes.points import PointsFile, read_points_file
-from nodes.runtime.assembly import Settings, _holder_of, assemble, broker_address, traces_of
-from nodes.util.process import _allow_connections, check_exposure, stop_signals
+from nodes.runtime.assembly import Settings, assemble, broker_address, holder_of, traces_of
+from nodes.stations.endpoint import StationEndpoint
+from nodes.util.process import allow_connections, check_exposure, stop_signals
 from nodes.util.tasks import end
 
 if TYPE_CHECKING:
-    from nodes.runtime._standby import Standby
+    from nodes.runtime.standby import Standby
     from nodes.runtime.traces import Traces
 
 _log = logging.getLogger(__name__)
@@ -84,7 +84,7 @@ async def serve(
         _freeze_gc()
         waiting(url)
 
-    _allow_connections(settings.config.limits.connections_max)
+    allow_connections(settings.config.limits.connections_max)
     with contextlib.ExitStack() as signals:
         stop_requested = signals.enter_context(stop_signals()) if settings.standby else None
         try:
@@ -139,7 +139,7 @@ async def running(
                 raise _StoppedWaiting
             stack.push_async_callback(standby.lease.release)
             with _no_collections():
-                store = await standby.open_store(_holder_of(settings, port))
+                store = await standby.open_store(holder_of(settings, port))
                 stack.push_async_callback(store.close)
                 node, authenticator = build(store, standby.lease)
                 gc.freeze()
@@ -176,7 +176,7 @@ def _standby(settings: Settings) -> "Standby | None":
             "--standby needs PostgreSQL (--database-url): an SQLite file is lost with its machine, and a frozen process "
             "would keep its lock. On SQLite, let a supervisor restart the node"
         )
-    from nodes.runtime._standby import Standby  # its driver is an extra
+    from nodes.runtime.standby import Standby  # its driver is an extra
 
     return Standby(settings, partial(_read_points, settings))
 
@@ -207,13 +207,13 @@ async def _listening(
     if settings.logs_requests:
         app = RequestLog(app)
     config = uvicorn_config(app, settings.host, settings.port, limits, settings.tls, has_websockets=True)
-    server = HttpServer(config, for_stations)
+    server = HttpServer(config, for_stations, settings.station_ca)
     serving = asyncio.create_task(server.serve(sockets=[listener, *for_stations]))
     try:
         await server.listening.wait()
         yield
     finally:
-        server.should_exit = True
+        server.stop()
         await asyncio.wait([serving], timeout=limits.drain_s)
 
 
@@ -264,7 +264,7 @@ async def _import_or_log(node: Node, file: PointsFile) -> None:
 def _webhook_receivers(settings: Settings) -> Sequence[Receiver]:
     if not settings.webhooks:
         return ()
-    from nodes.runtime._webhook_receivers import read_receivers
+    from nodes.alerts.receivers import read_receivers
 
     timeout_s = settings.config.limits.webhook_timeout_s
     return read_receivers(settings.webhooks, settings.webhook_secret_file, settings.webhook_secret, timeout_s)

@@ -10,7 +10,7 @@ from typing import Annotated, Any, get_args, get_origin, get_type_hints
 import orjson
 
 from nodes.domain.events import EVENT_TYPES, Event
-from nodes.domain.trip import TRIP_EVENT_TYPES, TripEvent
+from nodes.domain.trips.trip import TRIP_EVENT_TYPES, TripEvent
 
 
 def encode_event(event: Event | TripEvent) -> str:

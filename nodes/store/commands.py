@@ -80,7 +80,7 @@ def check(
 
     Exit code 0: it is sound; 1: it is damaged; 2: it could not be checked.
     """
-    from nodes.store._check import check_database
+    from nodes.store.check import check_database
     from nodes.store.postgres.url import parse_database_url
 
     with errors(json):
@@ -94,7 +94,7 @@ def check(
     verdict = f"sound ({checked.node}, up to ver {checked.ver})"
     if checked.findings:
         advice = "keep a copy of it, and restore a backup" if file is None else "restore only from a sound backup"
-        verdict = f"damaged; {advice} (docs/deploy.md)"
+        verdict = f"damaged; {advice} (docs/guides/back_up_and_restore.md)"
     details = [*checked.findings, *(f"not checked: {each}" for each in checked.left_out)]
     say(json, "\n  ".join([f"{checked.database}: {verdict}", *details]), event="check", **asdict(checked))
     if checked.findings:
@@ -110,5 +110,5 @@ def _check_log(copy: Path) -> None:
 
 def _database(data: Path, node_id: str) -> Path:
     if os.environ.get("RECARGA_DATABASE_URL"):
-        raise ConfigError("this node uses PostgreSQL: use pg_dump and pg_restore (docs/postgresql.md)")
+        raise ConfigError("this node uses PostgreSQL: use pg_dump and pg_restore (docs/guides/use_postgresql.md)")
     return data / f"{checked_node_id(node_id, '--id')}.db"

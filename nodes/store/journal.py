@@ -11,15 +11,15 @@ A reply names the segment that holds the last change it reports, and is sent whe
 import asyncio
 from collections.abc import Callable, Sequence
 
-from nodes.domain._ocmf import SignedValue
-from nodes.domain._readings import Reading, Series
 from nodes.domain.events import Event
 from nodes.domain.session import Session
-from nodes.domain.trip import TripEvent
+from nodes.domain.stations.ocmf import SignedValue
+from nodes.domain.stations.readings import Reading, Series
+from nodes.domain.trips.trip import TripEvent
 from nodes.errors import StoreError, StoreFailed
 from nodes.ports import Batch, Buggify, JournalEvent, Registered, Store
 from nodes.responses.answer import Answer, CachedResponse
-from nodes.store._rows import snapshot
+from nodes.store.row_conversion import snapshot
 
 Reply = asyncio.Future[Answer]
 

@@ -6,7 +6,7 @@ from typing import Protocol
 from sqlalchemy import Connection
 
 from nodes.errors import StoreError
-from nodes.store._batch import BatchWriter
+from nodes.store.batch import BatchWriter
 
 
 class Medium(Protocol):

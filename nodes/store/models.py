@@ -12,21 +12,20 @@ from typing import Any, ClassVar
 from sqlalchemy import BigInteger, Index, Integer, MetaData, String, Table, Text, column, text
 from sqlmodel import Field, SQLModel
 
-from nodes.domain._alerts import Alert, WebhookMessage
-from nodes.domain._company import Company
-from nodes.domain._drivers import DriverNotice, Invitation
-from nodes.domain._erasure import Erasure
-from nodes.domain._retention import ArchivedReadings, RetentionState
-from nodes.domain._station_events import NodeRun, OnlineSpan, StationEvent
-from nodes.domain.allotment import Allotment
-from nodes.domain.bill import Bill, DueBill
-from nodes.domain.catalog import GroupVersion, TariffVersion
+from nodes.domain.alerts import Alert, WebhookMessage
+from nodes.domain.billing.bill import Bill, DueBill
+from nodes.domain.drivers import DriverNotice, Invitation
+from nodes.domain.history.erasure import Erasure
+from nodes.domain.history.retention import ArchivedReadings, RetentionState
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.domain.site import Site
-from nodes.domain.station import Card, Station, _Withdrawal
-from nodes.domain.trip import Trip
+from nodes.domain.sites.allotment import Allotment
+from nodes.domain.sites.site import Site
+from nodes.domain.stations.history import NodeRun, OnlineSpan, StationEvent
+from nodes.domain.stations.station import Card, Station, Withdrawal
+from nodes.domain.tariffs.catalog import Company, GroupVersion, TariffVersion
+from nodes.domain.trips.trip import Trip
 from nodes.store.postgres.text import PlainText
 
 _STRING: Any = String().with_variant(PlainText(), "postgresql")
@@ -202,6 +201,8 @@ class SessionRow(Row, table=True):
     reserved_ms: int | None = Field(default=None, sa_type=BigInteger)
     curve: str | None = Field(default=None, sa_type=_JSON)
     states: str | None = Field(default=None, sa_type=_JSON)
+    lag_ms: int | None = Field(default=None, sa_type=BigInteger)
+    is_lag_steady: bool | None = None
 
 
 class ReadingRow(Row, table=True):
@@ -456,7 +457,7 @@ class CardRow(Row, table=True):
 class WithdrawalRow(Row, table=True):
     """A card that stations must not keep in their caches and local lists."""
 
-    record = _Withdrawal
+    record = Withdrawal
     __tablename__ = "card_withdrawal"
 
     id: str = Field(sa_type=_STRING, primary_key=True)
@@ -533,6 +534,7 @@ class AllotmentRow(Row, table=True):
     grants: str = Field(sa_type=_JSON)
     wiring: str | None = Field(default=None, sa_type=_STRING)
     is_cleared: bool
+    traits: str | None = Field(default=None, sa_type=_JSON)
 
 
 class TariffRow(Row, table=True):

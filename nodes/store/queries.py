@@ -1,72 +1,77 @@
-"""Reads records from a database: everything in force at start-up, and pages of a driver's or point's bookings.
+"""Queries of points, reservations, sessions, stored responses and the journal, and what features' queries are built with.
 
 Queries of the models run on a connection, not in an ORM session. That returns rows with the models' attributes, without
 making and tracking objects that would only be converted to records.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
 from typing import Any
 
-from sqlalchemy import Connection, Row, literal_column
-from sqlmodel import col, func, or_, select, tuple_
+from sqlalchemy import Connection, Executable, Row, literal_column
+from sqlmodel import col, func, select, tuple_
 
-from nodes.domain._alerts import Alert, WebhookMessage
-from nodes.domain.allotment import Allotment
 from nodes.domain.calendar import Calendar, Entry
 from nodes.domain.charging_rules import CLOSING_READING_MS
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.point import Point, PointSpec
 from nodes.domain.reservation import IN_FORCE, Reservation, ReservationStatus
 from nodes.domain.session import Session, SessionStatus
-from nodes.domain.site import Site
-from nodes.domain.station import Card, Station, _Withdrawal
-from nodes.domain.trip import Trip
-from nodes.ports import DriverBooking, JournalEvent
+from nodes.domain.stations.ocmf import SignedValue
+from nodes.domain.stations.readings import Reading
+from nodes.domain.trips.trip import Trip
+from nodes.ports import DriverBooking, JournalEvent, T
 from nodes.requests.request import BookingKind, ReadBookings
 from nodes.responses.answer import Answer, CachedResponse
-from nodes.store._rows import row_reader
+from nodes.store import models
 from nodes.store.codec import decode_event
 from nodes.store.models import (
     HOLDS_WINDOW,
     OF_SETTINGS,
-    AlertRow,
-    AllotmentRow,
     AnswerRow,
-    CardRow,
     JournalRow,
     PointRow,
+    ReadingRow,
     ReservationRow,
     RetentionRow,
     SessionRow,
-    SiteRow,
-    StationRow,
+    SignedValueRow,
     TripRow,
-    WebhookMessageRow,
-    WithdrawalRow,
 )
+from nodes.store.row_conversion import row_reader
 
 reservation_from = row_reader(Reservation)
 """Return a reservation from its row."""
 session_from = row_reader(Session)
 """Return a session from its row."""
-trip_from = row_reader(Trip)
-"""Return a trip from its row."""
-_station_from = row_reader(Station)
-_card_from = row_reader(Card)
-_site_from = row_reader(Site)
-_allotment_from = row_reader(Allotment)
-_point_from = row_reader(Point)
+_reader_of: Callable[[type], Callable[[Any], Any]] = cache(row_reader)
 
 _IN_FORCE = tuple(sorted(status.value for status in IN_FORCE))
 _ACTIVE = SessionStatus.ACTIVE.value
+
+
+def records(connection: Connection, record: type[T], query: Executable) -> list[T]:
+    """Return the records of a query's rows."""
+    return list(map(_reader_of(record), connection.execute(query)))
+
+
+def first_record(connection: Connection, record: type[T], query: Executable) -> T | None:
+    """Return the record of a query's first row, if there is one."""
+    return next(iter(records(connection, record, query)), None)
+
+
+def all_records(connection: Connection, record: type[T], model: type[models.Row]) -> list[T]:
+    """Return the records of a whole table, sorted by id."""
+    return records(connection, record, select(model).order_by(model.__table__.c.id))
 
 
 def load_points(connection: Connection, epoch: int, now_ms: int = 0) -> dict[str, Point]:
     """Return all points in that epoch, sorted by id, with their reservations and sessions in force, and the session that
     ended last if its closing reading may still come.
     """
-    points = {row.id: _point_from(row) for row in connection.execute(select(PointRow).order_by(PointRow.id))}
+    points = {point.id: point for point in all_records(connection, Point, PointRow)}
     held = select(ReservationRow).filter(HOLDS_WINDOW)
     for row in connection.execute(held.order_by(ReservationRow.point_id, col(ReservationRow.start_ms))):
         points[row.point_id].reservations[row.id] = reservation_from(row)
@@ -107,36 +112,29 @@ def _load_sessions(connection: Connection, points: dict[str, Point], now_ms: int
         point.open_sessions[session.id] = session
 
 
-def load_stations(connection: Connection) -> list[Station]:
-    """Return all stations, sorted by id."""
-    return [_station_from(row) for row in connection.execute(select(StationRow).order_by(StationRow.id))]
+def find_reservation(connection: Connection, reservation_id: str) -> Reservation | None:
+    """Return a reservation."""
+    return first_record(connection, Reservation, select(ReservationRow).where(ReservationRow.id == reservation_id))
 
 
-def load_cards(connection: Connection) -> list[Card]:
-    """Return all cards, sorted by identifier."""
-    return [_card_from(row) for row in connection.execute(select(CardRow).order_by(CardRow.id))]
+def find_session(connection: Connection, session_id: str) -> Session | None:
+    """Return a session."""
+    return first_record(connection, Session, select(SessionRow).where(SessionRow.id == session_id))
 
 
-def load_withdrawals(connection: Connection) -> list[_Withdrawal]:
-    """Return all withdrawals of cards, sorted by card."""
-    return list(map(row_reader(_Withdrawal), connection.execute(select(WithdrawalRow).order_by(WithdrawalRow.id))))
+def find_readings(connection: Connection, session_id: str) -> list[Reading]:
+    """Return a session's readings, oldest first."""
+    query = select(ReadingRow).where(ReadingRow.session_id == session_id).order_by(col(ReadingRow.at_ms))
+    rows: Sequence[Any] = connection.execute(query).all()
+    return [Reading(*row[1:]) for row in rows]
 
 
-def load_alerts(connection: Connection) -> tuple[list[Alert], list[WebhookMessage]]:
-    """Return the alerts, and the webhook messages that wait, oldest first."""
-    alerts = connection.execute(select(AlertRow).order_by(AlertRow.id)).all()
-    messages = connection.execute(select(WebhookMessageRow).order_by(col(WebhookMessageRow.number)))
-    return list(map(row_reader(Alert), alerts)), list(map(row_reader(WebhookMessage), messages))
-
-
-def load_sites(connection: Connection) -> list[Site]:
-    """Return all sites, sorted by id."""
-    return [_site_from(row) for row in connection.execute(select(SiteRow).order_by(SiteRow.id))]
-
-
-def load_allotments(connection: Connection) -> list[Allotment]:
-    """Return all allotments, sorted by point."""
-    return [_allotment_from(row) for row in connection.execute(select(AllotmentRow).order_by(AllotmentRow.id))]
+def find_signed_values(connection: Connection, session_id: str) -> list[SignedValue]:
+    """Return a session's signed values, oldest first."""
+    query = select(SignedValueRow).where(SignedValueRow.session_id == session_id)
+    query = query.order_by(col(SignedValueRow.at_ms), col(SignedValueRow.digest))
+    rows: Sequence[Any] = connection.execute(query).all()
+    return [SignedValue(*row[2:]) for row in rows]
 
 
 def in_force(connection: Connection, point_id: str) -> tuple[int, list[Reservation]]:
@@ -148,7 +146,7 @@ def in_force(connection: Connection, point_id: str) -> tuple[int, list[Reservati
     )
     with connection.begin():  # one state of the database
         seq = connection.scalar(select(PointRow.seq).where(PointRow.id == point_id)) or 0
-        return seq, [reservation_from(row) for row in connection.execute(query)]
+        return seq, records(connection, Reservation, query)
 
 
 def price_at(connection: Connection, point_id: str, at_ms: int) -> tuple[int, str] | None:
@@ -173,10 +171,10 @@ def load_keys(connection: Connection, created_after_ms: int) -> list[str]:
     return list(connection.scalars(select(AnswerRow.key).where(AnswerRow.created_ms > created_after_ms)))
 
 
-def load_trips(connection: Connection) -> list[Trip]:
-    """Return the trips that are under way (``Trip.is_under_way``), sorted by id."""
-    is_under_way = or_(col(TripRow.settled).is_(False), col(TripRow.cancel_asked).is_(True))
-    return [trip_from(row) for row in connection.execute(select(TripRow).where(is_under_way).order_by(TripRow.id))]
+def find_answer(connection: Connection, key: str) -> CachedResponse | None:
+    """Return the response under an idempotency key."""
+    row = connection.execute(select(AnswerRow).where(AnswerRow.key == key)).first()
+    return None if row is None else cached_response_from(row)
 
 
 def cached_response_from(row: Row[Any]) -> CachedResponse:
@@ -207,7 +205,7 @@ class _Source:
     model: type[ReservationRow | SessionRow | TripRow]
     made_ms: int
     """The column that orders them."""
-    read: Callable[[Row[Any]], DriverBooking]
+    record: type[DriverBooking]
     active: tuple[str, ...] = ()
     """The statuses that count as in force."""
     marks: tuple[str, str] = ("", "")
@@ -215,16 +213,14 @@ class _Source:
 
 
 _SOURCES = {
-    BookingKind.RESERVATIONS: _Source(
-        ReservationRow, ReservationRow.created_ms, reservation_from, _IN_FORCE, ("r", "s")
-    ),
-    BookingKind.SESSIONS: _Source(SessionRow, SessionRow.started_ms, session_from, (_ACTIVE,)),
-    BookingKind.TRIPS: _Source(TripRow, TripRow.created_ms, trip_from),
+    BookingKind.RESERVATIONS: _Source(ReservationRow, ReservationRow.created_ms, Reservation, _IN_FORCE, ("r", "s")),
+    BookingKind.SESSIONS: _Source(SessionRow, SessionRow.started_ms, Session, (_ACTIVE,)),
+    BookingKind.TRIPS: _Source(TripRow, TripRow.created_ms, Trip),
 }
 
 
 def list_bookings(connection: Connection, query: ReadBookings) -> list[DriverBooking]:
-    """Return a page of reservations, sessions or trips, newest first. Each page is found by an index."""
+    """Return a page of reservations, sessions or trips, newest first; of the same age, the highest id first. Each page is found by an index."""
     source = _SOURCES[query.kind]
     model, made_ms = source.model, col(source.made_ms)
     page = select(model).order_by(made_ms.desc(), col(model.id).desc()).limit(query.limit)
@@ -240,4 +236,17 @@ def list_bookings(connection: Connection, query: ReadBookings) -> list[DriverBoo
         page = page.where(is_active if query.is_active else ~is_active)
     if query.before is not None:
         page = page.where(tuple_(made_ms, col(model.id)) < query.before)
-    return [source.read(row) for row in connection.execute(page)]
+    return records(connection, source.record, page)
+
+
+_OF_SCHEMA = (
+    "select sum(pg_total_relation_size(oid)) from pg_class"
+    " where relkind = 'r' and relnamespace = to_regnamespace(quote_ident(current_schema))"
+)
+
+
+def size_bytes(connection: Connection) -> int:
+    """Return the size of SQLite's file and log, or of the node's tables and indexes in PostgreSQL."""
+    if connection.dialect.name == "sqlite":
+        return sum(Path(f"{connection.engine.url.database}{suffix}").stat().st_size for suffix in ("", "-wal"))
+    return int(connection.exec_driver_sql(_OF_SCHEMA).scalar() or 0)

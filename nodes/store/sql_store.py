@@ -1,27 +1,21 @@
 """The ``Store`` port on a SQL database: SQLite in ``DIR/<id>.db``, or a schema of PostgreSQL."""
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable
+from collections.abc import AsyncGenerator, Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import TypeVar, TypeVarTuple
 
 from sqlalchemy import URL
 
 from nodes.errors import NodeBusy, StoreError, StoreFailed
-from nodes.ports import Batch, Recovered
-from nodes.store._export_position import ExportPosition
-from nodes.store._reads import DatabaseReads
+from nodes.ports import Batch, Loader, Query, Recovered, T, Ts
 from nodes.store.database import Database, SqliteDatabase
-from nodes.store.export import ExportedTable
+from nodes.store.export import ExportedTable, ExportPosition
 from nodes.store.postgres.connection_watch import SessionWatch
 from nodes.store.sqlite.writer_process import WriterProcess
 
-T = TypeVar("T")
-Ts = TypeVarTuple("Ts")
 
-
-class SqlStore(DatabaseReads):
+class SqlStore:
     """One node's database, in a folder or at a PostgreSQL server. Another process writes the file, a thread to the server; a
     thread reads. The event loop never blocks.
     """
@@ -46,14 +40,14 @@ class SqlStore(DatabaseReads):
         self._is_closed = False
         self._is_exporting = False
 
-    def open(self, now_ms: int) -> Recovered:
+    def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
         """See ``Store.open``."""
         recovered, self._recovered = self._recovered, None
-        return recovered or self._database.open(now_ms)
+        return recovered or self._database.open(now_ms, loaders)
 
-    async def open_ahead(self, now_ms: int) -> None:
+    async def open_ahead(self, now_ms: int, loaders: Sequence[Loader]) -> None:
         """Open a PostgreSQL database in a thread; ``open`` then returns its content at once. Raises ``StoreError``."""
-        self._recovered = await self._run(self._writer, self._database.open, now_ms)
+        self._recovered = await self._run(self._writer, self._database.open, now_ms, loaders)
 
     def watch(self, on_lost: Callable[[StoreError], None]) -> None:
         """Call back once if the writer process or the connection for writing ends while nothing is written."""
@@ -87,9 +81,13 @@ class SqlStore(DatabaseReads):
         if self._watch is not None:
             self._watch.resume()
 
-    async def size_bytes(self) -> int:
-        """Return what the database takes on disk."""
-        return await self._read_many(self._database.size_bytes)
+    async def read(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
+        """See ``Store.read``."""
+        return await self._run(self._reader, self._database.read, query, *arguments)
+
+    async def read_long(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
+        """See ``Store.read_long``."""
+        return await self._run(self._slow_reader, self._database.read, query, *arguments)
 
     async def wipe(self) -> bool:
         """See ``Store.wipe``. PostgreSQL's files are its own."""
@@ -158,12 +156,6 @@ class SqlStore(DatabaseReads):
         self._watch.pause()
         await self._run(self._writer, self._database.check_health)
         self._watch.resume()
-
-    async def _read(self, query: Callable[[*Ts], T], *arguments: *Ts) -> T:
-        return await self._run(self._reader, query, *arguments)
-
-    async def _read_many(self, query: Callable[[*Ts], T], *arguments: *Ts) -> T:
-        return await self._run(self._slow_reader, query, *arguments)
 
     async def _run(self, thread: ThreadPoolExecutor, function: Callable[[*Ts], T], *arguments: *Ts) -> T:
         if self._is_closed:

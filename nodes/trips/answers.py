@@ -2,10 +2,9 @@
 
 import orjson
 
-from nodes.domain.fields import members
 from nodes.domain.ids import owner_of
-from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.trip import CancelOutcome, HeldStop, Trip, TripStatus
+from nodes.domain.reservation import ReservationStatus
+from nodes.domain.trips.trip import HELD_MEMBERS, STOP_MEMBERS, CancelOutcome, HeldStop, Trip, TripStatus
 from nodes.responses.answer import Answer
 from nodes.responses.problems import TRIP_ABORTED, UNKNOWN_NODE, is_problem, problem
 from nodes.responses.record_json import Json, json_bytes, record_json
@@ -14,11 +13,6 @@ PENDING_RETRY_S = 1
 """``Retry-After`` of a trip without a decision."""
 _NOWHERE = ("owner-unreachable", "unknown-node")
 """Problems that an immediate retry would not solve."""
-_RESERVED = [member.name for member in members(HeldStop) if member.name not in ("reservation_id", "witness")]
-"""Fields of a stop that have the name of the reservation's."""
-_STOP_NAMES = {"id", "driver_id", "status", "trip_id", *_RESERVED}
-STOP_MEMBERS = [member.name for member in members(Reservation) if member.name in _STOP_NAMES]
-"""The JSON members of a reservation that a stop has as well."""
 
 
 def path_of(trip: Trip) -> str:
@@ -63,7 +57,7 @@ def aborted_answer(trip: Trip) -> Answer:
 def held_from(answer: Answer) -> HeldStop:
     """Return the prepared stop from an owner's response."""
     reservation = orjson.loads(answer.body)
-    reserved = {name: reservation[name] for name in _RESERVED}
+    reserved = {name: reservation[name] for name in HELD_MEMBERS}
     reserved.update(reservation_id=reservation["id"], witness=tuple(reservation["witness"]))
     return HeldStop(**reserved)
 

@@ -17,7 +17,7 @@ from nodes.config import Limits
 from nodes.domain.commands import AbortStop, Cancel, CommitStop
 from nodes.domain.ids import owner_of
 from nodes.domain.refusals import ReservationPending
-from nodes.domain.trip import (
+from nodes.domain.trips.trip import (
     CancelOutcome,
     HeldStop,
     Trip,
@@ -39,7 +39,7 @@ from nodes.trips.answers import aborted_answer, is_final, refused_answer, slug_o
 from nodes.trips.preparation import Candidates, Failure, Preparation
 from nodes.trips.timing import Part, TripTiming
 from nodes.trips.trip_store import ActiveTrip, Outcome, TripStore
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 from nodes.util.logs import note_trip
 from nodes.util.tasks import end
 

@@ -7,7 +7,6 @@ ch. 7.4). It never decides alone.
 
 import asyncio
 from collections.abc import Sequence
-from enum import StrEnum
 from zlib import crc32
 
 import orjson
@@ -17,26 +16,17 @@ from nodes.domain.commands import AbortStop, CommitStop
 from nodes.domain.events import ReservationConfirmed, ReservationPrepared, ReservationReleased
 from nodes.domain.ids import point_of
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.trip import TripStatus
-from nodes.domain.trip_stop_rules import TRIP_ABORTED
+from nodes.domain.trips.stop_rules import TRIP_ABORTED
+from nodes.domain.trips.trip import Known, TripStatus
 from nodes.errors import StoreFailed
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.request import Ask, ReadDecision, ReadStop, Request
-from nodes.util._backoff import backoff
+from nodes.trips import queries
+from nodes.util.backoff import backoff
 from nodes.util.tasks import end
 
 _ANSWER_MS = 2_000
 """Time limit of one request: other stops in doubt wait meanwhile."""
-
-
-class Known(StrEnum):
-    """What a participant knows about a trip."""
-
-    COMMITTED = "COMMITTED"
-    ABORTED = "ABORTED"
-    IN_DOUBT = "IN_DOUBT"
-    NOTHING = "NOTHING"
-    """It was not asked, refused, or released a prepared stop that the trip didn't need."""
 
 
 class InDoubtStops:
@@ -83,7 +73,11 @@ class InDoubtStops:
 
     async def known(self, query: ReadStop) -> Known:
         """Return what this node has on disk about a trip at one of its points."""
-        stops = [stop for stop in await self._store.find_stops(query.trip_id) if stop.point_id == query.point_id]
+        stops = [
+            stop
+            for stop in await self._store.read(queries.find_stops, query.trip_id)
+            if stop.point_id == query.point_id
+        ]
         if any(stop.status not in (ReservationStatus.PENDING, ReservationStatus.REJECTED) for stop in stops):
             return Known.COMMITTED
         if any(stop.reason == TRIP_ABORTED for stop in stops):

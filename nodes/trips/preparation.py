@@ -9,7 +9,7 @@ import orjson
 from nodes.domain.calendar import Window
 from nodes.domain.commands import PrepareStop
 from nodes.domain.ids import owner_of
-from nodes.domain.trip import HeldStop, Trip, WantedStop
+from nodes.domain.trips.trip import HeldStop, Trip, WantedStop
 from nodes.errors import DeadlineExceeded, TokenForOtherNodes
 from nodes.points.index import Filters, Near, PointIndex
 from nodes.ports import Clock

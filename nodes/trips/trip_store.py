@@ -7,10 +7,12 @@ from dataclasses import dataclass, field
 from nodes.actors.answers import key_reused_answer, repeated_answer
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.ids import is_trip_id, trip_id
-from nodes.domain.trip import Trip, TripBegun, TripEvent, TripStatus, advance, begin
+from nodes.domain.trips.trip import Trip, TripBegun, TripEvent, TripStatus, advance, begin
 from nodes.errors import NodeBusy
 from nodes.ports import Clock, Store
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.store.queries import find_answer
+from nodes.trips import queries
 from nodes.trips.timing import Part, TripTiming
 
 
@@ -119,7 +121,7 @@ class TripStore:
             if not (cache.may_be_stored(key, now_ms) if evicted is None else cache.may_be_evicted(key, evicted)):
                 return None
             evicted = cache.evicted
-            stored = await self._store.find_answer(key)
+            stored = await self._store.read(find_answer, key)
             if stored is not None and cache.is_valid(stored, now_ms):
                 return repeated_answer(stored, fingerprint)
         raise NodeBusy("the response under this key changes faster than it can be read")
@@ -129,7 +131,7 @@ class TripStore:
         active = self.active_trips.get(identifier)
         if active is not None or not is_trip_id(identifier):
             return active
-        trip = await self._store.find_trip(identifier)
+        trip = await self._store.read(queries.find_trip, identifier)
         return self.active_trips.get(identifier) or (None if trip is None else ActiveTrip(trip, self._timing()))
 
     async def find_to_change(self, identifier: str) -> ActiveTrip | None:

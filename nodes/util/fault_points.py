@@ -17,5 +17,6 @@ FAULT_POINTS = {
     "gossip.no_digest": "A digest is sent later. Its content doesn't depend on time.",
     "gossip.again": "A node publishes all its points again, as after a reconnect. Views ignore known versions.",
     "peers.no_answer": "A peer's response is lost after the peer has acted, as in any network: the outcome is unknown.",
+    "store.unreadable": "A read of the database fails, as without a free connection: 503, and the node goes on.",
 }
 """The fault points, each with the reason why the fault is within the contract."""

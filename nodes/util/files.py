@@ -3,6 +3,7 @@
 import errno
 import os
 import secrets
+from collections.abc import Iterable
 from pathlib import Path
 
 
@@ -51,3 +52,16 @@ def sync_folder(folder: Path) -> None:
     except OSError as error:
         if error.errno not in _NO_SYNC:
             raise
+
+
+def versions_of(files: Iterable[str | os.PathLike[str]]) -> list[tuple[int, int, int] | None]:
+    """Return something that differs after one of the files has been changed or replaced, also through a symbolic link."""
+
+    def version(path: Path) -> tuple[int, int, int] | None:
+        try:
+            found = path.stat()
+        except OSError:
+            return None
+        return found.st_ino, found.st_size, found.st_ctime_ns
+
+    return [version(Path(each)) for each in files]

@@ -39,6 +39,21 @@ _OWN = frozenset(vars(logging.makeLogRecord({}))) | {"message", "asctime", "task
 """Attributes of every log record. All others come from ``extra``."""
 
 
+class OnceAMinute(logging.Filter):
+    """Lets each of a logger's messages through once a minute, whatever its arguments: for what every request may cause."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._logged_s: dict[str, float] = {}
+
+    def filter(self, record: logging.LogRecord) -> bool:
+        """See ``logging.Filter.filter``."""
+        is_due = abs(record.created - self._logged_s.get(record.msg, 0)) >= 60
+        if is_due:
+            self._logged_s[record.msg] = record.created
+        return is_due
+
+
 class LogFormat(StrEnum):
     """The format of log lines."""
 

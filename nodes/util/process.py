@@ -66,7 +66,7 @@ def allow_open_files(wanted: int) -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, hard))
 
 
-def _allow_connections(connections: int, files_each: int = 1) -> None:
+def allow_connections(connections: int, files_each: int = 1) -> None:
     """Raise the limit of open files for a server, and warn if the system allows too few."""
     wanted = connections * files_each + _OTHER_FILES
     with contextlib.suppress(ValueError, OSError):  # macOS has a limit below the hard one
@@ -78,6 +78,18 @@ def _allow_connections(connections: int, files_each: int = 1) -> None:
             "systemd, --ulimit nofile of Docker), or lower --max-connections",
             *(f"{each:,}" for each in (allowed, connections, wanted)),
         )
+
+
+class Hangups:
+    """SIGHUP tells a server to load its certificate again. By default it would end the process."""
+
+    count = 0
+
+    @classmethod
+    def catch(cls) -> None:
+        """Count them from now on."""
+        with contextlib.suppress(ValueError):  # only the main thread may
+            signal.signal(signal.SIGHUP, lambda *_: setattr(cls, "count", cls.count + 1))
 
 
 @contextlib.contextmanager

@@ -22,12 +22,12 @@ from starlette.requests import Request
 from starlette.responses import RedirectResponse, Response
 from starlette.routing import Route
 
-from nodes._redaction import redacted_url
 from nodes.errors import ConfigError
+from nodes.redaction import redacted_url
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.util.http_headers import accepts_gzip, is_unmodified
-from nodes.web._tiles import OPENSTREETMAP, Tiles
 from nodes.web.modules import split_modules
+from nodes.web.tiles import OPENSTREETMAP, Tiles
 
 # routes
 
@@ -113,8 +113,7 @@ _MEDIA_TYPES = {
     ".css": "text/css; charset=utf-8",
     ".html": "text/html; charset=utf-8",
 }
-_PROBLEM_TEXTS = "js/problem_texts.js"
-"""A generated module; its texts come from ``nodes/responses/problem_types.json``."""
+
 
 _CHARTS, _CHARTS_SCRIPT = "vendor/uplot.js", "vendor/uplot/uPlot.iife.min.js"
 """uPlot as a module, made of the script that reports include: the policy lets no page add a script element."""
@@ -160,10 +159,15 @@ def site(broker: str | None = None, api: str = "./", tiles: Tiles | None = OPENS
     """
     paths = sorted(path for path in _FOLDER.rglob("*") if path.is_file())
     bodies = {path.relative_to(_FOLDER).as_posix(): path.read_bytes() for path in paths}
-    bodies[_PROBLEM_TEXTS] = _problem_texts()
+    for language in ("en", "pt"):
+        bodies |= _text_parts(language, bodies.pop(f"texts/{language}.json"))
     bodies[_CHARTS] = bodies.pop(_CHARTS_SCRIPT) + b"\nexport default uPlot;\n"
     page = bodies.pop(_PAGE).decode()
-    scripts = {Path(name).stem: body.decode() for name, body in bodies.items() if name.startswith("js/")}
+    scripts = {
+        name.removeprefix("js/").removesuffix(".js"): body.decode()
+        for name, body in bodies.items()
+        if name.startswith("js/")
+    }
     for name, source in split_modules(scripts, Path(_ENTRY).stem, Path(_SCRIPT).stem).items():
         bodies[f"js/{name}.js"] = source.encode()
     bodies[_STYLE] = b"".join(bodies[name] for name in re.findall(r'"static/([\w.]+\.css)"', page))
@@ -178,13 +182,12 @@ def site(broker: str | None = None, api: str = "./", tiles: Tiles | None = OPENS
     return Site(version, _asset(_PAGE, page.encode()), files)
 
 
-def _problem_texts() -> bytes:
-    """Return a JavaScript module with the texts of all problem types, by language."""
-    texts = {
-        language: {f"problem.{kind.slug}": getattr(kind, language) for kind in PROBLEM_TYPES.values()}
-        for language in ("en", "pt")
-    }
-    return b"export const problems = " + orjson.dumps(texts, option=orjson.OPT_INDENT_2) + b";\n"
+def _text_parts(language: str, file: bytes) -> dict[str, bytes]:
+    """Return the parts of a language's texts that browsers load, by path. The first also gets the problem types' texts."""
+    parts = orjson.loads(file)
+    problems = {f"problem.{kind.slug}": getattr(kind, language) for kind in PROBLEM_TYPES.values()}
+    parts["first_visit"] = problems | parts["first_visit"]
+    return {f"texts/{language}.{name}.json": orjson.dumps(parts[name]) for name in ("first_visit", "later")}
 
 
 def _asset(name: str, body: bytes) -> Asset:

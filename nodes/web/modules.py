@@ -1,34 +1,37 @@
 """Joins ES modules into one, so that a browser loads them with one request instead of one for each.
 
 Every module becomes a function that returns what it exports. Supported are the forms that the web client uses: named
-imports from the same folder, and ``export`` before a declaration. Comments on lines of their own are left out, so no
+imports by relative paths, and ``export`` before a declaration. Comments on lines of their own are left out, so no
 template literal may have a line that looks like one.
 
 A module that only ``import()`` reaches stays a file of its own, and takes what it needs from the joined one.
 """
 
+import posixpath
 import re
 from collections.abc import Mapping
+from functools import partial
 from graphlib import CycleError, TopologicalSorter
 
-_IMPORT = re.compile(r'^import (?:\{([^}]*)\} from )?"\./([\w-]+)\.js";$', re.MULTILINE)
+_IMPORT = re.compile(r'^import (?:\{([^}]*)\} from )?"(\.[\w./-]+)\.js";$', re.MULTILINE)
+_DYNAMIC_IMPORT = re.compile(r'(?<=\bimport\(")\.[\w./-]+(?=\.js")')
 _EXPORT = re.compile(r"^export (?=(?:async )?(?:function|class|const) ([\w$]+))", re.MULTILINE)
 _COMMENT = re.compile(r"^ *(?://.*|/\*\*(?:(?!\*/)[\s\S])*\*/)\n", re.MULTILINE)
 _OTHER_FORM = re.compile(r"^(?:import|export)\b(?! *\().*", re.MULTILINE)
 
 
 def join_modules(modules: Mapping[str, str], entry: str) -> str:
-    """Return the module ``entry`` with all that it imports as one module, to be served from the same folder.
+    """Return the module ``entry`` with all that it imports as one module, to be served from the folder of ``entry``.
 
-    ``modules`` are the sources by name, without ``.js``. Raises ``ValueError`` for a form that isn't supported and for
-    circular imports: functions could not see what is exported later.
+    ``modules`` are the sources by path without ``.js``, such as ``core/dom``. Raises ``ValueError`` for a form that isn't
+    supported and for circular imports: functions could not see what is exported later.
     """
     imports = _imports(modules, entry)
     try:
         order = list(TopologicalSorter(imports).static_order())
     except CycleError as error:
         raise ValueError(f"modules import each other: {' -> '.join(error.args[1])}") from error
-    return "".join(_as_function(name, modules[name], is_entry=name == entry) for name in order)
+    return "".join(_as_function(name, modules[name], entry) for name in order)
 
 
 def split_modules(modules: Mapping[str, str], entry: str, joined_name: str) -> dict[str, str]:
@@ -38,12 +41,18 @@ def split_modules(modules: Mapping[str, str], entry: str, joined_name: str) -> d
     """
     joined = _imports(modules, entry).keys() - {entry}
 
-    def from_joined(found: re.Match[str]) -> str:
-        if found[2] not in joined:
+    def from_joined(importer: str, found: re.Match[str]) -> str:
+        name = _resolve(importer, found[2])
+        if name not in joined:
             return found[0]
-        return f'import {{ {_variable(found[2])} }} from "./{joined_name}.js"; {_as_constants(found)}'
+        path = _relative(importer, joined_name)
+        return f'import {{ {_variable(name)} }} from "{path}.js"; {_as_constants(importer, found)}'
 
-    later = {name: _IMPORT.sub(from_joined, source) for name, source in modules.items() if name not in {*joined, entry}}
+    later = {
+        name: _IMPORT.sub(partial(from_joined, name), source)
+        for name, source in modules.items()
+        if name not in {*joined, entry}
+    }
     exports = f"export {{ {', '.join(map(_variable, sorted(joined)))} }};\n"
     return later | {joined_name: join_modules(modules, entry) + exports}
 
@@ -55,25 +64,37 @@ def _imports(modules: Mapping[str, str], entry: str) -> dict[str, list[str]]:
     while waiting:
         name = waiting.pop()
         if name not in imports:
-            imports[name] = [found[2] for found in _IMPORT.finditer(modules[name])]
+            imports[name] = [_resolve(name, found[2]) for found in _IMPORT.finditer(modules[name])]
             waiting += imports[name]
     return imports
 
 
-def _as_function(name: str, source: str, *, is_entry: bool) -> str:
+def _as_function(name: str, source: str, entry: str) -> str:
     source = _COMMENT.sub("", source)
+    source = _DYNAMIC_IMPORT.sub(lambda found: _relative(entry, _resolve(name, found[0])), source)
     exported = [found[1] for found in _EXPORT.finditer(source)]
-    body = _EXPORT.sub("", _IMPORT.sub(_as_constants, source))
+    body = _EXPORT.sub("", _IMPORT.sub(partial(_as_constants, name), source))
     if other := _OTHER_FORM.search(body):
         raise ValueError(f"{name}.js: cannot be joined: {other[0]}")
-    if is_entry:  # it may wait at its top level
+    if name == entry:  # it may wait at its top level
         return f"await (async () => {{\n{body}}})();\n"
     return f"const {_variable(name)} = (() => {{\n{body}return {{ {', '.join(exported)} }};\n}})();\n"
 
 
-def _as_constants(found: re.Match[str]) -> str:
-    return "" if found[1] is None else f"const {{{found[1].replace(' as ', ': ')}}} = {_variable(found[2])};"
+def _as_constants(importer: str, found: re.Match[str]) -> str:
+    module = _variable(_resolve(importer, found[2]))
+    return "" if found[1] is None else f"const {{{found[1].replace(' as ', ': ')}}} = {module};"
 
 
 def _variable(name: str) -> str:
-    return "$" + name.replace("-", "_")
+    return "$" + name.replace("-", "_").replace("/", "$")
+
+
+def _resolve(importer: str, path: str) -> str:
+    """``driver/trip``, ``../core/dom`` -> ``core/dom``."""
+    return posixpath.normpath(posixpath.join(posixpath.dirname(importer), path))
+
+
+def _relative(importer: str, name: str) -> str:
+    """``driver/trip``, ``core/dom`` -> ``../core/dom``."""
+    return ("../" * importer.count("/") or "./") + name

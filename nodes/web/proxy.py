@@ -18,13 +18,14 @@ from starlette.responses import Response, StreamingResponse
 from starlette.routing import Route
 from yarl import URL
 
-from nodes._redaction import redacted, redacted_url
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, EPOCH_HEADER, FORWARDED_HEADER, MET_HEADER
 from nodes.cluster.peers.http_peers import open_session
+from nodes.redaction import redacted, redacted_url
 from nodes.responses.problem_types import PROBLEM_TYPES, ProblemType
 from nodes.responses.problems import BAD_REQUEST, BODY_TOO_LARGE, NOT_FOUND, problem
-from nodes.web._tiles import OPENSTREETMAP, Tiles
+from nodes.util.upgrade_required import upgrade_required
 from nodes.web.files import web_routes
+from nodes.web.tiles import OPENSTREETMAP, Tiles
 
 REQUESTS_MAX = 1_024
 """Concurrent requests, event streams included; above that, 503. As many as the event streams of four nodes."""
@@ -51,8 +52,9 @@ Headers = list[tuple[str, str]]
 def create_proxy(proxy: "Proxy", broker: str | None = None, tiles: Tiles | None = OPENSTREETMAP) -> Starlette:
     """Return the application. ``broker``, ``tiles``: as in ``nodes.web.files.web_routes``."""
     api = [Route(path, proxy.answer, methods=_METHODS) for path in _PROXIED_PATHS]
+    not_upgraded = Route("/ocpp/{station:path}", lambda request: upgrade_required(request.scope))
     return Starlette(
-        routes=[*api, Route("/ocpp", proxy.nodes_for_stations), *web_routes("", broker, tiles)],
+        routes=[*api, Route("/ocpp", proxy.nodes_for_stations), not_upgraded, *web_routes("", broker, tiles)],
         exception_handlers={HTTPException: _on_http_error, ClientDisconnect: _on_disconnect},
     )
 

@@ -9,15 +9,15 @@ from weakref import WeakValueDictionary
 
 from starlette.types import ASGIApp
 
-from nodes._redaction import is_http_url, redacted_url
 from nodes.config import Limits
 from nodes.errors import ConfigError
 from nodes.http_server.root_path import RootPath
 from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn_config
-from nodes.util.process import _allow_connections, is_loopback, stop_signals
-from nodes.web._station_tunnel import StationTunnel
-from nodes.web._tiles import OPENSTREETMAP, Tiles
+from nodes.redaction import is_http_url, redacted_url
+from nodes.util.process import allow_connections, is_loopback, stop_signals
 from nodes.web.proxy import Proxy, Upstream, create_proxy
+from nodes.web.station_tunnel import StationTunnel
+from nodes.web.tiles import OPENSTREETMAP, Tiles
 
 _SHUTDOWN_S = 5
 """Time for running requests to finish: a node's own timeout, unless the client asked for more."""
@@ -43,7 +43,7 @@ async def serve_web(
     for url in nodes:
         _check_url(url)
     limits = limits or Limits()
-    _allow_connections(limits.connections_max, files_each=2)  # the other one leads to the node
+    allow_connections(limits.connections_max, files_each=2)  # the other one leads to the node
     listener = listen(host, port)
     upstream = Upstream(nodes, only_guarded=not is_loopback(host))
     proxy = Proxy(upstream)
@@ -65,7 +65,7 @@ async def serve_web(
             waiting.cancel()
     finally:
         proxy.close()  # first, because uvicorn waits for event streams, which never end by themselves
-        server.should_exit = True
+        server.stop()
         await asyncio.wait([serving])
         await upstream.stop()
         listener.close()

@@ -5,7 +5,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from sim.audit._trimmed import TrimmedFindings
 from sim.audit.audit_input import AuditInput, read_audit_input
 from sim.audit.history import OnLine
 from sim.audit.p1_double_booking import check_no_double_booking
@@ -22,6 +21,7 @@ from sim.audit.p11_energy import check_energy
 from sim.audit.p12_privacy import check_privacy
 from sim.audit.p13_power import check_power
 from sim.audit.run_metadata import has_nodes, mode_of
+from sim.audit.trimmed import TrimmedFindings
 from sim.audit.verdicts import Findings, PromiseResult, Verdict
 from sim.audit.violation_story import violation_story
 

@@ -5,13 +5,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from sim.audit._erasures import with_names
-from sim.audit._sites import Site, read_sites
 from sim.audit.databases import Database, read_databases
+from sim.audit.erasures import with_names
 from sim.audit.history import History, OnLine, Operation, read_operations
 from sim.audit.point_model import PointLog, point_logs
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
 from sim.audit.rows import Event, ReservationRow, SessionRow, TripRow
+from sim.audit.sites import Site, read_sites
 from sim.audit.stations import Stations, read_stations
 from sim.errors import AuditError
 

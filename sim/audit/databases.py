@@ -9,8 +9,8 @@ from typing import Any, TypeVar, get_args, get_type_hints
 
 import orjson
 
-from sim._archives import Archive, attach_archive
-from sim.audit._bill_rows import BillRow, Books, DueRow, GroupRow, TariffRow
+from sim.archives import Archive, attach_archive
+from sim.audit.bill_rows import BillRow, Books, DueRow, GroupRow, TariffRow
 from sim.audit.rows import (
     DRIVER_LIMITS,
     SCHEMA_VERSIONS,
@@ -98,6 +98,7 @@ MEMBERS: dict[str, dict[str, tuple[type, ...]]] = {
         **_PRICE,
     },
     "session.needs_stated": {"session_id": _TEXT, "departure_ms": _WHOLE_OR_NONE, "wanted_wh": _WHOLE_OR_NONE},
+    "session.clock": {"session_id": _TEXT, "lag_ms": _WHOLE_OR_NONE, "moved_ms": _WHOLE, "until_ms": _WHOLE},
     "session.state": {"session_id": _TEXT, "state": _TEXT, "at_ms": _WHOLE, "cost_minor": _WHOLE},
     "session.metered": {"session_id": _TEXT, "energy_wh": _WHOLE, "metered_ms": _WHOLE},
     "session.stopped": {

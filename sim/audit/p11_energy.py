@@ -161,6 +161,9 @@ def _check_closed_bill(audit_input: AuditInput, row: SessionRow, findings: Findi
     bill: dict[str, object] = {}
     closing: Event | None = None
     for event in _events(audit_input, row):
+        if event.type == "session.state":  # a car that stays plugged in goes on paying
+            bill.pop("cost_minor", None)
+            continue
         after = bill | {name: event.data[name] for name in _BILL if name in event.data}
         if closing is not None and after != bill:
             changes = ", ".join(

@@ -2,6 +2,9 @@
 
 Everything that drivers, readers and the public feed received is searched as text, whatever its members are called. Who owns
 a name, a card or a trip is taken from the requests, the stations and the nodes' tables.
+
+Nodes forward drivers' requests to each other, but no credentials: no card, and no token that isn't for the receiver. A
+simulated token names its node.
 """
 
 import re
@@ -10,9 +13,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from string import ascii_letters, digits
 
-from sim.audit._received import FILE, Received, read_received
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
+from sim.audit.received import FILE, Received, read_received
 from sim.audit.verdicts import Findings
 
 _WORD_BYTES = (ascii_letters + digits + "-.").encode()
@@ -24,6 +27,8 @@ _CHANNELS = {
     b"replay": "the replayed event stream of {}",
     b"mqtt": "an MQTT message on {}",
 }
+_PEER = b"peer"
+_TOKEN = re.compile(rb"token-for-([a-z0-9-]+)")
 _NEED = re.compile(rb'"(?:departure_ms|wanted_wh)": ?[0-9]')
 _EXCERPT_BYTES = 120
 """Text that a violation quotes on each side of what was found."""
@@ -103,6 +108,9 @@ def check_privacy(audit_input: AuditInput, findings: Findings) -> None:
         searched[received.channel] += 1
         text = received.source + b" " + received.text
         words = text.translate(_SPACES).split()
+        if received.channel == _PEER:
+            _check_credentials(audit_input, findings, received, secrets.among(words, text))
+            continue
         for secret in secrets.among(words, text):
             if received.driver.decode(errors="replace") not in secret.owners:
                 owner = min(secret.owners)
@@ -117,6 +125,12 @@ def check_privacy(audit_input: AuditInput, findings: Findings) -> None:
         findings.notes.append(f"not tested: {' and '.join(untested)}, because nobody had one")
     if silent := [each.decode() for each in _CHANNELS if not searched[each]]:
         findings.notes.append(f"nothing was received by these channels: {', '.join(silent)}")
+
+
+def _check_credentials(audit_input: AuditInput, findings: Findings, received: Received, found: list[_Secret]) -> None:
+    tokens = [token[0].decode() for token in _TOKEN.finditer(received.text) if token[1] != received.source]
+    for credential in (*tokens, *(secret.text for secret in found if secret.kind == "card")):
+        _report(audit_input, findings, "credential-sent", received, f"the credential {credential}", "", credential)
 
 
 _Routes = dict[bytes, dict[bytes, str]]
@@ -156,8 +170,8 @@ def _check_route(
 def _report(
     audit_input: AuditInput, findings: Findings, check: str, received: Received, what: str, owner: str, found: str
 ) -> None:
-    who = received.driver.decode(errors="replace") or "anybody"
-    where = _CHANNELS.get(received.channel, "{}").format(received.source.decode(errors="replace"))
+    who = received.driver.decode(errors="replace") or ("a node" if received.channel == _PEER else "anybody")
+    where = _CHANNELS.get(received.channel, "a call to {}").format(received.source.decode(errors="replace"))
     at = max(0, received.text.find(found.encode()))
     excerpt = received.text[max(0, at - _EXCERPT_BYTES) : at + len(found) + _EXCERPT_BYTES].decode(errors="replace")
     message = f"{who} can read {what} in {where}, at {received.time_s.decode(errors='replace')} s: …{excerpt}…"

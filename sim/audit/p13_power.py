@@ -1,6 +1,6 @@
 """P13: no circuit is overloaded.
 
-The truth is what the meters of stations and vehicles counted, and the site's definition. Nothing that a node believes is read.
+The truth is what the meters of stations and vehicles counted, and the site's definition. Of a node, only its alerts are read.
 
 A connector is *unmanaged* until a profile that its station accepted has been in force. Then it *obeys* while it offers
 no more than these profiles allow, and *disobeys* otherwise.
@@ -9,10 +9,16 @@ no more than these profiles allow, and *disobeys* otherwise.
   share.
 - ``overload-lasts``: the same with those that disobey, for more than 300 s in which the node can talk to all stations
   of the site. Up to 10 % and 1 A of a station's excess are deducted, as they can't be told from a high voltage.
+- ``handed-on``: such an overload begins because a car is raised, although the meters of those that disobey have shown
+  their power for 300 s in which the node could talk to all stations.
+- ``limit-removed``: an unmanaged connector gives more than an installer's profile had allowed.
+- ``not-limited``: a station that takes some form of profile is unmanaged after the node could talk to all for 300 s.
+- ``standstill``: a car that may charge and wants to has taken nothing for 15 minutes, although no other car does, the limits
+  have room for 11 A, all stations are connected, and the node has no alert about the site's points.
 - ``power-withheld``: a car has been offered nothing for 15 minutes, although no other car is, the limits have room, and
   all stations are connected and obey.
 
-The last two need a virtual run, and a site whose points are all stations'. Where stations that don't obey exceed a
+All but the first need a virtual run, and a site whose points are all stations'. Where stations that don't obey exceed a
 limit alone, the node can only cut the others to their reserved shares: P13 passes, and its note has the longest such
 overload. Where a limit changes, a station whose clock is wrong by more than 50 s counts as disobeying, and a site is
 checked only until its node's clock is wrong by 10 s.
@@ -24,8 +30,8 @@ from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
 
-from sim.audit._sites import NOTICE_S, Draw, Fuse, Site
 from sim.audit.audit_input import AuditInput
+from sim.audit.sites import NOTICE_S, Draw, Fuse, Site
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 
@@ -36,7 +42,11 @@ _ROUNDING_S = 0.005
 _VOLTAGE_TOLERANCE = 1.1
 """A station that keeps its limit in amperes takes that much more at the highest permitted voltage (EN 50160)."""
 _WITHHELD_S = 900.0
-_MIN_CURRENT_A = 6
+_IDLE_CHECKS = {
+    "withheld": ("power-withheld", 6, "was offered", "all obeyed"),
+    "standstill": ("standstill", 11, "took", "the node had no alert"),
+}
+"""By the type of a line: the check, the amperes for which there has to be room, and words of its message."""
 _USING_ALL_POWER = ("fair", "first_come", "earliest_deadline", "least_laxity", "equal_share")
 _DRAWS_SHOWN = 12
 _CONDUCTS = {"obeys": "obeys", "disobeys": "disobeys its profiles", "unmanaged": "has no profile yet"}
@@ -85,7 +95,53 @@ def check_site(site: Site, findings: Findings) -> None:
         findings.notes.append(
             f"stations that didn't obey overloaded {site.name}, for at most {longest_s:.0f} s at a time"
         )
+    for overload in found["avoidable"]:
+        if _is_handed_on(site, overload):
+            _report(site, "handed-on", overload, ", because a car was raised beside one that disobeyed", findings)
+    _check_unmanaged(site, findings)
     _check_withheld(site, end_s, findings)
+
+
+def _could_talk(site: Site, at_s: float) -> bool:
+    """Whether the node has had the time to notice and to act, by that time."""
+    return any(from_s + NOTICE_S <= at_s <= until_s for from_s, until_s in site.reachable)
+
+
+def _is_handed_on(site: Site, overload: _Overload) -> bool:
+    at_s = overload.from_s
+
+    def drawn_w(point: str, before_s: float) -> float:
+        then_s = at_s - before_s
+        return sum(
+            each.power_w(then_s) for each in site.draws if each.point == point and each.from_s <= then_s < each.until_s
+        )
+
+    raised = (each for each in overload.draws if each.conduct == "obeys" and each.from_s == at_s)
+    disobeying = [draw for draw in overload.draws if draw.conduct == "disobeys"]
+    return (
+        bool(disobeying)
+        and _could_talk(site, at_s)
+        and any(each.first_w > max(each.reserved_w, drawn_w(each.point, 1)) + _ROUNDING_W for each in raised)
+        and all(
+            drawn_w(draw.point, before_s) >= draw.power_w(at_s)
+            for draw in disobeying
+            for before_s in range(0, int(NOTICE_S), 10)
+        )
+    )
+
+
+def _check_unmanaged(site: Site, findings: Findings) -> None:
+    """Joining a site must take no limit from a station, and give one to each that takes any."""
+    for draw in (each for each in site.draws if each.conduct == "unmanaged"):
+        since = f"from {_when(site, draw.from_s)} on"
+        if draw.first_w > draw.own_limit_a * draw.ampere_w + _ROUNDING_W:
+            message = (
+                f"{draw.point} gave {draw.first_w:,.0f} W {since}; its installer had limited it to {draw.own_limit_a} A"
+            )
+            findings.violated("limit-removed", draw.point, message)
+        elif draw.takes_profiles and _could_talk(site, draw.from_s):
+            message = f"{draw.point} charged without a limit of the site {since}, although its station takes profiles"
+            findings.violated("not-limited", draw.point, message)
 
 
 def _moments(site: Site, end_s: float) -> Iterator[tuple[float, float, list[float], list[Draw]]]:
@@ -195,22 +251,23 @@ def _check_withheld(site: Site, end_s: float, findings: Findings) -> None:
     """Giving nobody power would overload nothing. So a vehicle must not wait at an idle site that has enough for it."""
     if site.definition.get("scheduler", "fair") not in _USING_ALL_POWER:
         return
-    for line in site.of("withheld"):
-        point, from_s, until_s = line["point"], line["from_s"], min(line["until_s"], end_s)
-        if until_s - from_s > _WITHHELD_S and _has_room(site, point, from_s, until_s):
-            message = (
-                f"{point} was offered nothing for {until_s - from_s:.0f} s from {_when(site, from_s)} on, although no vehicle "
-                f"of {site.name} was, its limits had room, and all stations were connected and obeyed"
-            )
-            findings.violated("power-withheld", point, message)
+    for kind, (check, least_a, what, although) in _IDLE_CHECKS.items():
+        for line in site.of(kind):
+            point, from_s, until_s = line["point"], line["from_s"], min(line["until_s"], end_s)
+            if until_s - from_s > _WITHHELD_S and _has_room(site, point, least_a, until_s - _WITHHELD_S, until_s):
+                message = (
+                    f"{point} {what} nothing for {until_s - from_s:.0f} s from {_when(site, from_s)} on, like all vehicles of "
+                    f"{site.name}, although its limits had room, all stations were connected, and {although}"
+                )
+                findings.violated(check, point, message)
 
 
-def _has_room(site: Site, point: str, from_s: float, until_s: float) -> bool:
+def _has_room(site: Site, point: str, least_a: int, from_s: float, until_s: float) -> bool:
     """Whether the point's minimum and all reserved shares always fitted. Limits that the node was told aren't judged."""
     if site.of("grid_limit") or site.of("meter"):
         return False
     stated_w = (each.get("min_power_w") or 0 for each in (site.definition, *site.points.values()))
-    least_w = max(_MIN_CURRENT_A * site.voltage_v * len(site.phases_of(point)), *stated_w)
+    least_w = max(least_a * site.voltage_v * len(site.phases_of(point)), *stated_w)
     needed_w = dict.fromkeys(site.shares_of(point), 0.0)
     for taker, power_w in (
         (point, least_w),

@@ -7,12 +7,12 @@ complete and that the tables follow from it.
 from collections import defaultdict
 from collections.abc import Callable
 
-from sim.audit._trimmed import check_archives
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import TOLD, Operation
 from sim.audit.p2_tables import check_journal_order, check_tables_agree
 from sim.audit.p5_explanations import EVENT_OF
 from sim.audit.rows import Event, ReservationRow, SessionRow
+from sim.audit.trimmed import check_archives
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import members_text
 

@@ -11,12 +11,12 @@ from typing import Any
 
 import orjson
 
-from sim._wording import count
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
 from sim.audit.requests import Request
 from sim.audit.rows import ReservationRow, TripRow
 from sim.audit.verdicts import Findings
+from sim.wording import count
 
 CONFIRMED = frozenset({"CONFIRMED", "CANCELED"})
 """Statuses of a trip that was confirmed at some time."""

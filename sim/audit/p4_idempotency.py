@@ -12,10 +12,10 @@ from typing import Any
 
 import orjson
 
-from sim.audit._moves import check_moves
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.history import Operation
+from sim.audit.moves import check_moves
 from sim.audit.p3_trips import CONFIRMED
 from sim.audit.requests import Request
 from sim.audit.rows import AnswerRow, ReservationRow, TripRow

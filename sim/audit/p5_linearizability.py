@@ -10,7 +10,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
-from sim._wording import count
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import TOLD, Operation
 from sim.audit.p5_black_box import check_black_box
@@ -31,6 +30,7 @@ from sim.audit.requests import Request, is_decision
 from sim.audit.rows import Event, Witness
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
+from sim.wording import count
 
 
 def check_preconditions(audit_input: AuditInput, findings: Findings) -> None:

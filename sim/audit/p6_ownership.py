@@ -6,7 +6,6 @@ existed, and processes that act after a standby has taken over. (P2 and P5 check
 
 from collections.abc import Iterable, Iterator
 
-from sim._wording import count
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.history import TOLD, Operation
@@ -14,6 +13,7 @@ from sim.audit.rows import ReservationRow, SessionRow
 from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
+from sim.wording import count
 
 
 def check_ownership(audit_input: AuditInput, findings: Findings) -> None:

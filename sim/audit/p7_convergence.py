@@ -6,7 +6,6 @@ Views are read during the run, and at the end from every node for every other no
 from bisect import bisect_right
 from collections import defaultdict
 
-from sim._wording import count
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
 from sim.audit.p5_explanations import objection_to_read
@@ -16,6 +15,7 @@ from sim.audit.point_model import PointLog
 from sim.audit.rows import Witness
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import version_text
+from sim.wording import count
 
 _MOMENT_MS = 5_000
 """Allowed delay of gossip without faults, and difference between clocks."""

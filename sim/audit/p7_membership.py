@@ -6,12 +6,12 @@ find out and mark its points as stale. Each start of a node has its own epoch.
 
 from typing import NamedTuple
 
-from sim._wording import times
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
 from sim.audit.p6_ownership import owner_of
 from sim.audit.run_metadata import Fault
 from sim.audit.verdicts import Findings
+from sim.wording import times
 
 _ROUND_S = 11.0
 """Time per other node in which all of them are pinged once (interval and jitter)."""

@@ -14,10 +14,10 @@ A node may be down when something is due; it must be done soon after the last fa
 from collections import defaultdict
 from collections.abc import Iterator
 
-from sim.audit._moves import check_driver_limits
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.history import Operation
+from sim.audit.moves import check_driver_limits
 from sim.audit.point_model import AGAINST_TERMS, PointLog
 from sim.audit.requests import is_decision
 from sim.audit.rows import Event, ReservationRow

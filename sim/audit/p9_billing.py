@@ -9,15 +9,15 @@ decide. Price and power are those announced, and acknowledged costs add up to th
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from sim._wording import count
-from sim.audit._p9_bills import check_bills
 from sim.audit.audit_input import AuditInput
 from sim.audit.p5_explanations import SETTLED
+from sim.audit.p9_bills import check_bills
 from sim.audit.point_model import PointLog
 from sim.audit.point_prices import price_of
 from sim.audit.requests import reading_wh
 from sim.audit.rows import Event, SessionRow
 from sim.audit.verdicts import Findings
+from sim.wording import count
 
 _MS_PER_HOUR = 3_600_000
 _TOLERATED_PERCENT = 120

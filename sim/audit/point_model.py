@@ -7,10 +7,9 @@ from dataclasses import dataclass, field
 from itertools import islice
 from typing import Any
 
-from sim._wording import count
-from sim.audit._retirement import retirement_faults
 from sim.audit.databases import MEMBERS
 from sim.audit.point_prices import price_of, wrong_prices
+from sim.audit.retirement import retirement_faults
 from sim.audit.rows import (
     BLOCKING,
     Event,
@@ -24,6 +23,7 @@ from sim.audit.rows import (
 )
 from sim.audit.violation_story import civil, span
 from sim.audit.windows import Windows
+from sim.wording import count
 
 SETTLED_WITHIN_MS = 86_400_000
 """How long after a session's end a reading may complete its bill."""
@@ -428,6 +428,20 @@ def _state_changed(state: PointState, event: Event) -> list[Anomaly]:
     return []
 
 
+def _clock_noted(state: PointState, event: Event) -> list[Anomaly]:
+    name, by_ms = event.data["session_id"], event.data["moved_ms"]
+    if (row := state.sessions.get(name)) is None:
+        return _anomaly(event, "unknown", f"session {name} is moved in time, but was never started", name)
+    state.sessions[name] = row._replace(
+        started_ms=row.started_ms + by_ms,
+        ended_ms=row.started_ms + by_ms if row.ended_ms == row.started_ms else row.ended_ms,
+        metered_ms=row.metered_ms and row.metered_ms + by_ms,
+        epoch=event.epoch,
+        seq=event.seq,
+    )
+    return []
+
+
 def _metered(state: PointState, event: Event) -> list[Anomaly]:
     name, energy_wh, metered_ms = event.data["session_id"], event.data["energy_wh"], event.data["metered_ms"]
     session = state.sessions.get(name)
@@ -536,6 +550,7 @@ _APPLY: dict[str, Callable[[PointState, Event], list[Anomaly]]] = {
     "session.recorded": _recorded,
     "session.needs_stated": _needs_stated,
     "session.state": _state_changed,
+    "session.clock": _clock_noted,
     "session.metered": _metered,
     "session.stopped": _stopped,
     "session.settled": _settled,

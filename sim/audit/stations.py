@@ -52,6 +52,10 @@ class Transaction(NamedTuple):
     """The last cost that a station of 2.0.1 was told, in the currency's major unit."""
     clock_skew_ms: int = 0
     """How far the station's clock is ahead."""
+    left_ms: int | None = None
+    """When the vehicle was unplugged."""
+    behind_ms: int = 0
+    """How much earlier than these times the station has reported the start: its clock was still to be set."""
 
     @property
     def energy_wh(self) -> int:

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Any
 
-from sim._wording import flow_text
 from sim.audit.history import Operation
 from sim.audit.rows import AnswerRow, Event, PointRow, ReservationRow, Row, SessionRow, TripRow, Witness
 from sim.audit.verdicts import Violation
+from sim.wording import flow_text
 
 
 def civil(time_ms: int) -> str:

@@ -70,7 +70,7 @@ async def charge_in_background(plans: Sequence[StationPlan], tell: Callable[[str
     await asyncio.gather(*(_run(plan, number, tell) for number, plan in enumerate(plans)))
 
 
-def _dialect(number: int) -> type[Dialect16 | Dialect201]:
+def dialect(number: int) -> type[Dialect16 | Dialect201]:
     """Every other station speaks OCPP 2.0.1."""
     return Dialect201 if number % 2 else Dialect16
 
@@ -83,7 +83,7 @@ async def _run(plan: StationPlan, number: int, tell: Callable[[str], None]) -> N
         tell(f"{plan.id} could not be registered: {error}")
         return
     model = Model(plan.id, len(plan.point_ids), plan.power_w)
-    station = Station(model, LiveClock(), _dialect(number))
+    station = Station(model, LiveClock(), dialect(number))
     station.configuration["MeterValueSampleInterval"] = str(_INTERVAL_S)
     client = Client(station, plan.node_url.replace("http", "ws", 1) + "/ocpp", lambda _: None)
     connecting = asyncio.ensure_future(client.run())

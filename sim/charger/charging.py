@@ -1,22 +1,25 @@
 """Charging: which card may charge where, transactions with their readings, and the power of every connector."""
 
 from collections.abc import Callable, Iterator, Mapping
+from functools import partial
 
 from nodes.ports import Clock
-from sim.charger._supply import Supply
 from sim.charger.cards import ACCEPTED, Cards
 from sim.charger.connector import Connector, Permit
 from sim.charger.dialect import Call, Dialect
 from sim.charger.energy import Vehicle
 from sim.charger.limits import Charging as Limited
-from sim.charger.limits import Purpose
+from sim.charger.limits import Purpose, limit_w
 from sim.charger.memory import Charge, Memory, Reading, Reservation, Transaction
 from sim.charger.statuses import Statuses
+from sim.charger.supply import Supply
 from sim.charger.timers import Timers
 from sim.charger.uplink import Uplink
+from sim.scenario.quirks import Quirk
 
 _READINGS_MAX = 50
 """Readings that a transaction keeps for its end. Beyond that, every other one is dropped."""
+_ENDS_AT_ZERO_S = 5.0
 _RESERVED = "reserved for another card"
 
 
@@ -64,7 +67,12 @@ class Charging:
     def unplug(self, connector: Connector) -> None:
         """The vehicle is unplugged, which ends its transaction."""
         connector.measure(self._clock.now_ms())
+        if connector.vehicle is not None:
+            connector.permit = None  # one that has waited for energy
         connector.vehicle, connector.is_finishing = None, False
+        last = next((each for each in reversed(self.charges) if each.connector_id == connector.id), None)
+        if last is not None and last.left_ms is None:
+            last.left_ms = self._clock.now_ms()
         self._tell(f"connector {connector.id}: unplugged")
         if connector.transaction is not None:
             self.stop(connector, "EVDisconnected")
@@ -164,6 +172,9 @@ class Charging:
 
     def _start(self, connector: Connector, permit: Permit, trigger: str) -> None:
         self._timers.cancel(("permit", connector.id))
+        if self._waits_for_energy(connector):
+            self._statuses.report()
+            return
         now_ms, card, parent = self._clock.now_ms(), permit.card, permit.authorization.parent
         if now_ms == connector.started_ms:  # a central system recognises a repeated start by its connector and time
             now_ms += 1
@@ -187,6 +198,16 @@ class Charging:
         self._tell(f"connector {connector.id}: charging begins, the meter shows {charge.start_wh} Wh")
         self._sample_next(connector)
         self.refresh()
+
+    def _waits_for_energy(self, connector: Connector) -> bool:
+        quirks, now_ms = self._firmware.quirks, self._clock.now_ms()
+        return Quirk.STARTS_WITH_ENERGY in quirks and not limit_w(
+            self._memory.profiles, self.limited(connector), now_ms
+        )
+
+    def _end_if_paused(self, connector: Connector) -> None:
+        if connector.transaction is not None and not connector.offered_w:
+            self.stop(connector, "Other")
 
     def stop(self, connector: Connector, reason: str, card: str | None = None) -> None:
         """End a connector's transaction. Reasons are 1.6's."""
@@ -252,6 +273,10 @@ class Charging:
         """Something has changed: set the power of every connector, and report new statuses."""
         self._share_power()
         for connector in self._connectors.values():
+            if connector.permit is not None and connector.vehicle is not None and not self._waits_for_energy(connector):
+                self._start(connector, connector.permit, "Authorized")
+            if Quirk.ENDS_AT_ZERO in self._firmware.quirks:
+                self._timers.after_s(("zero", connector.id), _ENDS_AT_ZERO_S, partial(self._end_if_paused, connector))
             transaction, status = connector.transaction, self._statuses.of(connector)
             if transaction is not None and transaction.state != status:
                 transaction.state = status

@@ -22,8 +22,8 @@ from websockets.exceptions import (
 )
 from websockets.typing import Subprotocol
 
-from nodes._redaction import redacted_url
-from nodes.util._backoff import backoff
+from nodes.redaction import redacted_url
+from nodes.util.backoff import backoff
 from sim.charger.station import ABNORMAL_CLOSURE, Station
 from sim.errors import LaboratoryError
 

@@ -184,17 +184,27 @@ class Commands:
         station = self._station
         if (profile.connector_id != 0 and profile.connector_id not in station.connectors) or not self._takes(profile):
             return False
+        if Quirk.DROPS_GRANT in station.model.quirks and profile.purpose is Purpose.TRANSACTION:
+            connector = station.connectors[profile.connector_id]
+            if connector.transaction is not None and not connector.offered_w:
+                return True
         for profiles in (station.memory.profiles, station.memory.accepted_profiles):
             profiles[:] = add_profile(profiles, profile)
         station.charging.refresh()
         return True
 
     def _takes(self, profile: Profile) -> bool:
-        """Whether a profile is within what the station's configuration announces."""
-        configuration = self._station.configuration
+        """Whether a profile is within what the station's configuration announces, and what its firmware takes."""
+        configuration, is_of_transaction = self._station.configuration, profile.purpose is Purpose.TRANSACTION
+        refuses = {
+            Quirk.REJECTS_PROFILES: True,
+            Quirk.ONLY_RELATIVE: profile.start_ms is not None,
+            Quirk.ONLY_DEFAULTS: is_of_transaction,
+            Quirk.NO_REPLACING: any(each.id == profile.id for each in self._station.memory.profiles),
+        }
         units = set(configuration["ChargingScheduleAllowedChargingRateUnit"].split(","))
         return (
-            Quirk.REJECTS_PROFILES not in self._station.model.quirks
+            not any(map(refuses.get, self._station.model.quirks))
             and not units.isdisjoint(_UNIT_NAMES[profile.unit])
             and 0 <= profile.stack_level <= configuration.number("ChargeProfileMaxStackLevel")
             and len(profile.periods) <= configuration.number("ChargingScheduleMaxPeriods")
@@ -223,7 +233,8 @@ class Commands:
         """Change a setting, which takes effect at once. False: it is read-only, or the value is invalid."""
         station = self._station
         password = station.password
-        if not station.configuration.change(setting, value):
+        is_fixed = setting.name == "MeterValueSampleInterval" and Quirk.RARE_READINGS in station.model.quirks
+        if is_fixed or not station.configuration.change(setting, value):
             return False
         if setting.name == "HeartbeatInterval":
             station.uplink.beat()

@@ -8,6 +8,8 @@ from typing import Any
 from sim.charger.times import to_ms
 
 VOLTAGE_V = 230
+OWN_LIMIT_A = 8
+"""Of the default profile that an installer has left in a station."""
 _RECURRENCE_MS = {"Daily": 86_400_000, "Weekly": 604_800_000}
 
 

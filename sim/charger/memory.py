@@ -47,6 +47,10 @@ class Charge:
     """Since when the vehicle has asked for nothing, because it is full."""
     told_cost: float | None = None
     """The last cost that the central system has named (2.0.1)."""
+    left_ms: int | None = None
+    """When the vehicle was unplugged."""
+    behind_ms: int = 0
+    """By how much the time that was reported for its start is too early."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,14 +9,14 @@ from nodes.ocpp.connection import Connection, Link
 from nodes.ocpp.schemas import Version
 from nodes.ports import Clock
 from sim.battery import typical_curve
-from sim.charger._firmware import Firmware
 from sim.charger.cards import Cards
 from sim.charger.charging import Charging
 from sim.charger.configuration import Configuration
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect
 from sim.charger.energy import Vehicle
-from sim.charger.limits import VOLTAGE_V
+from sim.charger.firmware import Firmware
+from sim.charger.limits import OWN_LIMIT_A, VOLTAGE_V, read_profile
 from sim.charger.memory import Charge, Memory
 from sim.charger.statuses import Statuses
 from sim.charger.timers import Timers
@@ -140,7 +140,7 @@ class Station:
         self._changed: list[asyncio.Future[None]] = []
 
     def _describe_profiles(self) -> None:
-        """Set the keys that say which charging profiles the station takes."""
+        """Set the keys that say which charging profiles the station takes, and what its installer has set."""
         quirks = self.model.quirks
         current, power = ("Current", "Power") if self.dialect.version is Version.V1_6 else ("A", "W")
         units = [
@@ -151,6 +151,21 @@ class Station:
         self.configuration["ChargingScheduleAllowedChargingRateUnit"] = ",".join(units)
         if Quirk.STACK_LEVEL_ZERO in quirks:
             self.configuration["ChargeProfileMaxStackLevel"] = "0"
+        if Quirk.RARE_READINGS in quirks:
+            self.configuration["MeterValueSampleInterval"] = "900"
+        self._install_own_limit()
+
+    def _install_own_limit(self) -> None:
+        if Quirk.OWN_LIMIT in self.model.quirks:
+            schedule = {"chargingRateUnit": "A", "chargingSchedulePeriod": [{"startPeriod": 0, "limit": OWN_LIMIT_A}]}
+            own = {
+                "id": 90,
+                "stackLevel": 0,
+                "chargingProfilePurpose": "TxDefaultProfile",
+                "chargingSchedule": schedule,
+            }
+            own["chargingProfileKind"] = "Relative"
+            self.memory.profiles.append(read_profile(own, 0, None, self.model.phases, self.model.voltage_v))
 
     @property
     def charges(self) -> list[Charge]:
@@ -282,6 +297,7 @@ class Station:
         self.tell("starts" if keeps_memory else "starts without its memory")
         if not keeps_memory:
             self.memory.forget()
+            self._install_own_limit()
         self.has_power = True
         self.uplink.restart(reason)
         self.statuses.restart()

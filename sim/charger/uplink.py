@@ -10,8 +10,8 @@ from functools import partial
 from nodes.ocpp.connection import Answer, Connection, Disconnected, Link
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 from nodes.ports import Clock
-from sim.charger._firmware import Firmware, FirmwareLink
 from sim.charger.dialect import Call, Dialect
+from sim.charger.firmware import Firmware, FirmwareLink
 from sim.charger.memory import Json, Memory, StoredMessage, Transaction
 from sim.charger.timers import Timers
 

@@ -5,7 +5,6 @@ from collections.abc import Callable, Iterable
 import orjson
 
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
-from sim.charger._signing import signed_value
 from sim.charger.cards import ACCEPTED
 from sim.charger.commands import Commands, is_chosen
 from sim.charger.configuration import Access, Setting
@@ -13,8 +12,10 @@ from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect, samples
 from sim.charger.limits import PURPOSES, Profile, Purpose, read_profile
 from sim.charger.memory import Authorization, Json, Reading, Reservation, StoredMessage, Transaction
+from sim.charger.signing import signed_value
 from sim.charger.station import Station
 from sim.charger.times import to_ms, to_text
+from sim.scenario.quirks import Quirk
 
 _NO_ERROR = "NoError"
 
@@ -71,7 +72,7 @@ class Dialect16(Dialect):
             "connectorId": connector.id if connector else 0,
             "errorCode": connector.error or _NO_ERROR if connector else _NO_ERROR,
             "status": status.value,
-            "timestamp": to_text(self.station.clock.now_ms()),
+            "timestamp": self.station.quirks.stamp(self.station.clock.now_ms()),
         }
 
     def authorize(self, card: str) -> Json:
@@ -89,7 +90,7 @@ class Dialect16(Dialect):
             "connectorId": transaction.charge.connector_id,
             "idTag": transaction.charge.card,
             "meterStart": reading.register_wh,
-            "timestamp": to_text(reading.time_ms),
+            "timestamp": self.station.quirks.stamp(reading.time_ms),
         }
         if transaction.reservation_id is not None:
             payload["reservationId"] = transaction.reservation_id
@@ -105,7 +106,11 @@ class Dialect16(Dialect):
     def ended(self, transaction: Transaction) -> Call:
         """See ``Dialect.ended``."""
         charge, last = transaction.charge, transaction.readings[-1]
-        payload = {"meterStop": last.register_wh, "timestamp": to_text(last.time_ms), "reason": charge.reason}
+        payload = {
+            "meterStop": last.register_wh,
+            "timestamp": self.station.quirks.stamp(last.time_ms),
+            "reason": charge.reason,
+        }
         if transaction.stop_card is not None:
             payload["idTag"] = transaction.stop_card
         if measurands := self.measurands("StopTxnSampledData"):
@@ -161,7 +166,7 @@ class Dialect16(Dialect):
             | ({"phase": each.phase} if each.phase else {})
             for each in samples(reading, measurands, self.station.model.phases)
         ]
-        return {"timestamp": to_text(reading.time_ms), "sampledValue": values}
+        return {"timestamp": self.station.quirks.stamp(reading.time_ms), "sampledValue": values}
 
     def _reset(self, payload: Json) -> Json:
         self.commands.reset(is_hard=payload["type"] == "Hard")
@@ -180,7 +185,7 @@ class Dialect16(Dialect):
 
     def _get_configuration(self, payload: Json) -> Json:
         configuration = self.station.configuration
-        if not (keys := payload.get("key")):
+        if not (keys := payload.get("key")) or Quirk.ALL_KEYS in self.station.model.quirks:
             return {"configurationKey": [self._setting(each) for each in configuration if each.key], "unknownKey": []}
         found = {key: configuration.of_key(key) for key in keys}
         return {

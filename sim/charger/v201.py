@@ -3,13 +3,13 @@
 from collections.abc import Iterable
 
 from nodes.ocpp.schemas import Version
-from sim.charger._signing import signed_value
 from sim.charger.cards import ACCEPTED
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect, samples
 from sim.charger.memory import Authorization, Json, Reading, StoredMessage, Transaction
+from sim.charger.signing import signed_value
 from sim.charger.station import Station
-from sim.charger.times import to_ms, to_text
+from sim.charger.times import to_ms
 from sim.charger.v201_commands import Answers
 
 _STATUSES = {
@@ -81,7 +81,7 @@ class Dialect201(Dialect):
             "evseId": connector.id,
             "connectorId": 1,
             "connectorStatus": _STATUSES.get(status, "Occupied"),
-            "timestamp": to_text(self.station.clock.now_ms()),
+            "timestamp": self.station.quirks.stamp(self.station.clock.now_ms()),
         }
 
     def authorize(self, card: str) -> Json:
@@ -161,7 +161,7 @@ class Dialect201(Dialect):
         transaction.sequence += 1
         payload: Json = {
             "eventType": kind,
-            "timestamp": to_text(time_ms),
+            "timestamp": self.station.quirks.stamp(time_ms),
             "triggerReason": trigger,
             "seqNo": sequence,
             "transactionInfo": {"transactionId": transaction.key, "chargingState": state},
@@ -186,7 +186,7 @@ class Dialect201(Dialect):
         measurands = self.measurands(setting)
         return [
             {
-                "timestamp": to_text(reading.time_ms),
+                "timestamp": self.station.quirks.stamp(reading.time_ms),
                 "sampledValue": [
                     {
                         "value": each.value,

@@ -33,7 +33,7 @@ _COMMANDS = {
         "Run a scenario with all combinations of settings and several seeds; report confidence intervals.",
     ),
     "calibrate": (
-        "sim.cli._calibrate:calibrate",
+        "sim.cli.calibrate:calibrate",
         "Measure what a node's work costs on this machine, and write a CPU profile for virtual runs. Takes a minute.",
     ),
     "compare": (
@@ -50,7 +50,7 @@ _COMMANDS = {
     ),
     "audit": ("sim.cli.run_folders:audit", "Check every promise against the history and the databases of a run."),
     "report": ("sim.cli.run_folders:report", "Audit a run again, and rewrite report.html, report.json and the tables."),
-    "trace": ("sim.cli._trace:trace", "Write the requests of a run as a trace that Perfetto opens."),
+    "trace": ("sim.cli.trace:trace", "Write the requests of a run as a trace that Perfetto opens."),
     "show": (
         "sim.cli.run_folders:show",
         "Show what a file says: a scenario with all defaults, charging points, recorded sessions, or the summary of a run.",
@@ -60,11 +60,11 @@ _COMMANDS = {
         "Check scenario files and the files that they name. Exit code 2 if there are problems; all are listed with position.",
     ),
     "price": (
-        "sim.cli._price:price",
+        "sim.cli.price:price",
         "Calculate what a charge costs under a tariff, or check a bill, ours or another company's. Needs no node.",
     ),
     "node": (
-        "nodes.cli:node",
+        "nodes.runtime.commands:node",
         "Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk.",
     ),
     "charger": (
@@ -103,7 +103,7 @@ _COMMANDS = {
         "Client for the terminal: an application without a command, and commands for scripts.",
     ),
     "driver": (
-        "nodes.clients.commands._drivers:driver",
+        "nodes.clients.commands.driver_accounts:driver",
         "Drivers: invite them, see their devices, block, export and erase them. For operators, at any node.",
     ),
     "station": (
@@ -112,33 +112,43 @@ _COMMANDS = {
     ),
     "card": ("nodes.clients.commands.station:card", "Drivers' cards for charging stations. For operators."),
     "alerts": (
-        "nodes.clients.commands._alerts:alerts",
+        "nodes.clients.commands.alerts:alerts",
         "What needs attention, such as stations that are offline; a test of the webhooks. For operators.",
     ),
     "site": (
-        "nodes.clients.commands._site:site",
+        "nodes.clients.commands.site:site",
         "Sites, whose points share a grid connection: define them, limit them, watch them. For operators.",
     ),
     "bills": (
-        "nodes.clients.commands._bills:bills",
+        "nodes.clients.commands.bills:bills",
         "Bills: list, show and export them. Operators also correct and refund them, and assign energy.",
     ),
     "tariff": (
-        "nodes.clients.commands._tariffs:tariff",
+        "nodes.clients.commands.tariffs:tariff",
         "Tariffs: what a charge would cost; and for operators, their versions and their points.",
     ),
     "group": (
-        "nodes.clients.commands._tariffs:group",
+        "nodes.clients.commands.tariffs:group",
         "Groups of drivers, to which a tariff can give prices of their own. For operators.",
     ),
     "web": (
-        "nodes.cli:web",
+        "nodes.web.commands:web",
         "Serve the web client, and forward its requests to the first node that responds. (Every node also serves it at /ui.)",
     ),
     "version": ("sim.cli.validate:version", "Print the version."),
 }
-"""Every subcommand in the order of ``--help``: where it is, a function or a ``typer.Typer`` with subcommands of its own;
-and the first paragraph of its help."""
+"""Every subcommand: where it is, a function or a ``typer.Typer`` with subcommands of its own; and the first paragraph of
+its help."""
+
+_GROUPS = {
+    "For planners: simulate sites and networks": "init scenarios validate show run sweep compare report",
+    "For testers: find limits and bugs": "capacity calibrate explore replay audit trace",
+    "For everybody: try a network, and use it": "up charger client version",
+    "For operators: run a charging company": "station card driver tariff group price bills site alerts",
+    "For administrators: run servers": "node web broker backup restore check keys token invite access dev-ca",
+}
+GROUP_OF = {name: group for group, names in _GROUPS.items() for name in names.split()}
+"""The heading of every subcommand, in the order of ``--help``."""
 
 
 def main() -> None:
@@ -153,8 +163,8 @@ def main() -> None:
 def _overview() -> typer.Typer:
     """Return a command line that can only list its subcommands, or say that one doesn't exist."""
     app = _empty_application()
-    for name, (_, summary) in _COMMANDS.items():
-        app.command(name, help=summary)(_no_options)
+    for name, group in GROUP_OF.items():
+        app.command(name, help=_COMMANDS[name][1], rich_help_panel=group)(_no_options)
     return app
 
 

@@ -6,10 +6,10 @@ from typing import Annotated, Literal
 
 import typer
 
-from sim._dask import LOCAL
-from sim.cli._workers import EngineOption, Spread, WorkersOption
 from sim.cli.run import CLUSTER, Mode, RemoteOptions, _mode
 from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, stopping_in_order, warn
+from sim.cli.workers import EngineOption, Spread, WorkersOption
+from sim.processes.dask import LOCAL
 
 
 def capacity(
@@ -58,7 +58,7 @@ def capacity(
     99 a promise was broken, or the limits hold at no rate.
     """
     from sim.capacity import CapacityPlan, find_capacity
-    from sim.cli._capacity_display import CapacityDisplay, print_result
+    from sim.cli.capacity_display import CapacityDisplay, print_result
     from sim.errors import BadSweep
     from sim.worlds.credentials import Credentials
 

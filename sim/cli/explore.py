@@ -9,9 +9,9 @@ from typing import Annotated
 
 import typer
 
-from sim._dask import LOCAL
-from sim.cli._workers import EngineOption, check_engine
 from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, stopping_in_order
+from sim.cli.workers import EngineOption, check_engine
+from sim.processes.dask import LOCAL
 
 _ALL = "all"
 
@@ -64,7 +64,7 @@ def explore(
     violation (--planted all: every bug found; --twice: no difference), 1 error, 2 bad scenario or option, 99 otherwise.
     """
     from sim.cli.exploring import Exploring
-    from sim.explore._cluster import cluster_workers
+    from sim.explore.cluster import cluster_workers
 
     with foreseen(json=json):
         if python is not None and not twice:

@@ -8,7 +8,6 @@ from typing import Any
 
 from rich.table import Table
 
-from sim._wording import flow_text
 from sim.cli.progress import ExplorationDisplay
 from sim.cli.terminal import (
     CommandError,
@@ -32,6 +31,7 @@ from sim.report.wording import count
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 from sim.scenario.schema import Scenario
+from sim.wording import flow_text
 
 _FAILED_SHOWN = 20
 _NOT_FAULTS = ("requests", "messages", "vehicles", "commits", "starts", "callbacks", "shared_wh")

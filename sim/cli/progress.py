@@ -18,8 +18,8 @@ from rich.progress import (
     TimeRemainingColumn,
 )
 
-from sim._wording import count, milliseconds
 from sim.cli.terminal import console, say
+from sim.wording import count, milliseconds
 
 if TYPE_CHECKING:
     from sim.experiments.replication import Result, Task

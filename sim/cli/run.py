@@ -13,8 +13,6 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from sim._dask import LOCAL
-from sim.cli._workers import EngineOption, Spread, WorkersOption
 from sim.cli.progress import ProgressDisplay
 from sim.cli.terminal import (
     BadOption,
@@ -27,8 +25,10 @@ from sim.cli.terminal import (
     stopping_in_order,
     warn,
 )
+from sim.cli.workers import EngineOption, Spread, WorkersOption
 from sim.errors import LaboratoryError
-from sim.runs._event_loop import run_loop
+from sim.processes.dask import LOCAL
+from sim.runs.event_loop import run_loop
 from sim.worlds.process import BrokerKind
 
 if TYPE_CHECKING:
@@ -213,7 +213,7 @@ def _mode(mode: Mode, targets: Sequence[str]) -> Mode:
 
 
 def _check_central_system(remote: RemoteOptions) -> None:
-    from nodes._redaction import is_http_url
+    from nodes.redaction import is_http_url
 
     if not remote.is_central_system:
         if remote.stations is not None:
@@ -230,7 +230,7 @@ def _check_central_system(remote: RemoteOptions) -> None:
 def _play_stations(
     path: Path, changes: Sequence[str], remote: RemoteOptions, folder: "RunFolder", command: str, *, json: bool
 ) -> None:
-    from sim.runs._ocpp_run import OcppRun
+    from sim.runs.ocpp_run import OcppRun
 
     password = os.environ.get("RECARGA_CHARGER_PASSWORD", "")
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=False) as display:

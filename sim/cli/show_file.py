@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
 import typer
 
-from sim._wording import numeral
 from sim.cli.terminal import console, say
+from sim.wording import numeral
 
 if TYPE_CHECKING:
     from nodes.documents.tables import Table
@@ -44,9 +44,9 @@ def show_file(path: Path, changes: list[str], *, json: bool) -> None:
 
 def _kind_of(path: Path) -> _Kind:
     """Recognise a file by its keys or columns."""
-    from nodes.documents._workbooks import is_workbook
     from nodes.documents.table_json import is_json
     from nodes.documents.tables import encoding_of, read_content
+    from nodes.documents.workbooks import is_workbook
 
     content = read_content(str(path))
     if is_workbook(content):
@@ -75,8 +75,8 @@ def _json_keys(text: str) -> set[str]:
 
 def _kind_of_workbook(path: Path) -> _Kind:
     """Recognise a workbook by all its sheets; sessions come first. Raises ``DocumentError``."""
-    from nodes.documents._workbooks import tables_in
     from nodes.documents.tables import read_content
+    from nodes.documents.workbooks import tables_in
     from nodes.points.source import has_places
     from sim.fleet.session_columns import has_sessions
     from sim.scenario.schema import ReplayColumns
@@ -124,7 +124,7 @@ def _kind_of_rows(table: "Table") -> _Kind:
 def _show_points(path: Path, *, json: bool) -> None:
     from rich.table import Table as Grid
 
-    from nodes.domain.pricing import summary_line
+    from nodes.domain.tariffs.pricing import summary_line
     from nodes.points import read_points_file
     from nodes.responses.record_json import spec_json
     from sim.report.wording import count

@@ -9,20 +9,20 @@ from rich.text import Text
 
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
-from sim.experiments._connection import value_words
-from sim.experiments._payback import Ranking, ranking
 from sim.experiments.figures import format_estimate, format_range
-from sim.experiments.measuring import _TOO_DEAR, OF_BOOKINGS, REVENUE, Measure
+from sim.experiments.measuring import OF_BOOKINGS, REVENUE, TOO_DEAR, Measure
 from sim.experiments.model import SweepReport
 from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
+from sim.experiments.payback import Ranking, ranking
 from sim.experiments.running import OnProgress
 from sim.experiments.schedule import Schedule
+from sim.experiments.setting_names import value_words
 from sim.experiments.sweeping import PlayedSweep, SweepInterrupted, SweepPlan, cores, settings_of
 from sim.report.wording import listed
 
 __all__ = ["Sweeping", "cores", "settings_of"]
 
-_OF_DRIVERS = ("served_share", _TOO_DEAR, "satisfied_share", "energy_share", "waiting_mean_s", "busy_share", REVENUE)
+_OF_DRIVERS = ("served_share", TOO_DEAR, "satisfied_share", "energy_share", "waiting_mean_s", "busy_share", REVENUE)
 _OF_SITES = (
     "peak_w", "peak_15min_w", "longest_queue", "vehicles_without_energy", "energy_cost_minor", "demand_charge_minor",
     "optimum_share",

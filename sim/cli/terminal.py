@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 import orjson
 import typer
 
-from nodes._redaction import redacted
 from nodes.errors import RecargaError
+from nodes.redaction import redacted
 from sim.errors import LaboratoryError
 
 if TYPE_CHECKING:

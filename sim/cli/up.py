@@ -53,7 +53,7 @@ def up(
 
 
 def _city(nodes: int, points_per_node: int) -> "City":
-    from sim.cli._demo_tariffs import add_tariffs
+    from sim.cli.demo_tariffs import add_tariffs
     from sim.engine.randomness import Randomness
     from sim.fleet.city import build_city
     from sim.fleet.places import place_points
@@ -67,7 +67,7 @@ def _city(nodes: int, points_per_node: int) -> "City":
 
 
 def _write_history(city: "City", data: Path, *, json: bool, has_stations: bool) -> None:
-    from sim.cli._demo_history import write_history
+    from sim.cli.demo_history import write_history
 
     if not json:
         console().print("simulating a week of charges for the new data folder; --no-history leaves that out")

@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import Any
 
 from nodes.documents import DocumentError
-from sim._wording import share
 from sim.audit import audit
 from sim.errors import ExperimentError, MeasureError, ReportError
 from sim.experiments.grid import yaml_text
@@ -28,6 +27,7 @@ from sim.report.run_files import read_run_files
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.statistics.estimate import CONFIDENCE, Estimate, difference, paired_difference, pooled_difference
+from sim.wording import share
 
 _FAILED = ("FAIL", "MISTAKE")
 _INVALID = "INVALID"

@@ -7,7 +7,6 @@ from pathlib import Path
 
 from markupsafe import Markup
 
-from sim._wording import percent
 from sim.errors import ExperimentError
 from sim.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison, is_sweep
 from sim.experiments.figures import format_difference, format_value
@@ -18,6 +17,7 @@ from sim.files import replace_file
 from sim.report.figures.canvas import Scale, element, line
 from sim.report.wording import count, listed, sentence, visible
 from sim.runs.run_folder import RunFolder
+from sim.wording import percent
 
 _ORDER = (WORSE, BETTER, UNCLEAR, SAME)
 _HEADLINES = ("served_share", "satisfied_share", "energy_share", "waiting_mean_s", "waiting_p90_s", "reserve_p99_ms")

@@ -1,13 +1,26 @@
 """Where replications run: processes on this machine, or a Dask cluster."""
 
+import gc
+import signal
+import sys
 from collections.abc import Callable
-from concurrent.futures import Executor, Future
-from typing import Protocol
+from concurrent.futures import BrokenExecutor, Executor, Future
+from contextlib import closing
+from queue import SimpleQueue
+from tempfile import TemporaryFile
+from threading import Lock, Thread
+from typing import NoReturn, Protocol
 
-from sim._dask import LOCAL, ClusterError, connect, engine_problem
-from sim.errors import BadSweep, ExperimentError
-from sim.experiments._pool import _Pool
+from sim.errors import BadSweep, ExperimentError, WorkerError
 from sim.experiments.replication import Result, Task
+from sim.processes.child import Child, exit_with_parent, last_output, serve
+from sim.processes.dask import LOCAL, ClusterError, connect, engine_problem
+
+_TASKS_PER_WORKER = 100
+"""After these a worker process is replaced, to free memory that a library leaks."""
+_WEIGHT_WITHOUT_NODES = 0.05
+"""What a task without nodes counts of those. A hundred of them may take less time than starting a process."""
+_BROKEN = "a worker process died, or the engine was closed"
 
 
 class Engine(Protocol):
@@ -24,6 +37,108 @@ class Engine(Protocol):
 
     def close(self) -> None:
         """Cancel all tasks and end all processes that were started."""
+
+
+class _Worker(Child):
+    """A process that runs one task at a time. It finds modules where its parent does: a notebook may extend the path."""
+
+    def __init__(self) -> None:
+        super().__init__(__name__, path=sys.path)
+        self.played = 0.0
+
+
+def run_worker() -> NoReturn:
+    """The program of a worker process: answer each task with its result."""
+    exit_with_parent()
+    from sim.experiments.one_replication import play  # not in the process that only submits tasks
+
+    def answer(task: Task) -> Result:
+        gc.freeze()  # modules and caches: the collections during and after the run skip them, which spares 0.1 s
+        return play(task)
+
+    serve(answer)
+
+
+class _Pool:
+    """Up to ``size`` workers, started when needed. When one dies in a task, all tasks fail with ``BrokenExecutor``.
+
+    Its threads are daemons that nobody joins: Ctrl-C can leave a future's lock held, and its thread blocked.
+    """
+
+    def __init__(self, size: int) -> None:
+        self._size = size
+        self._threads = 0
+        self._tasks: SimpleQueue[tuple[Task, Future[Result]] | None] = SimpleQueue()
+        self._lock = Lock()
+        """Guards the members below, so that no worker starts after ``close``."""
+        self._is_closed = False
+        self._idle: list[_Worker] = []
+        self._busy: set[_Worker] = set()
+
+    def submit(self, task: Task) -> "Future[Result]":
+        """Start a task. Raises ``BrokenExecutor``."""
+        future: Future[Result] = Future()
+        with self._lock:
+            if self._is_closed:
+                raise BrokenExecutor(_BROKEN)
+            self._tasks.put((task, future))
+        if self._threads < self._size:
+            self._threads += 1
+            Thread(target=self._run_tasks, name="sweep", daemon=True).start()
+        return future
+
+    def close(self) -> None:
+        """Kill all workers, and wait until they have ended."""
+        with self._lock:
+            self._is_closed = True
+            self._tasks.put(None)
+            for worker in self._busy:  # their threads close the files
+                worker.process.kill()
+            for worker in self._busy:
+                worker.process.wait()
+            while self._idle:
+                self._idle.pop().close()
+
+    def _run_tasks(self) -> None:
+        # Only the main thread may get Ctrl-C: elsewhere it would not interrupt the wait for results.
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+        for task, future in iter(self._tasks.get, None):
+            if future.set_running_or_notify_cancel():
+                try:
+                    future.set_result(self._play(task))
+                except Exception as error:  # noqa: BLE001 - the future raises it
+                    future.set_exception(error)
+        self._tasks.put(None)  # for the next thread
+
+    def _play(self, task: Task) -> Result:
+        worker = self._acquire()
+        try:
+            result: Result = worker.call((task,))
+        except WorkerError:
+            self.close()
+            raise BrokenExecutor(_BROKEN) from None
+        finally:
+            self._release(worker, task)
+        return result
+
+    def _acquire(self) -> _Worker:
+        with self._lock:
+            if self._is_closed:
+                raise BrokenExecutor(_BROKEN)
+            while self._idle and self._idle[-1].process.poll() is not None:
+                self._idle.pop().close()
+            worker = self._idle.pop() if self._idle else _Worker()
+            self._busy.add(worker)
+            return worker
+
+    def _release(self, worker: _Worker, task: Task) -> None:
+        with self._lock:
+            self._busy.remove(worker)
+            worker.played += 1 if task.has_nodes else _WEIGHT_WITHOUT_NODES
+            if self._is_closed or worker.played >= _TASKS_PER_WORKER:
+                worker.close()
+            else:
+                self._idle.append(worker)
 
 
 class LocalEngine:
@@ -58,10 +173,8 @@ class ExecutorEngine:
 
     def submit(self, task: Task) -> "Future[Result]":
         """See ``Engine.submit``."""
-        from sim.experiments.worker import play_in_subprocess
-
         future = self._executor.submit(play_in_subprocess, task)
-        self._futures = [each for each in self._futures if not each.done()] + [future]
+        self._futures = [earlier for earlier in self._futures if not earlier.done()] + [future]
         return future
 
     def restart(self) -> None:
@@ -73,6 +186,21 @@ class ExecutorEngine:
             future.cancel()
         self._executor.shutdown(wait=False)
         self._close()
+
+
+def play_in_subprocess(task: Task) -> Result:
+    """Run a task in a new process and wait for it. Raises ``ExperimentError`` if it ends without a result.
+
+    Engines whose workers have threads and sockets need this, because virtual time forbids both in the whole process.
+    """
+    with TemporaryFile() as output, closing(Child(__name__, stdout=output, stderr=output)) as worker:
+        try:
+            result: Result = worker.call((task,))
+        except WorkerError:
+            raise ExperimentError(
+                f"seed {task.seed}: its process {worker.exit_reason()}{last_output(output)}"
+            ) from None
+    return result
 
 
 def engine_of(name: str, workers: int) -> Engine:

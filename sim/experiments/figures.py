@@ -10,23 +10,23 @@ from math import ceil, floor
 
 from markupsafe import Markup
 
-from nodes.domain.tariff import minor_digits
-from sim._wording import count, numeral, percent
-from sim.experiments._connection import is_scheduler, value_words
+from nodes.domain.amounts import minor_digits
 from sim.experiments.measuring import (
-    _ESTIMATED_MINOR,
-    _WATTS,
+    ESTIMATED_MINOR,
     KWH_PER_HOUR,
     MILLISECONDS,
     MINOR_PER_HOUR,
     PER_HOUR,
     SECONDS,
     SHARE,
+    WATTS,
     Measure,
 )
 from sim.experiments.model import CellRow, Interval
+from sim.experiments.setting_names import is_scheduler, value_words
 from sim.report.figures.canvas import Scale, Size, element, figure_svg, joined, line, number, round_ticks, text
 from sim.report.wording import NOTHING, milliseconds, share
+from sim.wording import count, numeral, percent
 
 _KEY_WIDTH, _KEY_HEIGHT = 36, 18
 
@@ -102,7 +102,7 @@ def _amounts(measure: Measure, *values: float) -> str:
 def _money(measure: Measure, *amounts_minor: float) -> str:
     """Return ``EUR 12.30 per h``; with a second amount, ``EUR 12.30 ± 0.45 per h``."""
     size, currency = _major_unit(measure)
-    digits = 0 if measure.unit == _ESTIMATED_MINOR else len(str(size)) - 1
+    digits = 0 if measure.unit == ESTIMATED_MINOR else len(str(size)) - 1
     per = " per h" if measure.unit == MINOR_PER_HOUR else ""
     return f"{currency} {' ± '.join(f'{each / size:,.{digits}f}' for each in amounts_minor)}{per}"
 
@@ -267,10 +267,10 @@ def _unit(measure: Measure, highest: float) -> tuple[float, str]:
         return _time_unit(highest)
     if measure.is_money:
         size, currency = _major_unit(measure)
-        if measure.unit == _ESTIMATED_MINOR and highest >= 10_000 * size:
+        if measure.unit == ESTIMATED_MINOR and highest >= 10_000 * size:
             return 1000 * size, f"k{currency}"
         return size, f"{currency}/h" if measure.unit == MINOR_PER_HOUR else currency
-    if measure.unit == _WATTS:
+    if measure.unit == WATTS:
         return 1000.0, "kW"
     return 1.0, {MILLISECONDS: "ms", **_RATES}.get(measure.unit, "")
 

@@ -5,12 +5,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any
 
-from sim._wording import flow_text, numeral, power, share
-from sim.experiments._connection import is_connection, is_scheduler, value_words
 from sim.experiments.model import AxisRow, CellRow
+from sim.experiments.setting_names import is_connection, is_scheduler, value_words
 from sim.report.wording import listed
 from sim.scenario.limits import parse_limit
 from sim.scenario.schema import Scenario
+from sim.wording import flow_text, numeral, power, share
 
 _COUNTED = ("chargers", "nodes", "points", "vehicles")
 """First words of settings that are numbers of things: ``7 chargers``, but ``rate per h 7``."""
@@ -43,12 +43,12 @@ def axis_title(path: str, scenario: Scenario) -> str:
     return setting_name(path).replace("_", " ") + _kind_of(path, scenario) + where
 
 
-def _titled(axes: Sequence[AxisRow], settings: Mapping[str, Any]) -> str:
+def titled(axes: Sequence[AxisRow], settings: Mapping[str, Any]) -> str:
     """Return settings by their titles: ``2 chargers of 150 kW and tariff standard``."""
     return listed(_named(value_words(axis.path, settings[axis.path]), axis.title) for axis in axes)
 
 
-def _have_one_name(paths: Sequence[str]) -> bool:
+def have_one_name(paths: Sequence[str]) -> bool:
     """Whether some settings can be told apart only by their titles, such as the counts of two kinds of chargers."""
     return len(set(map(setting_name, paths))) < len(paths)
 
@@ -86,7 +86,7 @@ def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow], scenario: S
     return _of_values(axes[0], cells, limits, scenario) if limits and len(axes) == len(numeric) == 1 else ""
 
 
-def _hold_all(cell: CellRow, limits: Sequence[str], *, is_whole: bool = False) -> bool:
+def hold_all(cell: CellRow, limits: Sequence[str], *, is_whole: bool = False) -> bool:
     """Whether all limits hold in a cell on average, or in the whole interval."""
     margins = [(limit, cell.margins.get(limit)) for limit in limits]
     ends = [(limit, None if each is None else each.low if is_whole else each.value) for limit, each in margins]
@@ -129,7 +129,7 @@ def _of_schedulers(path: str, cells: Sequence[CellRow], limits: Sequence[str]) -
     first = _ranking(path, cells, _SATISFIED)
     if not first or not limits:
         return first
-    enough = [cell.settings[path] for cell in cells if _hold_all(cell, limits)]
+    enough = [cell.settings[path] for cell in cells if hold_all(cell, limits)]
     which = "each of them" if len(enough) == len(cells) else listed(enough) or "none of them"
     return f"{first} On average, {_what(limits)} with {which}."
 
@@ -141,7 +141,7 @@ def _smallest_connections(
     path, parts = connection.path, []
     for value in other.values:
         enough = [
-            cell.settings[path] for cell in cells if cell.settings[other.path] == value and _hold_all(cell, limits)
+            cell.settings[path] for cell in cells if cell.settings[other.path] == value and hold_all(cell, limits)
         ]
         parts.append(f"{value_words(path, min(enough), scenario) if enough else 'none'} with {_setting(other, value)}")
     return f"The smallest tested {connection.title} with which {_what(limits)} on average: {listed(parts)}."
@@ -153,8 +153,8 @@ def _of_values(axis: AxisRow, cells: Sequence[CellRow], limits: Sequence[str], s
     ordered = sorted(cells, key=lambda cell: cell.settings[path])
     numbers = [cell.settings[path] for cell in ordered]
     values = [value_words(path, each, scenario) if ".power." in path else numeral(each) for each in numbers]
-    on_average = [_hold_all(cell, limits) for cell in ordered]
-    at_worst = [_hold_all(cell, limits, is_whole=True) for cell in ordered]
+    on_average = [hold_all(cell, limits) for cell in ordered]
+    at_worst = [hold_all(cell, limits, is_whole=True) for cell in ordered]
     average, whole = _where(values, on_average, title), _where(values, at_worst, title)
     untried = _untried(numbers, values, on_average, at_worst)
     if is_connection(path) and all(on_average):

@@ -5,33 +5,33 @@ from dataclasses import dataclass, field, replace
 from itertools import accumulate
 from pathlib import Path
 
+from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.frozen import statically_frozen
-from nodes.domain.tariff import NO_CURRENCY
-from sim.experiments._power_measures import power_figures
+from sim.experiments.power_measures import power_figures
 from sim.history import Json, select_history
-from sim.measure._economics import arrivals_end_s, sites_economics, total_of
-from sim.measure._power import sites_power
-from sim.measure._revenue import sales_of, share_within
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
+from sim.measure.economics import arrivals_end_s, sites_economics, total_of
 from sim.measure.intervals import Interval, clipped
 from sim.measure.points import use_by_point
+from sim.measure.power import sites_power
 from sim.measure.recording import Recording
+from sim.measure.revenue import sales_of, share_within
 from sim.measure.vehicle_outcomes import SERVED, TOO_EXPENSIVE
 from sim.report.run_files import RunFiles, read_run_files
-from sim.scenario._visits import follows_the_clock
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
+from sim.scenario.visits import follows_the_clock
 from sim.statistics.samples import Histogram, mser5
 
 SHARE, SECONDS, MILLISECONDS, PER_HOUR, KWH_PER_HOUR = "share", "s", "ms", "per_h", "kwh_per_h"
 MINOR_PER_HOUR = "minor_per_h"
 """Money per hour, in the minor unit of a currency, such as cents."""
 REVENUE = "revenue_minor_per_h"
-_WATTS, _NUMBER, _MINOR = "w", "number", "minor"
-_ESTIMATED_MINOR = "estimated_minor"
+WATTS, _NUMBER, _MINOR = "w", "number", "minor"
+ESTIMATED_MINOR = "estimated_minor"
 """Money that is shown in whole units."""
-_YEARLY_REVENUE, _MARGIN, _INVESTMENT = _OF_A_YEAR = (
+YEARLY_REVENUE, MARGIN, INVESTMENT = OF_A_YEAR = (
     "revenue_per_year_minor",
     "margin_per_year_minor",
     "investment_minor",
@@ -60,13 +60,13 @@ class Measure:
     @property
     def is_money(self) -> bool:
         """Whether its values can be combined only within one currency."""
-        return self.unit in (MINOR_PER_HOUR, _MINOR, _ESTIMATED_MINOR)
+        return self.unit in (MINOR_PER_HOUR, _MINOR, ESTIMATED_MINOR)
 
 
 WAITING, LATENCY = "waiting_s", "reserve_ms"
 """Names of a replication's histograms."""
 
-_TOO_DEAR = "too_expensive_share"
+TOO_DEAR = "too_expensive_share"
 """Only of scenarios in which drivers have a highest price."""
 _ALL = (
     Measure("offered_per_h", "vehicles that came", PER_HOUR, 0, "Vehicles that decided to charge, per hour."),
@@ -80,7 +80,7 @@ _ALL = (
         "Share of the vehicles that left with the energy that they wanted.",
     ),
     Measure(
-        _TOO_DEAR, "share too expensive", SHARE, -1, "Share of the vehicles whose drivers found the price too high."
+        TOO_DEAR, "share too expensive", SHARE, -1, "Share of the vehicles whose drivers found the price too high."
     ),
     Measure("energy_share", "share of wanted energy", SHARE, 1, "Delivered, of the energy that all vehicles wanted."),
     Measure(
@@ -138,17 +138,17 @@ _ALL = (
         REVENUE, "revenue", MINOR_PER_HOUR, 0, "What drivers were billed per hour, if all prices have one currency."
     ),
     # Of sites. More power and higher costs come with more energy, so they have no better side.
-    Measure("peak_w", "peak", _WATTS, 0, "Highest power of a site's chargers together; of several sites, the highest."),
-    Measure("peak_15min_w", "peak of 15 minutes", _WATTS, 0, "A site's highest mean power in a quarter of an hour."),
+    Measure("peak_w", "peak", WATTS, 0, "Highest power of a site's chargers together; of several sites, the highest."),
+    Measure("peak_15min_w", "peak of 15 minutes", WATTS, 0, "A site's highest mean power in a quarter of an hour."),
     Measure("simultaneity", "simultaneity factor", _NUMBER, 0, "The peak, divided by the installed power."),
     Measure("longest_queue", "longest queue", _NUMBER, 0, "Most vehicles that waited at once for a site's chargers."),
     Measure("vehicles_without_energy", "vehicles without energy", _NUMBER, -1, "Of a run: they came and got nothing."),
     Measure("energy_cost_minor", "cost of energy", _MINOR, 0, "What the sites paid for the energy of a run."),
     Measure("demand_charge_minor", "demand charge", _MINOR, 0, "What the sites paid for their peaks of 15 minutes."),
     Measure("optimum_share", "share of optimum", SHARE, 1, "Delivered energy, of the most that any schedule could."),
-    Measure(_YEARLY_REVENUE, "revenue per year", _ESTIMATED_MINOR, 0, "Without tax, of the sites with economics."),
-    Measure(_MARGIN, "margin per year", _ESTIMATED_MINOR, 0, "Revenue, less energy, demand charge and yearly costs."),
-    Measure(_INVESTMENT, "investment", _ESTIMATED_MINOR, 0, "What sites, chargers and connections cost once."),
+    Measure(YEARLY_REVENUE, "revenue per year", ESTIMATED_MINOR, 0, "Without tax, of the sites with economics."),
+    Measure(MARGIN, "margin per year", ESTIMATED_MINOR, 0, "Revenue, less energy, demand charge and yearly costs."),
+    Measure(INVESTMENT, "investment", ESTIMATED_MINOR, 0, "What sites, chargers and connections cost once."),
 )
 MEASURES = {measure.name: measure for measure in _ALL}
 
@@ -312,12 +312,12 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         REVENUE: None if currency is None else revenue_minor / hours,
     }
     if vehicles and any(kind.accepted_price_per_kwh is not None for kind in records.scenario.fleet.classes):
-        figures[_TOO_DEAR] = sum(vehicle.is_too_expensive for vehicle in vehicles) / len(vehicles)
+        figures[TOO_DEAR] = sum(vehicle.is_too_expensive for vehicle in vehicles) / len(vehicles)
     of_sites, currency = power_figures(sites_power(records.scenario, records.power, from_s), currency)
     figures |= of_sites
     years = sites_economics(records.scenario, records.recording, records.databases, records.power, from_s)
     if years and currency in (None, years[0].currency):
-        figures |= {name: total_of(name, years) for name in _OF_A_YEAR}
+        figures |= {name: total_of(name, years) for name in OF_A_YEAR}
         currency = years[0].currency
     histograms = {WAITING: waiting, LATENCY: latency}
     return Measured(from_s, cut_s is not None, figures, histograms, currency, _later_energy_share(records, span[1]))

@@ -1,4 +1,4 @@
-"""The report of a sweep, as ``sweep.json`` holds it (``docs/experiments.md``)."""
+"""The report of a sweep, as ``sweep.json`` holds it (``docs/guides/sweep_and_compare.md``)."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field

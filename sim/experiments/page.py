@@ -16,10 +16,7 @@ from jinja2 import ChoiceLoader, Environment, PackageLoader, StrictUndefined
 from markupsafe import Markup
 from pydantic import TypeAdapter
 
-from sim._wording import flow_text, percent
 from sim.errors import ExperimentError
-from sim.experiments._connection import is_scheduler, value_words
-from sim.experiments._payback import payback_columns, ranking
 from sim.experiments.figures import (
     Series,
     format_difference,
@@ -30,29 +27,32 @@ from sim.experiments.figures import (
     sweep_figure,
 )
 from sim.experiments.grid import yaml_text
-from sim.experiments.limits_answer import _have_one_name, _titled
+from sim.experiments.limits_answer import have_one_name, titled
 from sim.experiments.measuring import (
-    _MARGIN,
-    _OF_A_YEAR,
-    _TOO_DEAR,
-    _YEARLY_REVENUE,
+    MARGIN,
     MEASURES,
     MILLISECONDS,
+    OF_A_YEAR,
     OF_BOOKINGS,
     OF_NODES,
     REVENUE,
     SECONDS,
+    TOO_DEAR,
+    YEARLY_REVENUE,
     Measure,
 )
 from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
+from sim.experiments.payback import payback_columns, ranking
+from sim.experiments.setting_names import is_scheduler, value_words
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
 from sim.measure.run_metadata import PASS, VIRTUAL
 from sim.report import wording
 from sim.report.tables import write_csv
-from sim.scenario._economics import PAYBACK
-from sim.scenario._site_limits import OF_POWER
+from sim.scenario.economics import PAYBACK
 from sim.scenario.limits import parse_limit
+from sim.scenario.site_limits import OF_POWER
+from sim.wording import flow_text, percent
 
 SERIES_MAX = 6
 """Curves in a chart. More can't be told apart; the table has them."""
@@ -60,7 +60,7 @@ _FIRST_MAX = 4
 """Charts that are visible without a click."""
 _OF_DRIVERS = ("served_share", "waiting_mean_s", "waiting_p90_s", "busy_share", "satisfied_share", "energy_share")
 _OF_SERVERS = ("reserve_p99_ms", "granted_per_h", "unanswered_share", "refused_share")
-_OF_POINTS = ("charging_share", "idle_share", "served_per_h", "energy_kwh_per_h", REVENUE, _TOO_DEAR)
+_OF_POINTS = ("charging_share", "idle_share", "served_per_h", "energy_kwh_per_h", REVENUE, TOO_DEAR)
 _OF_SHARING = ("satisfied_share", "energy_share", "energy_cost_minor", "vehicles_without_energy", "peak_15min_w")
 """What comes first if a setting of a site's power varies."""
 _SERVER_SETTINGS = ("virtual.", "client.", "faults", "random_faults.", "network.strategy")
@@ -68,7 +68,7 @@ _SERVER_SETTINGS = ("virtual.", "client.", "faults", "random_faults.", "network.
 _TABLE = (
     "offered_per_h",
     "served_share",
-    _TOO_DEAR,
+    TOO_DEAR,
     "satisfied_share",
     "energy_share",
     "waiting_mean_s",
@@ -117,8 +117,8 @@ def _context(report: SweepReport) -> Mapping[str, object]:
     main = next(iter(report.measured(_by_interest(report))), None)
     verdicts = sum((Counter(cell.verdicts) for cell in report.cells), Counter[str]())
     without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
-    without |= set() if report.measured(_OF_A_YEAR) else set(_OF_A_YEAR)
-    without |= set() if report.measured([_TOO_DEAR]) else {_TOO_DEAR}
+    without |= set() if report.measured(OF_A_YEAR) else set(OF_A_YEAR)
+    without |= set() if report.measured([TOO_DEAR]) else {TOO_DEAR}
     return {
         "report": report,
         "ranking": ranking(report.cells),
@@ -163,10 +163,10 @@ def _by_interest(report: SweepReport) -> list[str]:
         names = [*_OF_SHARING, *names]
     asked = {figure.name for limit in limits for figure in limit.figures}
     if any("price" in axis.path or "tariff" in axis.path for axis in report.axes):
-        asked |= {REVENUE, _TOO_DEAR}
+        asked |= {REVENUE, TOO_DEAR}
     return sorted(
-        dict.fromkeys([_MARGIN, _YEARLY_REVENUE, *names, *OF_POWER, *_OF_POINTS]),
-        key=lambda name: name not in {_MARGIN, *asked},
+        dict.fromkeys([MARGIN, YEARLY_REVENUE, *names, *OF_POWER, *_OF_POINTS]),
+        key=lambda name: name not in {MARGIN, *asked},
     )
 
 
@@ -198,8 +198,8 @@ def _replications(report: SweepReport) -> str:
 
 
 def _others(report: SweepReport, cell: CellRow) -> str:
-    if _have_one_name([axis.path for axis in report.axes]):
-        return _titled(report.axes[1:], cell.settings)
+    if have_one_name([axis.path for axis in report.axes]):
+        return titled(report.axes[1:], cell.settings)
     first = report.axes[0].path
     return label_of({path: value for path, value in cell.settings.items() if path != first})
 
@@ -290,7 +290,7 @@ def _table(report: SweepReport) -> str:
                     PAYBACK,
                     *payback_columns(cell.payback),
                     None,
-                    cell.estimates[_MARGIN].count,
+                    cell.estimates[MARGIN].count,
                     None,
                 ]
             )

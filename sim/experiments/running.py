@@ -4,11 +4,11 @@ from collections import deque
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Future, wait
 
-from sim._wording import count
 from sim.errors import ExperimentError
 from sim.experiments.engines import Engine
 from sim.experiments.replication import Result, Results, Task
 from sim.experiments.schedule import Schedule
+from sim.wording import count
 
 LOST_MAX = 20
 """Replications that may fail to run. If there are more, something is wrong with the sweep or the machine: the sweep

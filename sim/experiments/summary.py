@@ -10,12 +10,11 @@ from statistics import fmean
 from typing import Any
 
 from nodes.version import VERSION
-from sim._wording import flow_text, listed, share
-from sim.experiments._payback import payback_answer, payback_of
 from sim.experiments.grid import Axis, Cell
-from sim.experiments.limits_answer import _have_one_name, _titled, axis_title, limits_answer, setting_name
+from sim.experiments.limits_answer import axis_title, have_one_name, limits_answer, setting_name, titled
 from sim.experiments.measuring import REVENUE, UNDECIDED, UNDECIDED_MAX, Measure
 from sim.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
+from sim.experiments.payback import payback_answer, payback_of
 from sim.experiments.replication import Result
 from sim.experiments.schedule import (
     CellState,
@@ -32,6 +31,7 @@ from sim.report.model import Note
 from sim.report.wording import count, duration
 from sim.scenario.schema import Scenario
 from sim.statistics.estimate import CONFIDENCE, Estimate, estimate, paired_difference, pooled_difference
+from sim.wording import flow_text, listed, share
 
 _LATER_ENERGY_MAX = 1 / 3
 """Share of the energy that may be delivered after the measured time without a warning."""
@@ -280,9 +280,9 @@ def label_of(settings: dict[str, Any]) -> str:
 
 
 def _label(cell: Cell) -> str:
-    if not _have_one_name(list(cell.settings)):
+    if not have_one_name(list(cell.settings)):
         return label_of(cell.settings)
-    return _titled([AxisRow(path, [], axis_title(path, cell.loaded.scenario)) for path in cell.settings], cell.settings)
+    return titled([AxisRow(path, [], axis_title(path, cell.loaded.scenario)) for path in cell.settings], cell.settings)
 
 
 def _previous_cell(schedule: Schedule, state: CellState, varied: Sequence[Axis]) -> CellState | None:

@@ -12,7 +12,6 @@ from pathlib import Path
 import orjson
 
 from nodes.documents import Plain
-from sim._wording import numeral
 from sim.errors import BadSweep
 from sim.experiments.engines import engine_of
 from sim.experiments.grid import Axis, Cell, axes_of, cells_of, repeated
@@ -29,6 +28,7 @@ from sim.scenario.modes import check_local, warnings_in_mode, warnings_without_n
 from sim.scenario.overridden import overriding
 from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
+from sim.wording import numeral
 
 Warn = Callable[[Iterable[str]], None]
 Display = Callable[[Schedule, int], AbstractContextManager[OnProgress]]
@@ -231,7 +231,7 @@ def cores() -> int:
 
 
 def _is_released(scenario: Scenario) -> bool:
-    """Whether the release (``docs/compatibility.md``) may have swept the scenario: it had no sites, and replayed ACN-Data
+    """Whether the release (``docs/reference/compatibility.md``) may have swept the scenario: it had no sites, and replayed ACN-Data
     only.
     """
     replay = scenario.fleet.replay

@@ -1,32 +1,31 @@
-"""A pool of worker processes. Tasks start in order; outcomes are yielded as they end."""
+"""A pool of worker processes, and their program. Tasks start in order; outcomes are yielded as they end."""
 
+import faulthandler
+import gc
 import selectors
 import signal
-import subprocess
 import sys
 import tempfile
-from collections.abc import Callable, Generator, Iterable
-from contextlib import suppress
+import traceback
+from collections.abc import Callable, Generator, Iterable, Iterator
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
-from types import TracebackType
-from typing import IO, Self
+from functools import cache
+from typing import NoReturn, Self
 
 import orjson
 
-from sim._wording import figure
-from sim.child_python import child_environment, module_command
-from sim.errors import ExploreError, WorkerDied
+from sim.errors import ExploreError, LaboratoryError, WorkerDied, WorkerError
 from sim.explore.outcome import SeedOutcome
 from sim.explore.task import Task
+from sim.processes.child import Child, last_output, serve
+from sim.processes.python import child_environment
+from sim.wording import figure
 
-_STDERR_LINES = 12
-"""Lines of a dead worker's stderr that its error shows."""
 _TIME_LIMIT_ADVICE = (
     "If the code below loops or waits forever, correct it; if not, the scenario is too large to explore: "
     "lower time.duration_s or fleet.vehicles. Where the process was:"
 )
-_END_S = 10.0
-"""Time limit for a killed process to end."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,94 +52,58 @@ class Worker:
         # the parent removes the folder of the runs: a process that is killed can't
         self._folder = tempfile.TemporaryDirectory(prefix="recarga-", ignore_cleanup_errors=True)
         environment["TMPDIR"] = self._folder.name
-        self._errors: IO[bytes] = tempfile.TemporaryFile()  # noqa: SIM115 - open as long as the process
+        self._output = tempfile.TemporaryFile()  # noqa: SIM115 - open as long as the process
         try:
-            self._process = subprocess.Popen(  # noqa: S603 - our own program
-                module_command("sim.explore.worker", python=interpreter.python),
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=self._errors,
-                env=environment,
-            )
+            self._child = Child(__name__, interpreter.python, env=environment, stdout=self._output, stderr=self._output)
         except OSError as error:
-            self._errors.close()
+            self._output.close()
             self._folder.cleanup()
             raise ExploreError(f"{interpreter.python}: cannot be started: {error.strerror}") from error
-        self._write(orjson.dumps({"planted": interpreter.planted}) + b"\n")
 
     @property
     def pid(self) -> int:
         """Its process id."""
-        return self._process.pid
+        return self._child.process.pid
 
     def fileno(self) -> int:
         """Return the file descriptor that becomes readable when there is a result, or the process has ended."""
-        assert self._process.stdout is not None
-        return self._process.stdout.fileno()
+        return self._child.channel.socket.fileno()
 
     def give(self, task: Task) -> None:
         """Send a task. The worker must be idle."""
         assert self.task is None
         self.task = task
-        self._write(task.to_line())
+        with suppress(OSError):  # it is dead, which ``take`` reports
+            self._child.channel.send((task.to_line(), self.interpreter.planted))
 
     def take(self) -> SeedOutcome:
         """Wait for the outcome of its task. Raises ``WorkerDied``, and ``ExploreError`` if the task could not be
         run.
         """
-        assert self._process.stdout is not None
         assert self.task is not None
         task, self.task = self.task, None
-        line = self._process.stdout.readline()
-        if not line.endswith(b"\n"):
-            raise WorkerDied(task.seed, f"{self._exit_reason(task)}{self._stderr_tail()}")
-        said = orjson.loads(line)
-        if "error" in said:
-            raise ExploreError(f"seed {task.seed}: {said['error']}: {said['message']}")
-        return SeedOutcome.from_json(said)
+        try:
+            return SeedOutcome.from_json(orjson.loads(self._child.result()))
+        except WorkerError:
+            raise WorkerDied(task.seed, self._exit_reason(task) + last_output(self._output)) from None
 
     def kill(self) -> None:
         """Kill the process. Thread-safe."""
-        with suppress(ProcessLookupError):
-            self._process.kill()
+        self._child.process.kill()
 
     def end(self) -> None:
         """Kill the process, wait until it has ended, and remove its temporary files."""
-        self.kill()
-        for pipe in (self._process.stdin, self._process.stdout):
-            if pipe is not None:
-                with suppress(OSError):
-                    pipe.close()
-        self._process.wait(_END_S)
-        self._errors.close()
+        self._child.close()
+        self._output.close()
         self._folder.cleanup()
 
-    def _write(self, line: bytes) -> None:
-        """Write to its stdin. If the process is dead, reading the outcome reports that."""
-        assert self._process.stdin is not None
-        with suppress(BrokenPipeError):
-            self._process.stdin.write(line)
-            self._process.stdin.flush()
-
     def _exit_reason(self, task: Task) -> str:
-        with suppress(subprocess.TimeoutExpired):
-            code = self._process.wait(_END_S)
-            if code == -signal.SIGPROF:
-                return (
-                    f"reached the limit of {figure(task.cpu_limit_s)} s of CPU time for one seed. {_TIME_LIMIT_ADVICE}"
-                )
-            if code == -signal.SIGALRM:
-                return f"reached the limit of {figure(task.wall_limit_s)} s for one seed. {_TIME_LIMIT_ADVICE}"
-            return f"was killed by signal {-code}" if code < 0 else f"ended with exit code {code}"
-        return "stopped answering"
-
-    def _stderr_tail(self) -> str:
-        """Return the last lines of its stderr; of a stack by ``faulthandler`` the first, which are the innermost calls."""
-        self._errors.seek(0)
-        lines = self._errors.read().decode(errors="replace").splitlines()
-        stacks = [at for at, line in enumerate(lines) if line.endswith("(most recent call first):")]
-        shown = lines[stacks[-1] :][:_STDERR_LINES] if stacks else lines[-_STDERR_LINES:]
-        return "".join(f"\n  {line}" for line in shown)
+        code = self._child.process.returncode
+        if code == -signal.SIGPROF:
+            return f"reached the limit of {figure(task.cpu_limit_s)} s of CPU time for one seed. {_TIME_LIMIT_ADVICE}"
+        if code == -signal.SIGALRM:
+            return f"reached the limit of {figure(task.wall_limit_s)} s for one seed. {_TIME_LIMIT_ADVICE}"
+        return self._child.exit_reason()
 
 
 class Workers:
@@ -168,7 +131,7 @@ class Workers:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, _: type[BaseException] | None, __: BaseException | None, ___: TracebackType | None) -> None:
+    def __exit__(self, *_: object) -> None:
         self._selector.close()
         for worker in self._workers:
             worker.end()
@@ -212,7 +175,7 @@ class Workers:
 
     def _give(self, task: Task) -> Worker:
         """Send a task to an idle worker, or to a new one."""
-        worker = next((each for each in self._workers if each.task is None), None)
+        worker = next((idle for idle in self._workers if idle.task is None), None)
         if worker is None:
             worker = Worker(self._interpreter)
             self._workers.append(worker)
@@ -240,3 +203,54 @@ class Workers:
 
 NewWorkers = Callable[[int, Interpreter], Workers]
 """Makes a pool: ``Workers`` itself, or one on a cluster."""
+
+
+# In the worker's process
+
+
+def run_worker() -> NoReturn:
+    """The program of a worker process. Without a parent it finishes its seed, so that it removes the run's files."""
+    for number in (signal.SIGPROF, signal.SIGALRM):  # of the time limits: write the stack to stderr, then end
+        faulthandler.register(number, all_threads=False, chain=True)
+    serve(_run)
+
+
+def _run(line: bytes, planted: str | None) -> bytes:
+    """Run a task and return its outcome as a line of JSON. Raises ``ExploreError``."""
+    task = Task.from_line(line)
+    try:
+        if planted is not None:
+            _plant(planted)
+        from sim.explore.one_seed import play  # imports nodes, in which the bug had to be planted before
+
+        gc.freeze()  # modules and caches: the collections during and after the run skip them, which spares 0.1 s
+        with _time_limits(task):
+            return play(task, planted).to_line()
+    except Exception as error:
+        last = traceback.extract_tb(error.__traceback__)[-1]
+        foreseen = isinstance(error, LaboratoryError) or type(error).__name__ == "DocumentError"
+        where = "" if foreseen else f" ({last.filename}:{last.lineno} in {last.name})"
+        raise ExploreError(f"seed {task.seed}: {type(error).__name__}: {error}{where}") from error
+
+
+@cache
+def _plant(name: str) -> None:
+    """Plant a bug, once. Raises ``PlantingError``."""
+    from sim.planted_bugs import find, plant
+
+    plant(find(name))
+
+
+@contextmanager
+def _time_limits(task: Task) -> Iterator[None]:
+    """End this process with SIGPROF or SIGALRM when the task exceeds its CPU time or its wall-clock time.
+
+    The signals' default action ends the process even in C code that never returns to Python.
+    """
+    signal.setitimer(signal.ITIMER_PROF, task.cpu_limit_s or 0)  # 0: no limit
+    signal.setitimer(signal.ITIMER_REAL, task.wall_limit_s or 0)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_PROF, 0)
+        signal.setitimer(signal.ITIMER_REAL, 0)

@@ -11,15 +11,15 @@ from simpy.events import Event
 from nodes.domain.commands import Meter, StartReservation, Stop
 from nodes.domain.frozen import replaced, statically_frozen
 from nodes.requests.request import Request
-from sim._power_log import Segment
 from sim.battery import AC_CONNECTORS, Battery, Curve, linear_taper, typical_curve
 from sim.charger.energy import Visit
-from sim.fleet._intake import Intake, ended_at
-from sim.fleet._station_stay import StationStay
-from sim.fleet._supply import Supply, connect, stated_needs
 from sim.fleet.driver import Driver
+from sim.fleet.intake import Intake, ended_at
 from sim.fleet.request_outcome import RequestOutcome
+from sim.fleet.station_stay import StationStay
+from sim.fleet.supply import Supply, connect, stated_needs
 from sim.history import Json
+from sim.power_log import Segment
 from sim.scenario.vehicle_class import is_satisfied
 
 _ROUNDING_WH = 1e-7

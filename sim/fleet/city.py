@@ -9,14 +9,14 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from nodes.documents import DocumentError
+from nodes.domain.amounts import minor_digits
 from nodes.domain.ids import owner_of, point_id, slug_from
 from nodes.domain.point import Terms
-from nodes.domain.tariff import minor_digits
 from sim.engine.randomness import Randomness
-from sim.fleet._power_sites import PowerSite
-from sim.fleet._prices import PointPrices
 from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_kind, scattered_points
 from sim.fleet.popularity import PointGroup, choose
+from sim.fleet.power_sites import PowerSite
+from sim.fleet.prices import PointPrices
 from sim.history import Json
 from sim.scenario.schema import Area, Network
 from sim.scenario.sites import ChargerKind

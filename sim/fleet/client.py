@@ -11,7 +11,6 @@ from simpy.events import Event, Timeout
 from nodes.domain.frozen import replaced
 from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
 from nodes.responses.answer import Answer
-from sim._power_log import PowerLog
 from sim.engine.pacing import Lateness
 from sim.engine.randomness import Randomness
 from sim.fleet.city import City
@@ -19,12 +18,13 @@ from sim.fleet.point_queue import PointQueue
 from sim.fleet.request_outcome import RequestOutcome, read_answer, recorded_answer, trip_of
 from sim.fleet.target import NoAnswerError, NotSentError, PointSearch, Target
 from sim.history import HistoryWriter, Json
+from sim.power_log import PowerLog
 from sim.scenario.schema import Scenario
 
 if TYPE_CHECKING:
     from sim.charger.station import Station
-    from sim.fleet._power_sites import PowerSite
-    from sim.fleet._shared_power import SharedPower
+    from sim.fleet.power_sites import PowerSite
+    from sim.fleet.shared_power import SharedPower
 
 _BUSY_STATUSES = (429, 503)
 """HTTP statuses whose ``Retry-After`` the history keeps."""

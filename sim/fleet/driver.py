@@ -10,19 +10,19 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.requests.request import Request
-from nodes.util._backoff import backoff
-from sim.fleet._giving_up import reason_to_give_up
+from nodes.util.backoff import backoff
 from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
+from sim.fleet.giving_up import reason_to_give_up
 from sim.fleet.plan import Plan
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.target import PointSearch
 from sim.history import Json
-from sim.scenario._visits import TERMS_BY_ERROR
 from sim.scenario.vehicle_class import VehicleClass
+from sim.scenario.visits import TERMS_BY_ERROR
 
 _RETRY_S = 0.2
 """First pause before a retry, in wall-clock seconds; exponential backoff with jitter."""
-_SEARCH_LIMIT = 50
+SEARCH_LIMIT = 50
 _SITE_SEARCH_LIMIT = 1_000
 """The nodes' limit: who stands at a site sees all of its chargers."""
 _MS = 1000
@@ -41,7 +41,7 @@ class Driver:
         self.barred_by = ""
         """The last refusal by a point's terms, if there was one."""
         self.limited_by: set[str] = set()
-        """Keys of the scenario that limited the visit (docs/scenarios.md, *Defaults and limits*)."""
+        """Keys of the scenario that limited the visit (docs/reference/runs.md, *Defaults and limits*)."""
         self.full: list[tuple[str, int, int]] = []
         """Sessions in which the vehicle stayed plugged in with its energy: point, start, and when it had the energy."""
         self.idle_s = 0.0
@@ -174,7 +174,7 @@ class Driver:
     def _send_search(self, start_s: float | None, *, elsewhere: bool) -> Event:
         plan, client = self.plan, self.client
         if plan.site is None or elsewhere:
-            radius_m, limit = client.scenario.fleet.look_radius_m, max(_SEARCH_LIMIT, client.scenario.fleet.candidates)
+            radius_m, limit = client.scenario.fleet.look_radius_m, max(SEARCH_LIMIT, client.scenario.fleet.candidates)
         else:
             radius_m, limit = plan.site.radius_m, _SITE_SEARCH_LIMIT
         from_ms = until_ms = None

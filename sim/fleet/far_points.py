@@ -2,9 +2,9 @@
 
 from collections.abc import Iterator, Sequence
 
-from sim._wording import count
 from sim.fleet.generated_points import Place
 from sim.scenario.schema import Area
+from sim.wording import count
 
 _LAT_MAX, _RADIUS_M_MAX = 85, 200_000
 """The bounds of ``Area``."""

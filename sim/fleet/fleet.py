@@ -12,27 +12,27 @@ from simpy.events import AllOf, Event, Process
 from nodes.documents import Problem
 from nodes.documents.problems import dotted
 from sim.engine.randomness import Randomness
-from sim.fleet._own_fleet import after, own_plans
-from sim.fleet._power_setup import Locate, add_power_sites
-from sim.fleet._tariff_setup import add_groups, add_tariffs
 from sim.fleet.arrivals import arrival_times, count_vehicles
 from sim.fleet.city import City, build_city
 from sim.fleet.far_points import far_points_warnings
 from sim.fleet.outages import Outage, outages_of
+from sim.fleet.own_fleet import after, own_plans
 from sim.fleet.plan import Plan, draw_plan
+from sim.fleet.power_setup import Locate, add_power_sites
 from sim.fleet.recorded_sessions import (
     RecordedSession,
-    _idle_warnings,
     check_replay,
+    idle_warnings,
     network_for,
     read_sessions,
     replay_plans,
     stations_of,
 )
 from sim.fleet.site_visitors import SiteVisitors, visitors_of, warnings_of
-from sim.scenario._tariffs import uses_done_charging
-from sim.scenario._visits import VisitBounds
+from sim.fleet.tariff_setup import add_groups, add_tariffs
 from sim.scenario.schema import Scenario
+from sim.scenario.tariffs import uses_done_charging
+from sim.scenario.visits import VisitBounds
 
 if TYPE_CHECKING:
     from sim.fleet.client import FleetClient
@@ -66,7 +66,7 @@ class Fleet:
             check_replay(self._sessions, replay, scenario.time, self.city)
         add_tariffs(self.city, scenario, locate)
         if replay is not None and replay.site is None and self.city.prices:
-            warnings += _idle_warnings(self._sessions, replay)
+            warnings += idle_warnings(self._sessions, replay)
         add_power_sites(self.city, scenario, self.end_s, locate)
         duration_s = scenario.time.duration_s
         count = len(self._sessions) or count_vehicles(scenario.fleet, duration_s, self._randomness)

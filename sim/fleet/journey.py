@@ -12,7 +12,7 @@ from simpy.events import Event
 from nodes.domain.commands import Cancel
 from nodes.domain.ids import owner_of
 from nodes.requests.request import CancelTrip, Nearby, PlanTrip, ReadTrip, Request, StopWish, coordinator_of
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.driver import Driver
 from sim.fleet.generated_points import place_in

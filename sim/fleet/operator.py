@@ -11,7 +11,7 @@ from simpy.events import Event
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 from sim.fleet.background_client import BackgroundClient
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.outages import Outage

@@ -9,10 +9,10 @@ from math import ceil, inf
 from pathlib import Path
 
 from nodes.documents import DocumentError
+from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Terms
-from nodes.domain.tariff import NO_CURRENCY
 from nodes.points.context import named
 from sim.fleet.city import City
 from sim.fleet.generated_points import CitySite
@@ -147,7 +147,7 @@ def _without_default_prices(network: Network) -> Network:
     return network.model_copy(update={"kinds": kinds, "currency": currency})
 
 
-def _idle_warnings(sessions: list[RecordedSession], replay: Replay) -> list[str]:
+def idle_warnings(sessions: list[RecordedSession], replay: Replay) -> list[str]:
     """Return a warning if a tariff has to take sessions for charging all the time."""
     if not (unknown := sum(each.charging_s is None for each in sessions)):
         return []

@@ -11,9 +11,7 @@ from nodes.documents.table_cells import is_total
 from nodes.documents.table_json import read_records
 from nodes.documents.tables import DecimalMark, Row, Table, decimal_mark, number, simplified
 from nodes.points.context import Notes, named
-from sim._wording import numeral
-from sim.fleet._session_cells import Flaw, SessionCells
-from sim.fleet._session_times import SessionTimes
+from sim.fleet.session_cells import Flaw, SessionCells
 from sim.fleet.session_columns import (
     ACN,
     FORMATS,
@@ -24,7 +22,9 @@ from sim.fleet.session_columns import (
     take_columns,
     with_nested,
 )
+from sim.fleet.session_times import SessionTimes
 from sim.scenario.schema import Replay
+from sim.wording import numeral
 
 ENERGY_KWH_MAX = 1_000
 """More than the battery of any truck."""

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from sim._wording import duration
 from sim.engine.randomness import Randomness
 from sim.fleet.arrivals import Arrival, draw_poisson, times_by_rate
 from sim.fleet.city import City
@@ -11,6 +10,7 @@ from sim.fleet.generated_points import CitySite
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import Step, daily_periods, mean_arrivals
+from sim.wording import duration
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,7 +8,7 @@ from random import Random
 
 from nodes.domain.commands import Cancel, PlugIn, Reserve, Stop
 from nodes.requests.request import Request
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 from sim.charger.connector import Connector
 from sim.charger.energy import MJ_PER_WH, Vehicle, Visit
 from sim.charger.station import Station
@@ -32,13 +32,16 @@ _AHEAD_S = (30.0, 1_200.0)
 """How long before its start a window is reserved."""
 _OVERSTAY_SHARE = 0.2
 """Share of drivers who stay until the battery is full, whatever they have reserved."""
+_DODGING_SHARE = 0.3
+"""Where drivers stay idle, they also try to avoid the no-show fee: in that share of their reservations."""
 _NEARLY_FULL_PERCENT = (85, 98)
 _ONE_PHASE_W_MAX = 7_400
 _MIN_CURRENTS_A = (6, 6, 6, 6, 6, 6, 8)
 _SECOND_CAR_SHARE = 0.5
 """At a station that loses the ids of refused transactions: share of visits with a card that charges at another connector."""
 _RESISTED_STOP_S = 1_200.0
-"""How long a driver who has stopped by app stays away from a station that goes on charging."""
+"""How long a driver who has stopped by app stays away from a station that goes on charging, and waits at one
+that doesn't begin."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,6 +131,8 @@ class StationDrivers:
         reserved = await self._reserve(connector, driver) if reserves else None
         if self._closing.done():
             return await self._cancel(connector, driver, reserved)
+        if reserved is not None and self._settings.idle_share > 0 and rng.random() < _DODGING_SHARE:
+            return await self._dodge_no_show(connector, driver, reserved)
         power_w = rng.choice((3_700, 11_000, 22_000, 50_000))
         vehicle = Vehicle(max(20_000, 2 * energy_wh), rng.randint(5, 75), power_w)
         stays_idle = self._settings.idle_share > 0 and rng.random() < self._settings.idle_share
@@ -140,6 +145,12 @@ class StationDrivers:
         else:
             station.plug_in(connector.id, vehicle)
             await self._show_card(connector, driver)
+        if (
+            connector.transaction is None
+            and connector.permit is not None
+            and Quirk.STARTS_WITH_ENERGY in station.model.quirks
+        ):
+            await self.pause(_RESISTED_STOP_S)
         if connector.transaction is not None:
             await self._charge(connector, vehicle, vehicle.capacity_wh if stays_idle else energy_wh)
         if connector.transaction is not None and stays_idle:
@@ -148,6 +159,14 @@ class StationDrivers:
         if connector.vehicle is vehicle:
             station.unplug(connector.id)
         return None
+
+    async def _dodge_no_show(self, connector: Connector, driver: StationDriver, reservation_id: str) -> None:
+        """Stay away, and cancel late, or start and stop from afar."""
+        if self._rng.random() < 0.5:
+            return await self._cancel(connector, driver, reservation_id)
+        outcome = await self._ask(connector, "start", PlugIn(driver.id), {"driver_id": driver.id})
+        await self.pause(self._rng.uniform(0, _APP_S))
+        return await self._end(connector, driver, outcome.body["id"] if outcome.kind == "ok" else None)
 
     def _describe(self, vehicle: Vehicle, connector: Connector, driver: StationDriver, energy_wh: int) -> None:
         """Say what a vehicle wants and, where power is shared, how it takes it."""
@@ -200,7 +219,7 @@ class StationDrivers:
         chance = self._rng.random()
         if session is not None and (chance < 0.5 or connector.transaction is None):
             await self._ask(connector, "stop", Stop(session, None, driver.id), {"id": session})
-            await self.pause(self._rng.uniform(0, 10))
+            await self.pause(self._rng.uniform(0, 600 if self._settings.idle_share else 10))
             if any(quirk.resists_stop for quirk in self._station.model.quirks):
                 await self._wait_for_end(connector)
         elif driver.card is not None and connector.transaction is not None and chance < 0.7:

@@ -8,11 +8,11 @@ from simpy.events import Event
 
 from nodes.domain.commands import Cancel, Reserve
 from nodes.requests.request import Request
-from sim.fleet._mover import Mover
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.client import FleetClient
 from sim.fleet.driver import Driver
 from sim.fleet.journey import Journey
+from sim.fleet.mover import Mover
 from sim.fleet.plan import Plan
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.walk_in import WalkIn

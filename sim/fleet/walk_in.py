@@ -7,11 +7,11 @@ from simpy.events import Event
 
 from nodes.domain.commands import PlugIn
 from nodes.requests.request import Request
-from sim.fleet._supply import stated_needs
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.driver import Driver
 from sim.fleet.point_queue import QueuePosition
 from sim.fleet.request_outcome import RequestOutcome
+from sim.fleet.supply import stated_needs
 from sim.history import Json
 
 _DRIVE_M_PER_S = 6.4

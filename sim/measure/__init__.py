@@ -15,7 +15,7 @@
 ``drivers``            outcomes that add up, waiting times, and when and where chargers were short
 ``faults``             faults, with the requests and views during each
 ``points``, ``nodes``  demand, occupancy, energy and revenue by point and by node
-``_load``, ``_power``  the load of sites over time; their energy, peaks, costs and optimum
+``load``, ``power``  the load of sites over time; their energy, peaks, costs and optimum
 ``limits``             the scenario's limits against these figures
 ``simulated_latency``  whether a latency limit could fail in virtual time
 ``intervals``          half-open intervals: union, overlaps, length

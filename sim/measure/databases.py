@@ -10,7 +10,7 @@ from typing import NamedTuple
 import orjson
 
 from nodes.store.schema_version import SCHEMA_VERSION
-from sim._archives import attach_archive
+from sim.archives import attach_archive
 from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import MeasureError
 
@@ -59,7 +59,7 @@ class Sale(NamedTuple):
     net_minor: int
     gross_minor: int
     kinds: Mapping[str, tuple[int, int]]
-    """Net and gross by what was paid for (``sim.measure._revenue.KINDS``). They add up to the totals."""
+    """Net and gross by what was paid for (``sim.measure.revenue.KINDS``). They add up to the totals."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +89,7 @@ class NodeDatabase:
     windows_of_others: list[WindowRecord] = field(default_factory=list)
     """Remote runs: reservations of other clients and earlier runs. They are not in ``windows``."""
     bills: list[Sale] = field(default_factory=list)
-    """Bills and credits. Revenue is ``sim.measure._revenue.sales_of``, which adds the sessions that have none."""
+    """Bills and credits. Revenue is ``sim.measure.revenue.sales_of``, which adds the sessions that have none."""
 
 
 def read_databases(
@@ -164,11 +164,11 @@ def _bills(connection: sqlite3.Connection, drivers: str) -> Iterator[Sale]:
         " WHERE driver_id LIKE ? ORDER BY number"
     )
     for *columns, lines in connection.execute(query, (drivers,)):
-        kinds = _by_kind((each["kind"], each["excl_minor"], each["incl_minor"]) for each in orjson.loads(lines))
+        kinds = by_kind((each["kind"], each["excl_minor"], each["incl_minor"]) for each in orjson.loads(lines))
         yield Sale._make((*columns, kinds))
 
 
-def _by_kind(lines: Iterable[tuple[str, int, int]]) -> dict[str, tuple[int, int]]:
+def by_kind(lines: Iterable[tuple[str, int, int]]) -> dict[str, tuple[int, int]]:
     """Add up a bill's lines, each a kind with net and gross."""
     kinds: dict[str, tuple[int, int]] = {}
     for kind, net, gross in lines:

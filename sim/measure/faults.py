@@ -6,11 +6,11 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from sim._wording import duration, numeral, percent
-from sim.measure._waiting import Waiting, waiting
 from sim.measure.columns import Operations, Outcome, Tally
 from sim.measure.staleness import Staleness
+from sim.measure.waiting import Waiting, waiting
 from sim.scenario.faults import STANDBY_KINDS
+from sim.wording import duration, numeral, percent
 
 _NAMES = {
     "failover": "failover of the database",

@@ -5,18 +5,17 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 
-from sim.measure._economics import SiteEconomics, total_of
-from sim.measure._ocpp import OcppMeasures
-from sim.measure._power import ClassEnergy, SitePower, over_sites
 from sim.measure.columns import TIMEOUTS, Outcome
 from sim.measure.contention import concentration, fairness
+from sim.measure.economics import SiteEconomics, total_of
+from sim.measure.ocpp import OcppMeasures
 from sim.measure.points import PointFigures
+from sim.measure.power import ClassEnergy, SitePower, over_sites
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS
 from sim.measure.simulated_latency import is_about_latency
 from sim.measure.vehicle_outcomes import NO_SHOW, ClassOutcomes
-from sim.scenario._economics import OF_ECONOMICS
-from sim.scenario._site_limits import OF_POWER, is_named
+from sim.scenario.economics import OF_ECONOMICS
 from sim.scenario.limits import (
     COUNTS,
     FUNCTIONS,
@@ -29,6 +28,7 @@ from sim.scenario.limits import (
     Term,
     Value,
 )
+from sim.scenario.site_limits import OF_POWER, is_named
 from sim.statistics.samples import percentile
 
 
@@ -238,7 +238,7 @@ NOT_TESTED = (
     "not tested: in virtual time a request takes as long as the simulated network and disk, whatever the load; "
     "--mode local measures real latency"
 )
-_NEVER = "it never pays back"
+NEVER = "it never pays back"
 
 
 def judge_limit(
@@ -261,7 +261,7 @@ def judge_limit(
     else:
         note = "it divides by 0"
     if comparison.payback is not None and left == inf:  # JSON has no infinity
-        left, margin, note = None, None, _NEVER
+        left, margin, note = None, None, NEVER
     if not valid:
         verdict = INVALID
     tested = not (verdict == PASS and has_fixed_latency and is_about_latency(comparison))

@@ -4,11 +4,11 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import astuple, dataclass, field
 
-from nodes.domain.tariff import NO_CURRENCY
-from sim.measure._revenue import sales_of
+from nodes.domain.amounts import NO_CURRENCY
 from sim.measure.columns import ELSEWHERE, Operations, Tally
 from sim.measure.databases import NodeDatabase, PointRecord
 from sim.measure.intervals import Interval, clipped, covering_grid, length, on_grid, overlaps, union
+from sim.measure.revenue import sales_of
 
 
 @dataclass(slots=True)

@@ -14,8 +14,8 @@ from sim.measure.outages import OutageLog
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.measure.staleness import Seen, Views
 from sim.measure.vehicle_outcomes import VehicleOutcomes
-from sim.scenario._visits import TERMS_BY_ERROR
 from sim.scenario.faults import STANDBY_KINDS
+from sim.scenario.visits import TERMS_BY_ERROR
 
 OnLines = Callable[[int], None]
 """Called every ``_LINES_PER_CALL`` lines, and at the end, with the number of lines read."""

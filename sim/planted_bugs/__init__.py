@@ -5,23 +5,37 @@ function that is called in place of one of ``nodes`` (see ``planting``).
 """
 
 from sim.planted_bugs import (
-    _bills,
-    _moves,
-    _power,
-    _retention,
-    _standby,
+    billing,
     cluster,
     durability,
+    history,
+    moves,
     points,
     privacy,
+    sites,
+    standby,
     stations,
     trips,
+    wallboxes,
 )
 from sim.planted_bugs.planting import Change, PlantedBug, PlantingError, UnknownBug, plant
 
 CATALOGUE: tuple[PlantedBug, ...] = tuple(
     value
-    for module in (points, durability, cluster, trips, stations, privacy, _power, _bills, _moves, _retention, _standby)
+    for module in (
+        points,
+        durability,
+        cluster,
+        trips,
+        stations,
+        privacy,
+        sites,
+        wallboxes,
+        billing,
+        moves,
+        history,
+        standby,
+    )
     for value in vars(module).values()
     if isinstance(value, PlantedBug)
 )

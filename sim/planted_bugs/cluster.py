@@ -42,9 +42,10 @@ async def dead_owner_taken_over(
     """While a point's owner is believed to be dead, another node serves the point from its view of it. Reported as
     ``foreign-row`` and ``foreign-event``.
     """
+    from nodes.domain.cluster import NodeState
     from nodes.domain.commands import CreatePoint
     from nodes.domain.point import Location, PointSpec, Terms
-    from nodes.requests.request import NodeState, Request
+    from nodes.requests.request import Request
 
     view, node_actor = dispatcher._view, dispatcher._node_actor
     known = view.points.get(request.point_id)
@@ -190,7 +191,7 @@ def dead_never_asked_again(original: Callable[..., None], prober: Prober, node_i
     """Dead nodes are not probed any more. After a partition in which each side declared the other dead, nobody probes
     anybody. Reported as ``members-differ``.
     """
-    from nodes.requests.request import NodeState
+    from nodes.domain.cluster import NodeState
 
     if prober._members.state(node_id) is not NodeState.DEAD:
         original(prober, node_id)

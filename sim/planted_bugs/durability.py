@@ -91,7 +91,7 @@ def just_ended_forgotten(
     return None
 
 
-@planted_bug("nodes.store._batch:_last_states", "P2", budget_seeds=20)
+@planted_bug("nodes.store.batch:_last_states", "P2", budget_seeds=20)
 def first_change_of_a_row_wins(
     original: Callable[..., list[Snapshot]], events: Iterable[JournalEvent]
 ) -> list[Snapshot]:

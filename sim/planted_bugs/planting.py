@@ -2,7 +2,7 @@
 
 A bug is declared with a decorator that names the function it replaces::
 
-    @planted_bug("nodes.domain.tariff:cost_minor", "P9", budget_seeds=20)
+    @planted_bug("nodes.domain.amounts:cost_minor", "P9", budget_seeds=20)
     def cost_off_by_one(original: Callable[..., int], energy_wh: int, price_per_kwh_minor: int) -> int:
         \"\"\"Every session costs one cent too much. Reported as ``cost``.\"\"\"
         return original(energy_wh, price_per_kwh_minor) + 1
@@ -53,7 +53,7 @@ class PlantedBug:
 
     name: str
     promise: str
-    """The promise that it breaks, ``P1`` to ``P13`` (docs/audit.md)."""
+    """The promise that it breaks, ``P1`` to ``P13`` (docs/explanation/promises.md)."""
     budget_seeds: int
     """Number of seeds within which the exploration must find it."""
     description: str
@@ -71,8 +71,13 @@ class PlantedBug:
     needs_tariffs: bool = False
     """Whether only tariffs, or an operator who reads and corrects bills, trigger it."""
 
+    stations: Json = field(default_factory=dict, hash=False)
+    """Members that replace those of the scenario's ``network.stations``, for a bug that a mix of stations hides."""
+
     def provoked_in(self, data: Json) -> Json:
-        """Return the scenario with the bug's settings, except those that it has itself."""
+        """Return the scenario with the bug's stations, and its settings except those that it has itself."""
+        if self.stations and (stations := (data.get("network") or {}).get("stations")):
+            data = data | {"network": data["network"] | {"stations": stations | self.stations}}
         return data | {name: {**members, **(data.get(name) or {})} for name, members in self.settings.items()}
 
 
@@ -87,6 +92,7 @@ def planted_bug(
     needs_tariffs: bool = False,
     settings: dict[str, Json] | None = None,
     also: dict[str, Replacement] | None = None,
+    stations: Json | None = None,
 ) -> Callable[[Replacement], PlantedBug]:
     """Declare the decorated function as a bug that replaces the function at ``address``.
 
@@ -106,6 +112,7 @@ def planted_bug(
             needs_stations=needs_stations,
             needs_tariffs=needs_tariffs,
             settings=settings or {},
+            stations=stations or {},
         )
 
     return declare

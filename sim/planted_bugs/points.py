@@ -177,7 +177,7 @@ def earlier_alarm_not_set(original: Callable[..., None], timers: PointTimers) ->
         original(timers)
 
 
-@planted_bug("nodes.domain.tariff:cost_minor", "P9", budget_seeds=20)
+@planted_bug("nodes.domain.amounts:cost_minor", "P9", budget_seeds=20)
 def cost_off_by_one(original: Callable[..., int], energy_wh: int, price_per_kwh_minor: int) -> int:
     """Every session costs one cent too much. Reported as ``cost``."""
     return original(energy_wh, price_per_kwh_minor) + 1

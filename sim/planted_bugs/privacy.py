@@ -1,4 +1,4 @@
-"""Bugs that show a driver's name, card or trip to others."""
+"""Bugs that show a driver's name, card or trip, or a token, to others."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from nodes.domain.reservation import Reservation
     from nodes.domain.session import Session
     from nodes.ports import JournalEvent
-    from nodes.requests.request import Query
+    from nodes.requests.request import Query, Request
     from nodes.responses.answer import Answer, Witness
 
 _PUBLIC_EVENT = "nodes.cluster.event_stream:own_event_item"
@@ -76,3 +76,9 @@ def anybody_reads_a_booking(
     """Whoever knows the id of a reservation or session can read it. Reported as ``name-shown``."""
     anybodys: Any = query
     return original(query if subject is None else replace(anybodys, driver_id=None), point, subject, witness, now_ms)
+
+
+@planted_bug("nodes.dispatcher:without_needless_token", "P12", budget_seeds=5)
+def token_goes_to_any_node(original: Callable[..., Request], request: Request, owner: str) -> Request:
+    """A node forwards its caller's token also to a node that it isn't for. Reported as ``credential-sent``."""
+    return request

@@ -17,14 +17,14 @@ if TYPE_CHECKING:
     from nodes.domain.point import Point
     from nodes.domain.refusals import Refusal
     from nodes.domain.session import Session
-    from nodes.ocpp._matching import Match, Matcher
     from nodes.ocpp.connection import Connection
-    from nodes.ocpp.connectors import Connectors
     from nodes.ocpp.messages import TransactionReport
     from nodes.ocpp.schemas import CallFailed
-    from nodes.ocpp.station import StationActor
-    from nodes.ocpp.station_warnings import StationWarnings
     from nodes.responses.answer import Answer
+    from nodes.stations.actor import StationActor
+    from nodes.stations.connectors import Connectors
+    from nodes.stations.matching import Match, Matcher
+    from nodes.stations.warnings import StationWarnings
     from nodes.store.journal import Journal, Reply
 
 _LATE_MS = 60_000
@@ -33,7 +33,7 @@ _FEW_IDS = 16
 _numbers = count(1)
 
 
-@planted_bug("nodes.ocpp._matching:_new_transaction_id", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.stations.matching:_new_transaction_id", "P11", budget_seeds=50, needs_stations=True)
 def second_session_for_repeated_start(
     original: Callable[..., str], station_id: str, report: TransactionReport, attempt: int = 0
 ) -> str:
@@ -43,12 +43,12 @@ def second_session_for_repeated_start(
     return str(next(_numbers))
 
 
-@planted_bug("nodes.domain.transaction_rules:_report", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.domain.stations.transaction_rules:_report", "P11", budget_seeds=50, needs_stations=True)
 def closing_reading_dropped(
     original: Callable[..., Sequence[Event] | Refusal], point: Point, command: ReportTransaction, now_ms: int
 ) -> Sequence[Event] | Refusal:
     """What a station reports of a session whose window is over isn't billed. Reported as ``billed-less``."""
-    from nodes.domain.transaction_rules import transaction_of
+    from nodes.domain.stations.transaction_rules import transaction_of
 
     session = transaction_of(point, command.station_id, command.transaction_id)
     if session is not None and session.reason == "window-over":
@@ -56,7 +56,7 @@ def closing_reading_dropped(
     return original(point, command, now_ms)
 
 
-@planted_bug("nodes.domain.transaction_rules:_begin", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.domain.stations.transaction_rules:_begin", "P11", budget_seeds=50, needs_stations=True)
 def offline_session_billed_to_another(
     original: Callable[..., Sequence[Event]], point: Point, command: BeginTransaction, now_ms: int
 ) -> Sequence[Event]:
@@ -91,11 +91,11 @@ def _idle_time_counts(original: Callable[..., Session], session: Session, at_ms:
 
 
 @planted_bug(
-    "nodes.domain.station_meter:with_stop",
+    "nodes.domain.stations.meter:with_stop",
     "P11",
     budget_seeds=100,
     needs_stations=True,
-    also={"nodes.domain.station_meter:with_register": _idle_time_counts},
+    also={"nodes.domain.stations.meter:with_register": _idle_time_counts},
 )
 def samples_from_zero_override_stop(
     original: Callable[..., Session], session: Session, at_ms: int, stop_wh: int
@@ -103,37 +103,37 @@ def samples_from_zero_override_stop(
     """A stop of the total register is one more sample after those that count from 0 (``samples-from-zero``), and the jump
     that is believed grows while a full car stands idle. Reported as ``billed-more`` and ``billed-less``.
     """
-    from nodes.domain.station_meter import with_register
+    from nodes.domain.stations.meter import with_register
 
     return (with_register if session.meter_start_wh else original)(session, at_ms, stop_wh)
 
 
-@planted_bug("nodes.domain.station_meter:with_stop", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.domain.stations.meter:with_stop", "P11", budget_seeds=50, needs_stations=True)
 def total_samples_override_stop(
     original: Callable[..., Session], session: Session, at_ms: int, stop_wh: int
 ) -> Session:
     """A stop that counts from 0 is one more sample after those of the total register (``start-from-zero``). Reported as
     ``billed-more``.
     """
-    from nodes.domain.station_meter import with_register
+    from nodes.domain.stations.meter import with_register
 
     return (original if session.meter_start_wh else with_register)(session, at_ms, stop_wh)
 
 
-@planted_bug("nodes.ocpp._matching:Matcher._of_unknown_id", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.stations.matching:Matcher._of_unknown_id", "P11", budget_seeds=50, needs_stations=True)
 async def made_up_id_is_another_charge(
     original: Callable[..., Awaitable[list[Match]]], matcher: Matcher, report: TransactionReport, named: Session | None
 ) -> list[Match]:
     """A positive id that the node didn't give begins a charge of its own (``id-max``, ``id-counter``, ``id-truncated``).
     Reported as ``billed-less``, ``second-session`` and ``never-charged``.
     """
-    from nodes.ocpp._matching import Match
+    from nodes.stations.matching import Match
 
     name = report.transaction_id or "0"
     return [Match(name, report, named)] if int(name) > 0 else await original(matcher, report, named)
 
 
-@planted_bug("nodes.ocpp.missing_ids:ended_by", "P11", budget_seeds=100, needs_stations=True)
+@planted_bug("nodes.stations.missing_ids:ended_by", "P11", budget_seeds=100, needs_stations=True)
 def refused_stop_ends_other_plug(
     original: Callable[..., tuple[Session, Point] | tuple[None, None]],
     connectors: Connectors,
@@ -162,18 +162,18 @@ async def _named_charge_takes(
     session: Session,
     report: TransactionReport,
 ) -> list[Match]:
-    from nodes.ocpp._matching import Match
+    from nodes.stations.matching import Match
 
     if is_taken and not session.is_open:
         return [Match(session.transaction_id or "", report, session)]
     return await original(matcher, session, report)
 
 
-_CLOSED_BILL_OPEN = {"nodes.domain.transaction_rules:_before_end": _closed_bill_takes_all}
+_CLOSED_BILL_OPEN = {"nodes.domain.stations.transaction_rules:_before_end": _closed_bill_takes_all}
 
 
 @planted_bug(
-    "nodes.ocpp._matching:Matcher._up_to_end", "P11", budget_seeds=50, needs_stations=True, also=_CLOSED_BILL_OPEN
+    "nodes.stations.matching:Matcher._up_to_end", "P11", budget_seeds=50, needs_stations=True, also=_CLOSED_BILL_OPEN
 )
 async def late_reading_grows_closed_bill(
     original: Callable[..., Awaitable[list[Match]]], matcher: Matcher, session: Session, report: TransactionReport
@@ -185,7 +185,7 @@ async def late_reading_grows_closed_bill(
 
 
 @planted_bug(
-    "nodes.ocpp._matching:Matcher._up_to_end", "P11", budget_seeds=50, needs_stations=True, also=_CLOSED_BILL_OPEN
+    "nodes.stations.matching:Matcher._up_to_end", "P11", budget_seeds=50, needs_stations=True, also=_CLOSED_BILL_OPEN
 )
 async def second_stop_grows_closed_bill(
     original: Callable[..., Awaitable[list[Match]]], matcher: Matcher, session: Session, report: TransactionReport
@@ -201,11 +201,11 @@ def _few_ids(original: Callable[..., str], station_id: str, report: TransactionR
 
 
 @planted_bug(
-    "nodes.ocpp._matching:_is_start_of",
+    "nodes.stations.matching:_is_start_of",
     "P11",
     budget_seeds=50,
     needs_stations=True,
-    also={"nodes.ocpp._matching:_new_transaction_id": _few_ids},
+    also={"nodes.stations.matching:_new_transaction_id": _few_ids},
 )
 def colliding_start_taken_for_repetition(
     original: Callable[..., bool], session: Session, start: TransactionReport
@@ -222,7 +222,7 @@ def stop_before_hang_up_dropped(original: Callable[..., None], connection: Conne
     original(connection, keeps_calls=False)
 
 
-@planted_bug("nodes.ocpp._forgotten_charges:_is_forgotten", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.stations.forgotten_charges:_is_forgotten", "P11", budget_seeds=50, needs_stations=True)
 def forgotten_charge_blocks_point(original: Callable[..., bool], doubt: Any) -> bool:
     """A session whose station never reports its end (``no-stop``, ``forgets-charge``) lasts until its window is over.
     Reported as ``point-blocked``.
@@ -230,13 +230,13 @@ def forgotten_charge_blocks_point(original: Callable[..., bool], doubt: Any) -> 
     return False
 
 
-@planted_bug("nodes.ocpp._remote_stops:_needs_stop", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.stations.remote_stops:_needs_stop", "P11", budget_seeds=50, needs_stations=True)
 def stop_sent_once(original: Callable[..., bool], stop: Any, status: str | None) -> bool:
     """A remote stop that fails, is rejected or has no effect is never repeated. Reported as ``stop-not-repeated``."""
     return not stop.attempts
 
 
-@planted_bug("nodes.ocpp._matching:Matcher.id_at_station", "P11", budget_seeds=200, needs_stations=True)
+@planted_bug("nodes.stations.matching:Matcher.id_at_station", "P11", budget_seeds=200, needs_stations=True)
 def stop_by_shared_id(original: Callable[..., str | None], matcher: Matcher, session: Session) -> str | None:
     """A remote stop uses the station's own id although its other connector's charge has the same (``id-max``, ``id-zero``).
     Reported as ``stopped-unasked`` and ``stop-not-repeated``.
@@ -244,13 +244,13 @@ def stop_by_shared_id(original: Callable[..., str | None], matcher: Matcher, ses
     return matcher.sample_id(session)
 
 
-@planted_bug("nodes.ocpp.station_warnings:StationWarnings.warn", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.stations.warnings:StationWarnings.warn", "P11", budget_seeds=50, needs_stations=True)
 def rejected_reservation_unnoticed(original: Callable[..., None], warnings: StationWarnings, text: str) -> None:
     """A ``ReserveNow`` that the station rejects leaves no trace (``rejects-reservation``). Reported as ``no-warning``."""
     if "ReserveNow" not in text:
         original(warnings, text)
 
 
-@planted_bug("nodes.ocpp.station:StationActor.on_refused", "P11", budget_seeds=50, needs_stations=True)
+@planted_bug("nodes.stations.actor:StationActor.on_refused", "P11", budget_seeds=50, needs_stations=True)
 def unreadable_message_unnoticed(original: Callable[..., None], actor: StationActor, error: CallFailed) -> None:
     """A message that is no JSON leaves no trace (``broken-json``). Reported as ``no-warning``."""

@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from nodes.domain.commands import Command
     from nodes.domain.decide import Decision
     from nodes.domain.point import Point
-    from nodes.domain.trip import TripStatus
+    from nodes.domain.trips.trip import TripStatus
     from nodes.requests.request import ReadDecision
     from nodes.responses.answer import Answer
     from nodes.trips.coordinator import Coordinator
@@ -48,7 +48,7 @@ async def commit_before_decision_is_durable(
     """Participants and the driver learn that a trip is confirmed before the decision is on the coordinator's disk; a
     crash loses the decision and leaves stops confirmed. Reported as ``half-a-trip`` and ``trip-lost``.
     """
-    from nodes.domain.trip import TripStatus
+    from nodes.domain.trips.trip import TripStatus
 
     if active.trip.status is not TripStatus.CONFIRMED or active.trip.is_settled:
         await original(trip_store, active)
@@ -61,7 +61,7 @@ async def every_stop_belongs(
     """A participant in doubt that asks about a confirmed trip is answered that its stop is part of it, also when the
     trip got another point for that stop. Reported as ``half-a-trip`` (one stop too many).
     """
-    from nodes.domain.trip import TripStatus
+    from nodes.domain.trips.trip import TripStatus
 
     status, _ = await original(coordinator, query)
     return status, status is TripStatus.CONFIRMED

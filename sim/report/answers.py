@@ -4,15 +4,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 
-from sim._wording import numeral
 from sim.measure.columns import Tally
 from sim.measure.drivers import UNFINISHED, Slot
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS, VIRTUAL
 from sim.measure.vehicle_outcomes import GOT_ONE
-from sim.report._stations import NOBODY_ACCEPTED, NOT_CHECKED
 from sim.report.model import Report
+from sim.report.stations import NOBODY_ACCEPTED, NOT_CHECKED
 from sim.report.verdict import PROMISES, failed_words, limit_value
 from sim.report.wording import (
     count,
@@ -27,6 +26,7 @@ from sim.report.wording import (
     wait_words,
     whole,
 )
+from sim.wording import numeral
 
 OUTCOMES: Mapping[str, str] = {
     "served": "charged",

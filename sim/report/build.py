@@ -7,18 +7,17 @@ from typing import Any
 
 from nodes.documents import DocumentError
 from sim.errors import MeasureError, ReportError
-from sim.measure._economics import sites_economics
-from sim.measure._ocpp import OCPP
-from sim.measure._power import sites_power
 from sim.measure.begun_windows import begun_share
 from sim.measure.columns import Operations, Tally
 from sim.measure.contention import concentration, fairness
 from sim.measure.drivers import drivers, places_of
+from sim.measure.economics import sites_economics
 from sim.measure.intervals import Interval
 from sim.measure.latency import latencies
 from sim.measure.latency_breakdown import latency_breakdown, queues, slowest
 from sim.measure.limits import Measured, failed_by_lateness, judge_limit
 from sim.measure.nodes import node_figures
+from sim.measure.ocpp import OCPP
 from sim.measure.operation_table import main_booking, operation_table
 from sim.measure.points import (
     demand_by_point,
@@ -27,18 +26,19 @@ from sim.measure.points import (
     requests_by_node,
     use_by_point,
 )
+from sim.measure.power import sites_power
 from sim.measure.recording import OnLines, Recording
 from sim.measure.run_metadata import INVALID, VIRTUAL, generator_health
 from sim.measure.simulated_latency import has_fixed_latency
 from sim.measure.staleness import refused_by_view, staleness, staleness_figures
 from sim.measure.timeline import heatmap, timeline
-from sim.report._mode_notes import ignored_in_run
-from sim.report._notes import notes_of
-from sim.report._sequences import diagrams
-from sim.report._stations import judge_central_system
+from sim.report.mode_notes import ignored_in_run
 from sim.report.model import SCHEMA_VERSION, Report, Run
+from sim.report.notes import notes_of
 from sim.report.random_day import sweep_command, vehicles_expected
 from sim.report.run_files import RunFiles, read_run_files
+from sim.report.sequences import diagrams
+from sim.report.stations import judge_central_system
 from sim.report.verdict import explain, explain_model, judge, promises_from
 from sim.scenario.schema import Scenario
 

@@ -21,11 +21,11 @@ from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
-from sim.report import _economics, _key_figures, _power, _stations, _takeovers, answers, captions, wording
-from sim.report._first_charts import first_charts
+from sim.report import answers, captions, economics, key_figures, power, stations, takeovers, wording
 from sim.report.captions import WAY_PARTS
 from sim.report.charts import chart_data, drawings
-from sim.report.figures._sequence import sequence_figures, step_time
+from sim.report.figures.sequence import sequence_figures, step_time
+from sim.report.first_charts import first_charts
 from sim.report.model import Report
 from sim.report.random_day import random_day
 from sim.report.verdict import PROMISES, limit_value, story_of
@@ -196,8 +196,8 @@ def _environment() -> Environment:
     environment.globals |= {
         "share": wording.share,
         "captions": captions,
-        "station_words": _stations,
-        "key_figures": _key_figures,
+        "station_words": stations,
+        "key_figures": key_figures,
         "outcomes": list(Outcome),
     }
     return environment
@@ -228,9 +228,9 @@ def _context(report: Report) -> Mapping[str, object]:
         "promise_texts": PROMISES,
         "violations_max": VIOLATIONS_MAX,
         "faults_max": FAULTS_MAX,
-        "takeover_titles": _takeovers.TITLES,
-        "takeover_rows": _takeovers.takeover_rows(report, FAULTS_MAX),
-        "takeover_words": _takeovers.sentence(report),
+        "takeover_titles": takeovers.TITLES,
+        "takeover_rows": takeovers.takeover_rows(report, FAULTS_MAX),
+        "takeover_words": takeovers.sentence(report),
         "glossary": GLOSSARY,
         "world_words": captions.world_words(report),
         "unfinished_words": captions.unfinished_words(report),
@@ -241,8 +241,8 @@ def _context(report: Report) -> Mapping[str, object]:
         "has_conflicts": any(row.conflicts for row in report.occupancy.rows),
         **_assets(report),
         **drawings(report),
-        **_power.page_parts(report),
-        **_economics.page_parts(report),
+        **power.page_parts(report),
+        **economics.page_parts(report),
         **page_facts(report),
     }
 

@@ -5,25 +5,25 @@ from typing import Any
 
 from pydantic import BaseModel, ConfigDict
 
-from sim.measure._economics import SiteEconomics
-from sim.measure._ocpp import OCPP, StationLoad
-from sim.measure._power import SitePower
 from sim.measure.columns import Tally
 from sim.measure.contention import Concentration, Fairness
 from sim.measure.drivers import Drivers
+from sim.measure.economics import SiteEconomics
 from sim.measure.faults import Fault
 from sim.measure.latency import LatencyPair
 from sim.measure.latency_breakdown import Queues, SlowRequest, WaySpread
 from sim.measure.limits import LimitVerdict
 from sim.measure.nodes import NodeFigures
+from sim.measure.ocpp import OCPP, StationLoad
 from sim.measure.operation_table import OperationCounts, bookings, main_booking
 from sim.measure.outages import Outages
 from sim.measure.points import Occupancy, PointFigures
+from sim.measure.power import SitePower
 from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHealth, ProcessUse
 from sim.measure.staleness import RefusedByView, StalenessFigures
 from sim.measure.timeline import Heatmap, Timeline
 from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
-from sim.report._diagram import Diagram
+from sim.report.diagram import Diagram
 from sim.report.verdict import Promise
 from sim.report.wording import clock
 

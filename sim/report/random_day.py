@@ -2,13 +2,13 @@
 
 import shlex
 
-from sim._wording import numeral
 from sim.measure.run_metadata import MODEL, VIRTUAL
 from sim.report.model import Run
 from sim.report.wording import count
 from sim.scenario.modes import ignored_without_nodes
 from sim.scenario.schema import Scenario
 from sim.scenario.week import mean_arrivals
+from sim.wording import numeral
 
 _LENGTHS_H = {"day": (6, 36), "week": (7 * 24, 8 * 24)}
 """What a run of so many hours is called, with the time after the last arrival."""

@@ -14,17 +14,17 @@ from operator import itemgetter
 from pathlib import Path
 from typing import Any, Literal, TypeAlias
 
+from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.ids import owner_of
-from nodes.domain.tariff import NO_CURRENCY
-from sim._power_log import read_power_log
 from sim.databases import DatabaseInUseError, open_read_only
 from sim.errors import LaboratoryError, ReportError
 from sim.history import FUNCTIONS, Json, read_history, select_history
-from sim.measure._power import QUARTER_S, has_sites, site_logs
 from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.databases import _has_bills
+from sim.measure.power import QUARTER_S, has_sites, site_logs
 from sim.measure.recording import OBSERVERS
 from sim.measure.vehicle_outcomes import SERVED
+from sim.power_log import read_power_log
 from sim.report.tables import write_csv
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
@@ -32,7 +32,7 @@ from sim.scenario.vehicle_class import is_satisfied
 
 Row: TypeAlias = Sequence[Any]
 Columns: TypeAlias = Mapping[str, Literal["integer", "number", "text", "time"]]
-"""Names and kinds of a table's columns (``docs/tables.md``). ``time``: date and time of day in the time zone of the
+"""Names and kinds of a table's columns (``docs/reference/tables.md``). ``time``: date and time of day in the time zone of the
 scenario's start, in whole seconds. An empty cell means that there is no value.
 """
 
@@ -90,7 +90,7 @@ REQUESTS: Columns = {
 }
 ROW_TABLES: Mapping[str, Columns] = {"vehicles": VEHICLES, "sessions": SESSIONS, "requests": REQUESTS}
 """The tables that every run has."""
-_COLUMNS: Mapping[str, Columns] = {
+COLUMNS: Mapping[str, Columns] = {
     **ROW_TABLES,
     "load_profile": {
         "site": "text",
@@ -129,7 +129,7 @@ def _write(
     rows_of: Callable[[RunFolder], Iterable[Row]],
 ) -> None:
     zone = load_scenario(folder.scenario).scenario.time.zone
-    path, columns = folder.tables / f"{name}.csv", _COLUMNS[name]
+    path, columns = folder.tables / f"{name}.csv", COLUMNS[name]
     written = path.with_name(f"{path.name}.new")
     are_times = [kind == "time" for kind in columns.values()]
     try:

@@ -7,10 +7,10 @@ from io import StringIO
 from itertools import chain
 from typing import Any, TextIO
 
-from sim.measure._ocpp import OcppAction, StationLoad
-from sim.measure._power import OptimalSchedule, SitePower
 from sim.measure.columns import BOOKINGS, Outcome, Tally
 from sim.measure.faults import Moment, ViewsMeanwhile
+from sim.measure.ocpp import OcppAction, StationLoad
+from sim.measure.power import OptimalSchedule, SitePower
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes, Waiting
 from sim.report.model import Report
 

@@ -12,16 +12,16 @@ from rich.panel import Panel
 from rich.table import Table
 from rich.text import Text
 
-from sim.audit._trimmed import NOT_CHECKED
+from sim.audit.trimmed import NOT_CHECKED
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
-from sim.report import _economics, _power, _stations
-from sim.report._takeovers import TITLES, takeover_rows
+from sim.report import economics, power, stations
 from sim.report.answers import outage_words, shortage
 from sim.report.captions import first_faults
 from sim.report.model import Report
 from sim.report.random_day import random_day
+from sim.report.takeovers import TITLES, takeover_rows
 from sim.report.verdict import PROMISES, Promise, limit_value, promises_from, served_sentences, story_of
 from sim.report.wording import (
     NOTHING,
@@ -64,15 +64,15 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None) 
     sections = [*_sites(report), *promises, *_limits(report), *_takeovers(report), *requests]
     sections += [*_contended(report), *_ocpp(report)]
     warnings, answers = [f"WARNING: {text}" for text in report.warnings], [*_answers(report), *_assumptions(report)]
-    answers += [] if report.stations is None else [" ".join(_stations.sentences(report.stations))]
-    answers = [*_economics.lines(report), *_power.lines(report), *answers]
+    answers += [] if report.stations is None else [" ".join(stations.sentences(report.stations))]
+    answers = [*economics.lines(report), *power.lines(report), *answers]
     if console.is_terminal:
         console.print(_banner(report))
         for warning in warnings:
             console.print(Text(visible(warning), style="bold yellow"))
         console.print(Text(visible("\n".join(answers))))
     else:
-        _plain(console, f"{report.verdict}: {report.run.name}: {_power.explanation(report)}", *warnings, *answers, "")
+        _plain(console, f"{report.verdict}: {report.run.name}: {power.explanation(report)}", *warnings, *answers, "")
     _print(console, sections, report.promises)
     for name, text in _last_lines(report, run_dir):
         if console.is_terminal:
@@ -111,7 +111,7 @@ def _banner(report: Report) -> Panel:
     run = report.run
     of_time = "of virtual time" if run.is_virtual else f"({run.mode})"
     return Panel(
-        Text(visible(_power.explanation(report))),
+        Text(visible(power.explanation(report))),
         title=Text(f" {report.verdict} ", style=f"bold reverse {style}"),
         title_align="left",
         subtitle=Text(f"{run.name}, seed {run.seed}, {duration(run.duration_s)} {of_time}"),
@@ -138,7 +138,7 @@ def _answers(report: Report) -> list[str]:
     vehicles = " ".join(served_sentences(report.service))
     chance = random_day(report.run)
     return [
-        *([] if vehicles in report.explanation else [_power.without_repetition(report, vehicles)]),
+        *([] if vehicles in report.explanation else [power.without_repetition(report, vehicles)]),
         *([] if chance is None else [" ".join(chance)]),
         *shortage(report),
         *outages,
@@ -146,7 +146,7 @@ def _answers(report: Report) -> list[str]:
 
 
 def _assumptions(report: Report) -> list[str]:
-    lines = [f"  {text}" for text in _economics.other_assumptions(report)]
+    lines = [f"  {text}" for text in economics.other_assumptions(report)]
     return ["Defaults and terms that shaped these figures:", *lines] if lines else []
 
 
@@ -185,7 +185,7 @@ def _promises(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = (
 def _sites(report: Report) -> list[_Section]:
     if len(report.power) < 2:
         return []
-    titles, rows = _power.table(report.power)
+    titles, rows = power.table(report.power)
     shown = [at for at, title in enumerate(titles) if title in _OF_SITES]
     more = f" (the first {_SITES_MAX} of {len(report.power):,})" if len(report.power) > _SITES_MAX else ""
     cells = [[row[at] for at in shown] for row in rows[:_SITES_MAX]]

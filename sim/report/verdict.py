@@ -7,12 +7,12 @@ from typing import Any
 import orjson
 from pydantic import BaseModel, ConfigDict
 
-from sim._wording import percent
 from sim.measure.columns import Tally
-from sim.measure.limits import _NEVER, LimitVerdict
+from sim.measure.limits import NEVER, LimitVerdict
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS, GeneratorHealth
 from sim.measure.vehicle_outcomes import Service
 from sim.report.wording import count, figure, listed, sentence, share, times, wait_words
+from sim.wording import percent
 
 _TITLES = ("title", "message", "text", "summary", "check")
 _STORIES = ("story", "lines", "steps")
@@ -339,7 +339,7 @@ def failed_words(limit: LimitVerdict) -> str:
 
 def limit_value(limit: LimitVerdict, value: float | None) -> str:
     """Return a side or the margin of a limit: in per cent if the limit is, and both sides are shares."""
-    if value is None and limit.note == _NEVER:
+    if value is None and limit.note == NEVER:
         return "never"
     sides = (limit.figure, limit.bound)
     if value is not None and "%" in limit.limit and all(side is not None and abs(side) <= 1 for side in sides):

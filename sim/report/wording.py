@@ -1,12 +1,12 @@
-"""The report's glossary, explanations of errors, times and money; and the figures of ``sim._wording``."""
+"""The report's glossary, explanations of errors, times and money; and the figures of ``sim.wording``."""
 
 import re
 from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta, tzinfo
 
-from nodes.domain.tariff import minor_digits
+from nodes.domain.amounts import minor_digits
 from nodes.responses.problem_types import PROBLEM_TYPES
-from sim._wording import (
+from sim.wording import (
     NOTHING,
     count,
     decimal,

@@ -12,7 +12,7 @@ from typing import Any
 from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 from sim.fleet.client import LONG_TIMEOUT_MS, FleetClient, Identity, SingleUseIdentities, UnknownOutcome
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json

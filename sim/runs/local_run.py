@@ -14,35 +14,35 @@ from simpy.events import Event
 from nodes.domain.ids import owner_of
 from nodes.requests.request import ReadPoint, Request
 from nodes.util.process import allow_open_files
-from sim._power_log import PowerLog
-from sim._wording import numeral
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
-from sim.fleet._pooled_client import PooledClient
 from sim.fleet.city import CityPoint
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
-from sim.runs._event_loop import uninterrupted
-from sim.runs._recent_requests import RecentRequests
-from sim.runs._scheduler_problems import log_scheduler_problems
-from sim.runs._split_fleet import SplitFleet, WholeFleet
-from sim.runs._stations import GuestStations, keep_time, own_stations, with_lateness_of
-from sim.runs._worker import Assignment
+from sim.fleet.pooled_client import PooledClient
+from sim.power_log import PowerLog
+from sim.runs.event_loop import uninterrupted
+from sim.runs.fleet_part import Assignment
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress, Progress
+from sim.runs.recent_requests import RecentRequests
 from sim.runs.run_folder import RunFolder, RunRecord
+from sim.runs.scheduler_problems import log_scheduler_problems
+from sim.runs.split_fleet import SplitFleet, WholeFleet
+from sim.runs.stations import GuestStations, keep_time, own_stations, with_lateness_of
 from sim.runs.workers import Worker
 from sim.scenario.faults import Fault, OneWay, Partition
 from sim.scenario.load import LoadedScenario
 from sim.scenario.quantities import NOT_NODES, VEHICLES
-from sim.worlds._standbys import StandbyWorld
+from sim.wording import numeral
 from sim.worlds.http_target import HttpTarget
 from sim.worlds.local import LocalWorld
 from sim.worlds.local_convergence import wait_for_convergence
 from sim.worlds.namespaces import Namespaces
 from sim.worlds.process import BrokerKind, resource_usage
 from sim.worlds.remote import RemoteWorld
+from sim.worlds.standbys import StandbyWorld
 
 _UNPLUG_S = 30.0
 """Wall-clock seconds that vehicles have to unplug after ``closing``."""

@@ -8,11 +8,11 @@ from simpy import Environment
 from simpy.events import Event
 
 from nodes.util.infrequent_gc import infrequent_gc
-from sim._power_log import PowerLog
 from sim.engine.randomness import Randomness
 from sim.fleet.fleet import Fleet
 from sim.fleet.operator import Operator
 from sim.history import BufferedHistoryWriter, HistoryWriter
+from sim.power_log import PowerLog
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder, RunRecord
@@ -21,7 +21,7 @@ from sim.worlds.model.client import ModelClient, NoNodes
 from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.tables import ModelTables
 
-_UNPLUG_S = 300.0
+UNPLUG_S = 300.0
 """Time that vehicles have to unplug after the end, as in a virtual run."""
 _BUFFER_BYTES = 1 << 17
 
@@ -122,4 +122,4 @@ class ModelRun:
         environment.process(record.report_progress(self._on_progress))
         yield driving | self._limits.or_aborted(environment.timeout(self._fleet.end_s))
         client.closing.succeed()
-        yield driving | environment.timeout(_UNPLUG_S)
+        yield driving | environment.timeout(UNPLUG_S)

@@ -9,16 +9,16 @@ import orjson
 
 from nodes.documents import DocumentError
 from nodes.points import read_points_file
-from sim._wording import listed
-from sim.runs._event_loop import uninterrupted
-from sim.runs._leftovers import give_back
-from sim.runs._stations import GuestStations, guest_stations
+from sim.runs.event_loop import uninterrupted
+from sim.runs.leftovers import give_back
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
+from sim.runs.stations import GuestStations, guest_stations
 from sim.runs.workers import Worker, preparation_s
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_nodes, check_rate, check_remote, ignored_keys, warnings_in_mode
+from sim.wording import listed
 from sim.worlds.credentials import Credentials
 from sim.worlds.remote import RemoteError, RemoteWorld
 

@@ -6,7 +6,7 @@
 ``received.tsv.gz``   what clients received, in a virtual run
 ``stations.json``     what the charging stations measured, if there are any
 ``ocpp.jsonl``        their connections and calls
-``power.jsonl``       limits and charges of each site (``sim._power_log``)
+``power.jsonl``       limits and charges of each site (``sim.power_log``)
 ``bills.jsonl``       what an operator of bills asked and saw, if there is one
 ``report.json``       figures and verdicts
 ``report.html``       the report as one HTML file
@@ -189,7 +189,7 @@ def _remove_if_empty(path: Path) -> None:
         path.rmdir()
 
 
-_VERSIONS = {"recarga": VERSION, "python": platform.python_version(), "machine": platform.platform()}
+VERSIONS = {"recarga": VERSION, "python": platform.python_version(), "machine": platform.platform()}
 """Read at import, because ``platform`` starts a process, which is forbidden in virtual time."""
 _PROGRESS_STEPS = 200
 
@@ -217,7 +217,7 @@ class RunRecord:
             "scale": scale,
             "vehicles": self._fleet.size,
             "points": len(self._fleet.city.points),
-            "versions": _VERSIONS,
+            "versions": VERSIONS,
             "warnings": self._fleet.city.warnings,
         }
         self._client.history.write(0, "run", "info", "begin", value=value | more)

@@ -16,7 +16,6 @@ from simpy.events import Event
 
 from nodes.domain.ids import owner_of
 from nodes.util.infrequent_gc import infrequent_gc
-from sim._power_log import PowerLog
 from sim.engine.loop import VirtualLoop
 from sim.engine.pacing import TasklessBridge, VirtualBridge
 from sim.engine.randomness import Randomness
@@ -29,16 +28,17 @@ from sim.fleet.fleet import Fleet
 from sim.fleet.misbehaving_client import MisbehavingClient
 from sim.fleet.operator import Operator, Watcher
 from sim.history import BufferedHistoryWriter, HistoryWriter
-from sim.runs._scheduler_problems import log_scheduler_problems
+from sim.power_log import PowerLog
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.liveness_phase import LivenessPhase
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import RunFolder, RunRecord
+from sim.runs.scheduler_problems import log_scheduler_problems
 from sim.scenario.faults import Fault
 from sim.scenario.load import LoadedScenario
-from sim.worlds.virtual._billing_operator import BillingOperator
-from sim.worlds.virtual._received import ReceivedLog
+from sim.worlds.virtual.billing_operator import BillingOperator
 from sim.worlds.virtual.convergence import measure_convergence
+from sim.worlds.virtual.received import ReceivedLog
 from sim.worlds.virtual.world import VirtualWorld
 
 

@@ -10,9 +10,12 @@ from itertools import cycle, islice
 from typing import Any
 
 from nodes.version import VERSION
-from sim._dask import LOCAL, connect
-from sim.runs._worker_links import DaskLink, Link, ProcessLink, WorkerError
+from sim.errors import WorkerError
+from sim.processes.child import Child, Link
+from sim.processes.dask import LOCAL, connect
+from sim.processes.relay import DaskChild
 
+_MODULE = "sim.runs.fleet_part"
 _START_S = 120.0
 """For a worker's start, and for planning a large fleet, on a busy machine."""
 _ANSWER_S = 15.0
@@ -44,7 +47,7 @@ class Worker:
         self.is_on_this_machine = host == socket.gethostname()
 
     async def call(self, name: str, *arguments: Any) -> Any:
-        """Call a method of ``sim.runs._worker._Worker``."""
+        """Call a method of ``sim.runs.fleet_part._Worker``."""
         timeout_s = _START_S if name == "prepare" else _ANSWER_S
         return await asyncio.get_running_loop().run_in_executor(self._thread, self._call, name, arguments, timeout_s)
 
@@ -72,7 +75,7 @@ class Worker:
 
     def _call(self, name: str, arguments: tuple[Any, ...], timeout_s: float) -> Any:
         try:
-            return self._link.call(name, arguments, timeout_s)
+            return self._link.call((name, *arguments), timeout_s)
         except WorkerError as error:
             self._link.close()
             raise WorkerError(f"{self.name}: {error}") from error
@@ -108,12 +111,12 @@ def load_workers(count: int | None, engine: str = LOCAL) -> Iterator[list[Worker
 
         if engine == LOCAL:
             for _ in range(count or 1):
-                add(ProcessLink())
+                add(Child(_MODULE, start_new_session=True))  # signals to our group leave us time to collect its history
         else:
             client, threads = connect(engine)
             stack.callback(client.close)
             for address in islice(cycle(sorted(threads)), count or len(threads)):
-                add(DaskLink(client, address))
+                add(DaskChild(_MODULE, client, address))
         greeting = ThreadPoolExecutor(len(workers))  # on a cluster, the greeting starts the process
         stack.callback(greeting.shutdown, wait=False)
         list(greeting.map(Worker.greet, workers))

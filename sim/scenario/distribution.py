@@ -12,8 +12,8 @@ from pydantic_core import CoreSchema
 from pydantic_core.core_schema import no_info_after_validator_function
 
 from nodes.documents.validation import mismatch
-from sim._wording import flow_text
 from sim.scenario.quantities import ScenarioModel
+from sim.wording import flow_text
 
 VALUE_MAX = 1e9
 """Bound of every drawn quantity: thirty years in seconds, a gigawatt in watts. In milliseconds it still fits in 64

@@ -1,4 +1,4 @@
-# Examples for docs/scenario_reference.md, of keys that no shipped scenario has. Each item is a valid scenario, but not one to run.
+# Examples for docs/reference/scenario_keys.md, of keys that no shipped scenario has. Each item is a valid scenario, but not one to run.
 - name: after_work
   description: Are four chargers enough on a Saturday?
   extends: rush_hour

@@ -1,4 +1,4 @@
-"""All keys of scenario files, from their JSON Schema: for docs/scenario_reference.md and ``recarga show --keys``."""
+"""All keys of scenario files, from their JSON Schema: for docs/reference/scenario_keys.md and ``recarga show --keys``."""
 
 import re
 from collections.abc import Iterator, Mapping

@@ -23,9 +23,9 @@ from pydantic import Field, GetJsonSchemaHandler, model_validator
 from pydantic_core import CoreSchema
 
 from nodes.documents.problems import suggestion
-from sim.scenario._economics import OF_ECONOMICS, PAYBACK
-from sim.scenario._site_limits import OF_GROUPS, OF_POWER
+from sim.scenario.economics import OF_ECONOMICS, PAYBACK
 from sim.scenario.quantities import ScenarioModel, Seconds
+from sim.scenario.site_limits import OF_GROUPS, OF_POWER
 
 KINDS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move")
 """Kinds of request: the names in histories."""
@@ -389,7 +389,7 @@ class Limit(ScenarioModel):
     """A limit on the run's figures (service-level objective). Plain text is short for ``limit``."""
 
     limit: Annotated[str, Field(min_length=3, max_length=300)]
-    """The condition that must hold: ``p99(reserve.latency_ms) < 50``, ``goodput >= 0.9 * offered`` (docs/report.md,
+    """The condition that must hold: ``p99(reserve.latency_ms) < 50``, ``goodput >= 0.9 * offered`` (docs/reference/report.md,
     *Limits*)."""
     strict: bool = True
     """Whether the run fails if the limit doesn't hold or can't be measured. Otherwise only the report shows it."""

@@ -24,8 +24,6 @@ from nodes.documents import (
 from nodes.documents import Path as DataPath
 from nodes.documents.parsing import START
 from nodes.documents.problems import WHOLE_DOCUMENT, dotted, one_line
-from sim.scenario._tariff_files import with_tariff_files, with_tariff_paths
-from sim.scenario._tariffs import tariffs_of
 from sim.scenario.cpu import NAMED_PROFILES, read_profile
 from sim.scenario.plausibility import probable_mistakes
 from sim.scenario.power import with_files_in
@@ -33,6 +31,8 @@ from sim.scenario.quantities import ScenarioModel
 from sim.scenario.schema import Scenario
 from sim.scenario.shipped import exists, find_scenario, not_found
 from sim.scenario.sweep import Sweep
+from sim.scenario.tariff_files import with_tariff_files, with_tariff_paths
+from sim.scenario.tariffs import tariffs_of
 
 _EXTENDS_MAX = 8
 """Length of a chain of ``extends``; a longer one is a mistake or a cycle."""

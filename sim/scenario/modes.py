@@ -9,13 +9,13 @@ from pydantic import BaseModel
 
 from nodes.documents import DocumentError
 from nodes.documents.problems import Problem
-from sim._wording import listed, numeral
-from sim.scenario._tariffs import tariff_keys
 from sim.scenario.faults import LOCAL_KINDS
 from sim.scenario.limits import OF_STATIONS
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Client, Scenario
+from sim.scenario.tariffs import tariff_keys
 from sim.scenario.virtual import Virtual
+from sim.wording import listed, numeral
 
 _ONLY_VIRTUAL = "happens in virtual runs only"
 _NO_REMOTE_FAULTS = "a remote run injects no faults: it has no control over the nodes"
@@ -265,7 +265,7 @@ def _stations_problems(loaded: LoadedScenario) -> list[Problem]:
     """Return the problem of more stations than a real node takes."""
     if not (per_node := loaded.scenario.network.stations.per_node):
         return []
-    from nodes.ocpp.registry import STATIONS_MAX
+    from nodes.stations.registry import STATIONS_MAX
 
     if per_node <= STATIONS_MAX:
         return []

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 
 from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
-from sim._wording import count, numeral
-from sim.scenario._tariffs import tariff_mistakes, tariffs_of
 from sim.scenario.limits import SCALARS, Comparison, Figure, Number
 from sim.scenario.schema import Scenario
+from sim.scenario.tariffs import tariff_mistakes, tariffs_of
+from sim.wording import count, numeral
 
 _SHORT_S = 60
 """Durations below this are mostly minutes or hours."""

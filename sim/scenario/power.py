@@ -79,7 +79,7 @@ class Circuit(_Limited):
 
 
 class Power(_Limited):
-    """The grid connection that the chargers share, and what its energy costs (docs/site_power.md)."""
+    """The grid connection that the chargers share, and what its energy costs (docs/guides/size_a_grid_connection.md)."""
 
     scheduler: Annotated[str, Field(min_length=1)] = "fair"
     """Who gets how much: ``fair``, ``first_come``, ``earliest_deadline``, ``least_laxity``, ``equal_share``, ``cheapest``,
@@ -151,7 +151,7 @@ class Power(_Limited):
 
 
 class NetworkPower(Power):
-    """The grid connection that all points in no site share, and what its energy costs (docs/site_power.md)."""
+    """The grid connection that all points in no site share, and what its energy costs (docs/guides/size_a_grid_connection.md)."""
 
     per_node: bool = False
     """Whether the points of each node have such a connection of their own. Points that share one have to be on one node."""

@@ -5,7 +5,7 @@ from enum import StrEnum
 
 
 class Quirk(StrEnum):
-    """A way in which a station's firmware deviates from OCPP (docs/simulated_charger.md)."""
+    """A way in which a station's firmware deviates from OCPP (docs/guides/simulate_a_charger.md)."""
 
     SAMPLES_FROM_ZERO = "samples-from-zero"
     START_FROM_ZERO = "start-from-zero"
@@ -36,11 +36,26 @@ class Quirk(StrEnum):
     ONLY_AMPERES = "only-amperes"
     ONLY_WATTS = "only-watts"
     SLEEPING_CARS = "sleeping-cars"
+    CLOCK_SET_LATE = "clock-set-late"
+    OWN_LIMIT = "own-limit"
+    ONLY_RELATIVE = "only-relative"
+    ONLY_DEFAULTS = "only-defaults"
+    NO_REPLACING = "no-replacing"
+    DROPS_GRANT = "drops-grant"
+    ENDS_AT_ZERO = "ends-at-zero"
+    STARTS_WITH_ENERGY = "starts-with-energy"
+    NO_REGISTER = "no-register"
+    STILL_REGISTER = "still-register"
+    WH_AS_KWH = "wh-as-kwh"
+    ODD_SAMPLES = "odd-samples"
+    RARE_READINGS = "rare-readings"
+    ALL_KEYS = "all-keys"
+    CHOOSY_CARS = "choosy-cars"
 
     @property
     def needs_ocpp16(self) -> bool:
-        """Whether only OCPP 1.6 has it: in 2.0.1 a station chooses the ids of its transactions anyway."""
-        return self in _IDS or self is Quirk.REFUSED_WITHOUT_ID
+        """Whether only OCPP 1.6 has it. In 2.0.1 a station chooses the ids of its transactions anyway."""
+        return self in _IDS or self in (Quirk.REFUSED_WITHOUT_ID, Quirk.ALL_KEYS)
 
     @property
     def resists_stop(self) -> bool:
@@ -60,9 +75,16 @@ class Quirk(StrEnum):
 
 _SCALES = Quirk.SAMPLES_FROM_ZERO, Quirk.START_FROM_ZERO
 _IDS = Quirk.ID_MAX, Quirk.ID_MINUS_ONE, Quirk.ID_ZERO, Quirk.ID_COUNTER, Quirk.ID_TRUNCATED
+_LOST_STOPS = Quirk.HANGS_UP, Quirk.NO_STOP, Quirk.FORGETS_CHARGE
 _STOPS = Quirk.REJECTS_STOP, Quirk.FAILS_STOP, Quirk.IGNORES_STOP, Quirk.STOP_TIMES_OUT
+_REGISTERS = Quirk.NO_REGISTER, Quirk.STILL_REGISTER, Quirk.WH_AS_KWH
 _EXCLUSIVE = (
-    _SCALES,
+    (*_SCALES, *_REGISTERS),
+    # A register that is wrong can't tell charges apart, nor stand in for a stop.
+    *((odd, each) for odd in _REGISTERS for each in (*_IDS, *_LOST_STOPS, Quirk.STALE_ID, Quirk.SECOND_STOP)),
+    (Quirk.ONLY_DEFAULTS, Quirk.NO_REPLACING, Quirk.DROPS_GRANT),
+    (Quirk.ENDS_AT_ZERO, Quirk.STARTS_WITH_ENERGY),
+    *((Quirk.OWN_LIMIT, each) for each in (Quirk.IGNORES_PROFILES, Quirk.LOSES_PROFILES, Quirk.EARLY_CURRENT)),
     _STOPS,
     (Quirk.ONLY_AMPERES, Quirk.ONLY_WATTS),
     (Quirk.REJECTS_PROFILES, Quirk.IGNORES_PROFILES, Quirk.LOSES_PROFILES, Quirk.IGNORES_AFTER_PAUSE),
@@ -71,10 +93,6 @@ _EXCLUSIVE = (
     # Nor can the stops of two connectors be told apart, if they have neither their ids nor their registers.
     (*_IDS, Quirk.START_FROM_ZERO),
     # Without its stop, nothing says that the transaction which a message names has ended.
-    *(
-        (late, lost)
-        for late in (Quirk.STALE_ID, Quirk.SECOND_STOP)
-        for lost in (Quirk.HANGS_UP, Quirk.NO_STOP, Quirk.FORGETS_CHARGE)
-    ),
+    *((late, lost) for late in (Quirk.STALE_ID, Quirk.SECOND_STOP) for lost in _LOST_STOPS),
 )
 """Groups of which a station has one quirk at most."""

@@ -1,4 +1,4 @@
-"""Writes docs/scenario_reference.md: ``python -m sim.scenario.reference_page`` prints it, and CI checks that it is up to date."""
+"""Writes docs/reference/scenario_keys.md: ``python -m sim.scenario.reference_page`` prints it, and CI checks that it is up to date."""
 
 import re
 import sys
@@ -9,7 +9,7 @@ from sim.scenario.keys import QUANTITY, Key, Section, flat, sections
 _HEAD = f"""\
 # Scenario keys
 
-All keys of [scenario files](scenarios.md). `recarga show --keys WORD` searches them in a terminal.
+All keys of [scenario files](../guides/write_a_scenario.md). `recarga show --keys WORD` searches them in a terminal.
 
 - `[]` in a path stands for an item of a list: `fleet.classes[].name` is the name of each class. With `--set`, items are
   numbered from 0: `--set fleet.classes.0.name=taxi`.

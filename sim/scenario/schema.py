@@ -9,18 +9,18 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
-from sim.scenario._fleet import VEHICLES_MAX, Fleet, RateStep
-from sim.scenario._limit_checks import check_figure
-from sim.scenario._network import POINTS_MAX, Area, Network, PointKind, TermsModel
-from sim.scenario._ramp import steps_of_ramp
-from sim.scenario._replay import ColumnName, ColumnNames, Replay, ReplayColumns
-from sim.scenario._time import Moment, Time
 from sim.scenario.faults import STANDBY_KINDS, BaseFault, Fault
+from sim.scenario.fleet import VEHICLES_MAX, Fleet, RateStep
+from sim.scenario.limit_checks import check_figure
 from sim.scenario.limits import Limit
+from sim.scenario.network import POINTS_MAX, Area, Network, PointKind, TermsModel
 from sim.scenario.quantities import NOT_NODES, Name, ScenarioModel, Share, Slug
+from sim.scenario.ramp import steps_of_ramp
 from sim.scenario.random_faults import RandomFaults
+from sim.scenario.replay import ColumnName, ColumnNames, Replay, ReplayColumns
 from sim.scenario.sites import Site, TariffRef
 from sim.scenario.sweep import Sweep
+from sim.scenario.time import Moment, Time
 from sim.scenario.virtual import Virtual
 from sim.scenario.week import Step, daily_periods, mean_arrivals, steps_by_time
 
@@ -97,7 +97,7 @@ class Scenario(ScenarioModel):
     """Seed of all random draws: the same seed and settings give the same run."""
     time: Time
     tariffs: Annotated[dict[Slug, TariffRef], Field(max_length=100)] = {}
-    """Tariffs by name, each in the short form or OCPI's (docs/tariffs.md), or in a .json or .yaml file. ``groups: {staff:
+    """Tariffs by name, each in the short form or OCPI's (docs/guides/write_a_tariff.md), or in a .json or .yaml file. ``groups: {staff:
     cheap}`` in one gives a group of drivers another tariff. They replace those of points files with the same name."""
     network: Network = Network()
     fleet: Fleet = Fleet()

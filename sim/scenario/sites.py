@@ -12,8 +12,8 @@ from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_POWER_W, MAX_PRICE_MINOR
 from nodes.domain.point import Connector
 from nodes.points.draft import connector_from, connector_hint
 from nodes.points.places import Near
-from sim.scenario._economics import Economics
 from sim.scenario.distribution import Distribution, within
+from sim.scenario.economics import Economics
 from sim.scenario.power import Power
 from sim.scenario.quantities import Name, NodeId, ScenarioModel
 from sim.scenario.week import (
@@ -162,7 +162,7 @@ class Site(ScenarioModel):
     points: Annotated[list[str], Field(min_length=1)] | None = None
     """Instead of ``chargers``: ids of points in the node's points file (``network.points_files``)."""
     power: Power | None = None
-    """The grid connection that the chargers share, and what its energy costs (docs/site_power.md). Default: no limit."""
+    """The grid connection that the chargers share, and what its energy costs (docs/guides/size_a_grid_connection.md). Default: no limit."""
     tariff: TariffRef | None = None
     """The tariff of its chargers, instead of the network's; written as ``network.tariff``."""
     vehicles_per_day: Amount | ByDay | None = None
@@ -179,7 +179,7 @@ class Site(ScenarioModel):
     own_vehicles: OwnVehicles | None = None
     """The site's own fleet: an exact number of vehicles that return every day."""
     economics: Economics | None = None
-    """What the site costs to build and to run. The report then says whether it pays off (docs/economics.md)."""
+    """What the site costs to build and to run. The report then says whether it pays off (docs/guides/estimate_payback.md)."""
 
     @model_validator(mode="after")
     def _has_chargers(self) -> "Site":

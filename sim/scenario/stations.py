@@ -23,7 +23,7 @@ class Storm(ScenarioModel):
 
 
 class Stations(ScenarioModel):
-    """Charging stations with drivers of their own (docs/station_load.md). Each connector is a further point of the node."""
+    """Charging stations with drivers of their own (docs/guides/load_test_with_stations.md). Each connector is a further point of the node."""
 
     per_node: Annotated[int, Field(ge=0, le=20_000)] = 0
     """Stations of each node. Another central system (``--target ws://…``) gets those of all nodes."""

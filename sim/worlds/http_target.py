@@ -6,8 +6,8 @@ from nodes.cluster.peers.http_encoding import EPOCH_HEADER, TIMING_HEADER, answe
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.fleet.target import PointSearch
-from sim.worlds._http_client import HttpClient
 from sim.worlds.credentials import Credentials
+from sim.worlds.http_client import HttpClient
 
 _ANSWER_HEADERS = ("ETag", "Location", "Retry-After", "Server-Timing", EPOCH_HEADER)
 """Those that ``answer_from`` reads."""

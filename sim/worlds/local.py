@@ -13,9 +13,9 @@ import aiohttp
 import orjson
 
 from nodes.util.clocks import ClockRate
-from sim._archives import FOLDER
-from sim.fleet._power_setup import own_schedulers
+from sim.archives import FOLDER
 from sim.fleet.city import City
+from sim.fleet.power_setup import own_schedulers
 from sim.scenario.faults import Fault, OneWay, Partition
 from sim.worlds.namespaces import Namespaces
 from sim.worlds.process import BrokerKind, Child, ChildError, Mosquitto, find_mosquitto, free_port, resource_usage

@@ -12,8 +12,8 @@ from pathlib import Path
 from random import SystemRandom
 from typing import Any
 
-from sim.child_python import child_environment, module_command
 from sim.errors import LaboratoryError
+from sim.processes.python import child_environment, module_command
 
 _PORT_MIN, _PORT_MAX = 10_240, 32_767
 """Below the kernel's ephemeral ports, so that no outgoing connection takes a killed node's port before it restarts."""

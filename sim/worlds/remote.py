@@ -189,7 +189,7 @@ class RemoteWorld:
         self._folder.mkdir(parents=True, exist_ok=True)
         async with self._session() as session:
             for node_id, url in self.urls.items():
-                items = await _points_of(session, node_id, url)
+                items = await points_of(session, node_id, url)
                 self.point_ids.update(item["id"] for item in items)
                 entries = [entry for item in items if (entry := _points_file_entry(item))]
                 if not entries:
@@ -280,7 +280,8 @@ def _common_clock(first: dict[str, tuple[Json, float]], second: dict[str, tuple[
     return CivilTime(common.at_ms, common.monotonic_s, rate)
 
 
-async def _points_of(session: aiohttp.ClientSession, node_id: str, url: str) -> list[Json]:
+async def points_of(session: aiohttp.ClientSession, node_id: str, url: str) -> list[Json]:
+    """Return all points of a running node."""
     items: list[Json] = []
     query = {"node": node_id, "limit": str(_PAGE)}
     while True:

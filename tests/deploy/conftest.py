@@ -10,6 +10,11 @@ _OURS = f"recarga.tag={TAG}"
 """What docker/services.yaml says of images that are built under this tag."""
 
 
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Put the duo's tests last: it runs until the end, and its health checks would slow all others down."""
+    items.sort(key=lambda item: "duo" in getattr(item, "fixturenames", ()))
+
+
 @pytest.fixture(scope="session")
 def image() -> Iterator[None]:
     """Have the project's image, built from this tree once. What it has replaced is removed at the end."""

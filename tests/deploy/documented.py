@@ -1,4 +1,4 @@
-"""Commands as docs/deploy.md gives them, run as they stand there."""
+"""Commands as docs/guides/back_up_and_restore.md gives them, run as they stand there."""
 
 import os
 import re
@@ -7,7 +7,7 @@ from pathlib import Path
 
 from tests.deploy.engine import ENVIRONMENT, ROOT, Project, compose_command
 
-PAGE = (ROOT / "docs" / "deploy.md").read_text()
+PAGE = (ROOT / "docs/guides/back_up_and_restore.md").read_text()
 
 
 def blocks(heading: str) -> list[str]:

@@ -15,7 +15,6 @@ from collections.abc import AsyncIterator, Coroutine
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -71,6 +70,7 @@ class Container:
         text = re.sub(rf"(?<![\w/])({paths})\b", lambda found: f"{self.root}{found[1]}", text)
         for port, real in self.pod.ports.items():
             text = text.replace(f"listener {port}\n", f"listener {real} 127.0.0.1\n")  # Mosquitto
+            text = text.replace(f"bind :::{port} ", f"bind :::{real} ")
             text = re.sub(rf"(?:(?<=bind )|127\.0\.0\.1):{port}\b", f"127.0.0.1:{real}", text)  # HAProxy, probes
         for address, real in self.services.items():
             text = re.sub(rf"(?<![\w-]){address}\b", f"127.0.0.1:{real}", text)
@@ -178,7 +178,8 @@ class Kubelet:
             for kind in ("startupProbe", "livenessProbe", "readinessProbe"):
                 if probe := container.spec.get(kind):
                     await asyncio.sleep(probe.get("initialDelaySeconds", 0))
-                    await eventually(partial(container.passes, probe))
+                    while not await container.passes(probe):
+                        await asyncio.sleep(0.2)
                     await asyncio.sleep((probe["successThreshold"] - 1) * probe["periodSeconds"])
         pod.is_ready = True
         ready = {"type": "Ready", "status": "True", "lastTransitionTime": f"{datetime.now(UTC):%FT%TZ}"}

@@ -21,6 +21,7 @@ from ruamel.yaml import YAML
 from bench.postgres import Postgres
 from nodes.auth.algorithm import Algorithm
 from nodes.auth.keys import new_key
+from tests import refusing
 from tests.deploy.bookings import Driver, Ledger, kept
 from tests.deploy.control_plane import IN_NAMESPACE, ControlPlane, control_plane, require
 from tests.deploy.engine import ROOT
@@ -52,9 +53,9 @@ class Release:
     kubelet: Kubelet
     http: aiohttp.ClientSession
 
-    async def helm(self, *arguments: str) -> str:
+    async def helm(self, *arguments: str, chart: str = CHART, patience: str = TIMEOUT) -> str:
         values = ("--values=-", f"--set-file=nodes.server1.points={ROOT / 'data' / 'server1.yaml'}")
-        command = ("helm", *arguments, "recarga", CHART, *values, "--wait", TIMEOUT)
+        command = ("helm", *arguments, "recarga", chart, *values, "--wait", patience)
         return await self.plane.run(*command, stdin=json.dumps(_VALUES))
 
     def pods(self, component: str) -> list[Pod]:
@@ -95,7 +96,7 @@ async def test_install_upgrade_and_drain(
     async with control_plane(tmp_path) as plane, machines(plane) as kubelet, session() as http:
         await _prepare(plane, _uri(postgres_server, new_database()))
         release = Release(plane, kubelet, http)
-        assert "https://server1.example.org/ui/" in await release.helm("install")
+        assert "https://server1.example.org/ui/" in await release.helm("install", chart=_with_secrets_of_0_3(tmp_path))
         await eventually(release.serves)
         operator = await release.token("operator", "ops")
         await _one_process_of_each_node_serves(release)
@@ -106,7 +107,10 @@ async def test_install_upgrade_and_drain(
 
         keys, proxies = await release.keys(), release.pods("proxy")
         async with _in_use(release, operator):
-            await release.helm("upgrade", "--set=image=recarga:2")
+            is_helm_3 = (await plane.run("helm", "version", "--short")).startswith("v3")
+            replacing = ["--force"] if is_helm_3 else ["--force-replace", "--server-side=false"]
+            await release.helm("upgrade", "--set=image=recarga:2", *replacing)
+            assert "kind: Secret" not in await plane.run("helm", "get", "manifest", "recarga")
             for node_id in NODES:
                 await plane.run("kubectl", "rollout", "status", f"statefulset/recarga-{node_id}", TIMEOUT)
             assert [each.containers["node"].spec["image"] for each in release.pods("process")] == ["recarga:2"] * 4
@@ -124,8 +128,45 @@ async def test_install_upgrade_and_drain(
         assert kubelet.crashes == []
         assert not any((pod.containers["node"].root / "data").exists() for pod in release.pods("process"))  # read-only
 
+        await _a_wrong_database_stops_the_rollout(release, postgres_server, new_database())
         await plane.run("helm", "uninstall", "recarga")
         assert await release.keys() == keys
+
+
+def _with_secrets_of_0_3(folder: Path) -> str:
+    """Return a copy of the chart that has Secrets as objects of its release, as 0.3.0 had. The keeper creates the others."""
+    chart = Path(shutil.copytree(CHART, folder / "chart"))
+    for name in ("keys", "server1-access"):
+        metadata = {"name": f"recarga-{name}", "annotations": {"helm.sh/resource-policy": "keep"}}
+        secret = {"apiVersion": "v1", "kind": "Secret", "metadata": metadata}
+        (chart / "templates" / f"{name}.yaml").write_text(json.dumps(secret))
+    return str(chart)
+
+
+async def _a_wrong_database_stops_the_rollout(release: Release, server: Postgres, empty: str) -> None:
+    """One node gets a server that is down, the other an empty database. Their old processes serve on."""
+    uris = {"server1": f"postgresql://ana@{refusing.ADDRESS}/x", "server2": _uri(server, empty)}
+    await release.plane.api("POST", f"{IN_NAMESPACE}/secrets", {"metadata": {"name": "wrong"}, "stringData": uris})
+    for node_id in NODES:
+        await release.plane.run("kubectl", "rollout", "status", f"statefulset/recarga-{node_id}", TIMEOUT)
+    before = dict(release.kubelet.pods)
+    wrong = [f"--set=nodes.{each}.database.secret=wrong,nodes.{each}.database.key={each}" for each in NODES]
+    with pytest.raises(AssertionError, match="UPGRADE FAILED"):
+        await release.helm("upgrade", "--set=image=recarga:2", *wrong, patience="--timeout=8s")
+
+    async def have_said_why() -> bool:
+        pods = [release.kubelet.pods.get(f"recarga-{each}-1") for each in NODES]
+        logs = [pod.containers["node"].root / "log" for pod in pods if pod and pod.containers]
+        said = "".join(log.read_text() for log in logs if log.exists())
+        return "the standby keeps trying" in said and "check --database-url" in said
+
+    await eventually(have_said_why)
+    for node_id in NODES:
+        new, old = (release.kubelet.pods[f"recarga-{node_id}-{number}"] for number in (1, 0))
+        node = new.containers["node"]
+        assert [await node.passes(node.spec[probe]) for probe in ("livenessProbe", "readinessProbe")] == [True, False]
+        assert old is before[old.name]
+    await eventually(release.serves)
 
 
 def _uri(server: Postgres, url: str) -> str:
@@ -209,7 +250,7 @@ async def _a_revocation_reaches_the_nodes(release: Release) -> None:
 
 
 async def _the_keeper_follows_its_secrets(release: Release) -> None:
-    """It fills an emptied one again, and takes over keys that an operator puts into one."""
+    """It fills an emptied one again, creates a deleted one, and takes over keys that an operator puts into one."""
     before, [network, *_] = await release.secret("server2-access"), await release.keys()
     keys = json.loads(network["keys.json"])
     keys["keys"].append(new_key(Algorithm.EDDSA))
@@ -222,6 +263,14 @@ async def _the_keeper_follows_its_secrets(release: Release) -> None:
         return all(keys["keys"][-1]["kid"] in files["keys.json"] and "password" in files for files in nodes)
 
     await eventually(has_followed)
+    network = await release.secret("keys")
+    await release.plane.api("DELETE", f"{path}-keys")
+
+    async def is_back() -> bool:
+        return "data" in (await release.plane.named("secrets")).get("recarga-keys", {})
+
+    await eventually(is_back)
+    assert await release.secret("keys") == network
     assert (await release.secret("server2-access"))["password"] == before["password"]
 
 

@@ -191,9 +191,10 @@ def test_axe_finds_nothing_on_the_page_of_somebody_signed_in(enter: Enter, path:
     assert [(rule["id"], rule["nodes"][0]["html"][:200]) for rule in found] == []
 
 
-def test_the_first_operator_gets_in_as_the_readme_says_and_invites_a_driver(duo: Project, visitor: BrowserUser) -> None:
+def test_the_first_operator_gets_in_as_the_guide_says_and_invites_a_driver(duo: Project, visitor: BrowserUser) -> None:
     duo.wait_until_healthy()
-    (command,) = re.findall(r"^docker compose exec keeper (.*)$", (ROOT / "README.md").read_text(), re.MULTILINE)
+    guide = (ROOT / "docs/guides/deploy.md").read_text()
+    (command,) = re.findall(r"^docker compose exec keeper (recarga invite .*?) +#", guide, re.MULTILINE)
     page = follow(visitor, duo.execute("keeper", *command.split()).strip())
     page.goto(f"{CLIENT_1}/#/operator/drivers")
     phone = follow(visitor, invite(page, "Márcia"))

@@ -11,8 +11,10 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 from ruamel.yaml import YAML
 
+from nodes.runtime.standby import _METRICS as STANDBY_METRICS
 from tests import refusing
 from tests.deploy.engine import ROOT
+from tests.nodes.contracts.playing import until
 from tests.nodes.running import running_node
 
 MONITORING = ROOT / "docker" / "monitoring"
@@ -63,7 +65,9 @@ async def test_every_metric_of_the_dashboard_is_one_of_a_real_node(tmp_path: Pat
     """A panel that stays empty for ever looks like all is well."""
     async with running_node(tmp_path, broker=f"mqtt://{refusing.ADDRESS}", peers={"server2": refusing.URL}) as client:
         await client.create()
-        told = (await client.get("/metrics")).body
+        client.node.alerts.conditions.count_standbys = lambda: 1  # as with --standby
+        await until(lambda: client.node.alerts.space.database_bytes is not None)  # it is measured in the background
+        told = (await client.get("/metrics")).body + (STANDBY_METRICS % 1).decode()
     there = {
         f"{family.name}{suffix}" for family in text_string_to_metric_families(told) for suffix in _SUFFIXES[family.type]
     }
@@ -102,6 +106,8 @@ def test_alerts_fire_for_the_nodes_in_trouble_only(tmp_path: Path) -> None:
     for node, metrics in {
         "well": {"recarga_standby": ["0x10 1x19", "1x10 0x19"], "recarga_epoch": ["1x10 stale", "_x11 2x19"]},
         "alone": {"recarga_standby": ["0x30", "1x5 stale"]},
+        "unseen": {"recarga_standbys_waiting": ["0x30"]},
+        "unable": {"recarga_standbys_waiting": ["1x30"], "recarga_standby_able": ["1x30", "0x30"]},
         "waiting": {"recarga_standby": ["1x30", "1x30"]},
         "gone": {"recarga_standby": ["0x5 stale", "1x5 stale"], "up": ["1x5 stale", "1x5 stale"]},
         "flapping": {"recarga_epoch": ["1+1x30"]},
@@ -116,6 +122,8 @@ def test_alerts_fire_for_the_nodes_in_trouble_only(tmp_path: Path) -> None:
                 series.append({"series": f"{name}{{{labels}}}", "values": values})
     expected = {
         "alone": "RecargaNoStandby",
+        "unseen": "RecargaNoStandby",
+        "unable": "RecargaStandbyUnable",
         "waiting": "RecargaNodeNotServing",
         "gone": "RecargaNodeNotServing",
         "flapping": "RecargaFrequentTakeovers",

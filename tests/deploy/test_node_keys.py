@@ -42,7 +42,7 @@ async def test_a_servers_container_signs_for_nobody_but_itself(duo: Project) -> 
 
 
 async def test_servers_take_up_the_keepers_new_key_while_they_run(duo: Project) -> None:
-    """`recarga keys add` at the keeper, as docs/deploy.md rotates."""
+    """`recarga keys add` at the keeper, as docs/guides/deploy.md rotates."""
     started = {name: duo.containers()[name]["State"]["StartedAt"] for name in SERVERS}
     before = duo.token("operator", "ops")
     duo.execute("keeper", "recarga", "keys", "add", "/keys/keys.json")

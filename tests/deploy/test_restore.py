@@ -1,4 +1,4 @@
-"""Backup and restore of the duo's first server, by the commands of docs/deploy.md."""
+"""Backup and restore of the duo's first server, by the commands of docs/guides/back_up_and_restore.md."""
 
 import asyncio
 from contextlib import suppress

@@ -29,7 +29,7 @@ def pair(image: None) -> Iterator[Project]:
     with project("recarga-test-standby", "docker/compose.standby.yaml") as pair:
         pair.env |= dict.fromkeys(missing, stand_in)
         pair.compose("up", "-d")
-        pair.wait_until_healthy(but=["password"])
+        pair.wait_until_healthy(but=["password", "data-owner"])
         yield pair
 
 
@@ -43,7 +43,7 @@ def serving(pair: Project) -> str:
 def test_containers_can_do_little_and_only_the_proxy_is_published(pair: Project) -> None:
     published = []
     for service, told in pair.containers().items():
-        assert told["Config"]["User"] not in ("", "0", "root"), service
+        assert told["Config"]["User"] not in ("", "0", "root") or told["HostConfig"]["NetworkMode"] == "none", service
         assert (told["HostConfig"]["ReadonlyRootfs"], told["HostConfig"]["CapDrop"]) == (True, ["ALL"]), service
         ports = (told["HostConfig"]["PortBindings"] or {}).values()
         published += [(service, each["HostIp"]) for bindings in ports for each in bindings]

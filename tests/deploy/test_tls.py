@@ -1,4 +1,4 @@
-"""The trio with TLS, as docs/deploy.md switches it on."""
+"""The trio with TLS, as docs/guides/add_a_proxy_and_tls.md switches it on."""
 
 import asyncio
 import ssl

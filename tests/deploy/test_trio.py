@@ -1,4 +1,4 @@
-"""The trio: make targets, ports, points and broker as its users know them; and nothing acknowledged is lost when parts fail.
+"""The trio: make targets, ports, points and broker as its users know them; and nothing acknowledged is lost in an upgrade.
 
 The tests go through one life of it, from `make run-servers` to `make down`: to start it takes longer than all they ask of it.
 """
@@ -15,7 +15,6 @@ import pytest
 
 from tests.deploy.bookings import Driver, Ledger, kept
 from tests.deploy.engine import ROOT, TAG, Project, project, run
-from tests.deploy.faults import cut_off_and_mend, kill_and_start
 from tests.deploy.http import Server, session
 from tests.deploy.seed_walk import create, walk
 from tests.deploy.terminal import CTRL_C, IN_THE_FILTER, UNDER_THE_CURSOR, Terminal
@@ -125,8 +124,8 @@ async def test_a_trip_over_all_three_is_sold_whole(trio: Project) -> None:
         assert [stop["status"] for stop in trip.body["stops"]] == ["RESERVED"] * 3
 
 
-async def test_no_booking_is_lost_to_kills_cut_networks_and_upgrades(trio: Project) -> None:
-    """One server is killed, another cut off, the broker killed, each made anew, while drivers reserve at all of them."""
+async def test_no_booking_is_lost_to_an_upgrade(trio: Project) -> None:
+    """Each server is made anew while drivers reserve at all of them. test_trio_audit.py kills them and cuts them off."""
     ledger, over = Ledger(), asyncio.Event()
     points = [f"{name}.{line.split()[2]}" for name in SERVERS for line in _entries(name)[:6]]
     async with session() as http:
@@ -143,13 +142,7 @@ async def test_no_booking_is_lost_to_kills_cut_networks_and_upgrades(trio: Proje
         working = asyncio.gather(*(driver.work(over) for driver in drivers))
         try:
             await _booked(ledger, 30, working)
-            await asyncio.to_thread(kill_and_start, trio, "server2")
-            await _booked(ledger, 30, working)
-            await asyncio.to_thread(cut_off_and_mend, trio, "server3")
-            await _booked(ledger, 30, working)
-            await asyncio.to_thread(kill_and_start, trio, "broker")
-            await _booked(ledger, 30, working)
-            for name in SERVERS:  # as docs/deploy.md upgrades
+            for name in SERVERS:  # as docs/guides/upgrade.md upgrades
                 await asyncio.to_thread(trio.compose, "up", "-d", "--no-deps", "--force-recreate", name)
                 await trio.wait_for_health()
                 await _booked(ledger, 10, working)
@@ -215,7 +208,10 @@ def test_run_server_takes_the_place_of_the_one_in_the_background(trio: Project) 
 
 def test_the_build_targets_build_and_up_build_and_down_end_it(trio: Project) -> None:
     """What is in volumes stays. The image says from which commit it was built."""
-    make(trio, "build-client", "build-server", "build", "up-build")
+    for target, services in (("build-server", " server1 server2 server3"), ("build", "")):  # all have the same image
+        printed = run("make", "--no-print-directory", "--dry-run", target)  # a make within make names its directory
+        assert printed.strip().endswith(f"compose.trio.yaml build{services}")
+    make(trio, "build-client", "up-build")
     trio.wait_until_healthy()
     assert trio.containers()["server1"]["Config"]["Labels"]["org.opencontainers.image.revision"] == REVISION
     make(trio, "down")

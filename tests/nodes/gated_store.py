@@ -1,23 +1,33 @@
 """A store in memory whose disk can be held: batches become durable when the test says so, or fail."""
 
 import asyncio
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from nodes.domain.allotment import Allotment
+from nodes.alerts import queries as alert_queries
+from nodes.billing import queries as billing_queries
 from nodes.domain.apply import apply
-from nodes.domain.bill import Bill, BillQuery, DueBill
+from nodes.domain.billing.bill import Bill, BillQuery, DueBill
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.domain.site import Site
-from nodes.domain.station import Card, Station
+from nodes.domain.sites.allotment import Allotment
+from nodes.domain.sites.site import Site
+from nodes.domain.stations.station import Card, Station
+from nodes.domain.tariffs.catalog import Catalog
+from nodes.drivers import queries as driver_queries
 from nodes.errors import StoreError, StoreFailed
-from nodes.ports import Batch, DriverBooking, JournalEvent, Recovered
+from nodes.history import queries as history_queries
+from nodes.ports import Batch, DriverBooking, JournalEvent, Loader, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
+from nodes.sites import queries as site_queries
+from nodes.stations import queries as station_queries
 from nodes.store.codec import decode_event, encode_event
+from nodes.tariffs import queries as tariff_queries
+from nodes.trips import queries as trip_queries
 
 
 @dataclass
@@ -55,7 +65,7 @@ class GatedStore:
         self.failure = error
         self._gate.set()
 
-    def open(self, now_ms: int) -> Recovered:
+    def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
         self.closed = False
         self.disk.epoch += 1
         points: dict[str, Point] = {}
@@ -66,7 +76,24 @@ class GatedStore:
         ver = self.disk.events[-1].ver if self.disk.events else 0
         stations, cards = list(self.disk.stations.values()), list(self.disk.cards.values())
         sites, allotments = list(self.disk.sites.values()), list(self.disk.allotments.values())
-        return Recovered(self.disk.epoch, ver, points, list(self.disk.answers), [], stations, cards, sites, allotments)
+        loaded: dict[Loader, Any] = {
+            alert_queries.load: alert_queries.Loaded([], []),
+            billing_queries.load: billing_queries.Loaded(0, []),
+            driver_queries.load: driver_queries.Loaded({}, []),
+            history_queries.load: [],
+            site_queries.load: site_queries.Loaded(sites, allotments),
+            station_queries.load: station_queries.Loaded(stations, cards, []),
+            tariff_queries.load: None,
+            trip_queries.load: [],
+        }
+        asked = {load: loaded[load] for load in loaders}
+        return Recovered(self.disk.epoch, ver, points, list(self.disk.answers), Catalog(), asked)
+
+    async def read(self, query: Any, *arguments: Any) -> Any:
+        """Call the method for the query, in place of it."""
+        return await getattr(self, f"answer_{query.__name__}")(*arguments)
+
+    read_long = read
 
     async def append(self, batch: Batch) -> None:
         self._check_open()
@@ -92,25 +119,25 @@ class GatedStore:
             if record.is_deleted:
                 del table[record.id]
 
-    async def find_answer(self, key: str) -> CachedResponse | None:
+    async def answer_find_answer(self, key: str) -> CachedResponse | None:
         self._check_open()
         await asyncio.sleep(0)
         return self.disk.answers.get(key)
 
-    async def find_reservation(self, reservation_id: str) -> Reservation | None:
+    async def answer_find_reservation(self, reservation_id: str) -> Reservation | None:
         found = await self._find(reservation_id)
         return found if isinstance(found, Reservation) else None
 
-    async def find_price(self, point_id: str, at_ms: int) -> tuple[int, str] | None:
+    async def answer_price_at(self, point_id: str, at_ms: int) -> tuple[int, str] | None:
         made = [each for each in self.disk.events if each.point_id == point_id and each.at_ms <= at_ms]
         specs = [each.event.spec for each in made if isinstance(each.event, (PointCreated, PointChanged))]
         return (specs[-1].price_per_kwh_minor, specs[-1].currency) if specs else None
 
-    async def find_session(self, session_id: str) -> Session | None:
+    async def answer_find_session(self, session_id: str) -> Session | None:
         found = await self._find(session_id)
         return found if isinstance(found, Session) else None
 
-    async def find_in_force(self, point_id: str) -> tuple[int, list[Reservation]]:
+    async def answer_in_force(self, point_id: str) -> tuple[int, list[Reservation]]:
         self._check_open()
         await asyncio.sleep(0)
         points: dict[str, Point] = {}
@@ -119,13 +146,13 @@ class GatedStore:
         point = points.get(point_id)
         return (0, []) if point is None else (point.seq, sorted(point.reservations.values(), key=lambda r: r.start_ms))
 
-    async def list_bookings(self, query: ReadBookings) -> list[DriverBooking]:
+    async def answer_list_bookings(self, query: ReadBookings) -> list[DriverBooking]:
         raise NotImplementedError
 
-    async def list_bills(self, query: BillQuery) -> list[tuple[Bill, str | None]]:
+    async def answer_list_bills(self, query: BillQuery) -> list[tuple[Bill, str | None]]:
         return []
 
-    async def read_journal(self, after_ver: int, limit: int) -> list[JournalEvent]:
+    async def answer_journal_after(self, after_ver: int, limit: int) -> list[JournalEvent]:
         self._check_open()
         return [stamped for stamped in self.disk.events if stamped.ver > after_ver][:limit]
 

@@ -2,6 +2,8 @@
 
 import asyncio
 import os
+import shutil
+import signal
 import ssl
 import stat
 import sys
@@ -22,8 +24,10 @@ from nodes.requests.principal import Role
 from sim.worlds.process import free_port
 from tests import refusing
 from tests.nodes.broker_acl.mosquitto import mosquitto
-from tests.nodes.ocpp.stations import connected
+from tests.nodes.contracts.playing import until
+from tests.nodes.forked import Forked
 from tests.nodes.running import running_node
+from tests.nodes.stations.stations import connected
 
 POINT = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 189}
 
@@ -71,6 +75,7 @@ async def test_a_charging_station_connects_over_tls(certificates: Path, tmp_path
             assert (await station.boot()).status == "Pending"
 
 
+@pytest.mark.long
 async def test_nodes_ask_each_other_over_https(tmp_path: Path, certificates: Path) -> None:
     """What server 1 owns is reserved over server 2; who does not speak TLS, or trusts others, gets nothing."""
     ports = free_port(), free_port()
@@ -205,3 +210,38 @@ async def test_what_is_no_certificate_is_refused(
     _, errors = await asyncio.wait_for(process.communicate(), 60)
     assert process.returncode == 2
     assert said in errors.decode()
+
+
+def _shown(port: int) -> str | None:
+    """Return the certificate that a new connection gets."""
+    with suppress(OSError):
+        return ssl.get_server_certificate(("127.0.0.1", port), timeout=30)
+    return None
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("command", ["node", "standby", "web"])
+async def test_a_renewed_certificate_is_used_once_its_key_fits(
+    certificates: Path, tmp_path: Path, command: str, capfd: pytest.CaptureFixture[str]
+) -> None:
+    own, renewed, port = certificates / "server1", certificates / "server2", free_port()
+    arguments = {
+        "node": ["node", "--id", "a", "--data", str(tmp_path)],
+        "standby": ["node", "--id", "a", "--standby", "--database-url", f"postgresql://a@{refusing.ADDRESS}/a"],
+        "web": ["web", "--node", f"http://{refusing.ADDRESS}"],
+    }[command]
+    files = ["--tls-cert", f"{own}/cert.pem", "--tls-key", f"{own}/key.pem"]
+    process = await asyncio.to_thread(Forked, *arguments, "--port", str(port), *files)
+    try:
+        await until(lambda: _shown(port))
+        old = _shown(port)
+        shutil.copy(renewed / "cert.pem", own)
+        await until(lambda: "former TLS certificate stays" in capfd.readouterr().err)
+        os.kill(process.pid, signal.SIGHUP)
+        await until(lambda: "former TLS certificate stays" in capfd.readouterr().err)  # it has tried again
+        assert _shown(port) == old
+        (own / "key.pem").write_bytes((renewed / "key.pem").read_bytes())
+        await until(lambda: _shown(port) not in (None, old))
+        assert str(_shown(port)) in (renewed / "cert.pem").read_text()
+    finally:
+        process.kill()

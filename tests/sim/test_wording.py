@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from sim._wording import count, flow_text, numeral, percent
+from sim.wording import count, flow_text, numeral, percent
 
 
 @pytest.mark.parametrize(

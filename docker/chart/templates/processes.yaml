@@ -1,6 +1,7 @@
 {{- /*
-The processes of each node. A pod is ready when /healthz answers, so that a standby counts as available: rollouts and
-drains would wait for its /readyz for ever. Which process gets the requests is decided by the proxy (proxy.yaml).
+The processes of each node. A pod is ready when it serves or could take over (/availablez), so a rollout stops at a standby
+that couldn't. Readiness doesn't route requests: the proxy (proxy.yaml) asks each pod's /readyz, ready or not. The other
+probes don't depend on the database, so that no pod is restarted while it is away.
 */}}
 {{- range $id, $node := .Values.nodes }}
 {{- $name := printf "%s-%s" $.Release.Name $id }}
@@ -11,6 +12,7 @@ drains would wait for its /readyz for ever. Which process gets the requests is d
 {{- end }}
 {{- $env := dict
   "RECARGA_ID" $id
+  "RECARGA_HOST" "::"
   "RECARGA_STANDBY" "1"
   "RECARGA_URL" (printf "http://%s:9000" $name)
   "RECARGA_PEERS" (join " " $peers)
@@ -73,8 +75,8 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 600
           readinessProbe:
-            httpGet: {path: /healthz, port: http}
-            periodSeconds: 5
+            httpGet: {path: /availablez, port: http}
+            periodSeconds: 2
             timeoutSeconds: 5
           {{- /* It needn't be quick: a standby takes over from a frozen process by itself. */}}
           livenessProbe:

@@ -37,7 +37,10 @@ spec:
       containers:
         - name: haproxy
           image: {{ quote $.Values.proxy.image }}
-          command: [haproxy, -W, -db, -f, /config/haproxy.cfg]
+          command:
+            - sh
+            - -c
+            - if test -e /proc/net/if_inet6; then export RECARGA_IPV6=1; fi; exec haproxy -W -db -f /config/haproxy.cfg
           ports:
             - {name: http, containerPort: 9000}
           {{- /* Until its first checks, HAProxy takes the standbys for ready. */}}

@@ -1,23 +1,12 @@
 {{- /*
-The Secrets are empty here, and the keeper fills them. So no upgrade, rollback or `helm template` changes a key, and Helm's
-records of the release contain none.
+The keeper creates and fills the Secrets; they are no objects of the release. So no upgrade, --force-replace, rollback or
+uninstall changes a key, and Helm's records of the release contain none.
 */}}
 {{- $these := list $ "keeper" "" }}
 {{- $secrets := list (printf "%s-keys" .Release.Name) }}
 {{- range $reader := append (keys .Values.nodes | sortAlpha) "prometheus" }}
 {{- $secrets = append $secrets (printf "%s-%s-access" $.Release.Name $reader) }}
 {{- end }}
-{{- range $secrets }}
----
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ . }}
-  labels: {{- include "recarga.selector" $these | nindent 4 }}
-  annotations:
-    helm.sh/resource-policy: keep
-{{- end }}
----
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -33,7 +22,7 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: {{ toJson $secrets }}
-    verbs: [get, patch]
+    verbs: [get, create, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -8,9 +8,10 @@ from starlette.routing import BaseRoute, Route
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api.middleware.caller import CLIENT_HEADER, SCOPE_KEY, CallerIdentity, Credentials, read_credentials
+from nodes.api.operations import EVERYBODY, Operation
 from nodes.api.request_handler import respond
 from nodes.auth.authenticator import Authenticator
-from nodes.auth.permissions import LegacyApi, permitted
+from nodes.auth.permissions import LegacyApi
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, FORWARDED_HEADER
 from nodes.errors import DriverBlocked, Forbidden, RequestError, Unauthenticated, UntrustedNode
@@ -19,6 +20,10 @@ from nodes.requests.principal import Caller, Principal, Role
 from nodes.responses.problems import error_answer
 
 _SAFE = ("GET", "HEAD", "OPTIONS")
+_PAGES = dict.fromkeys(
+    ("/openapi.json", "/docs", "/docs/{file}", "/ui", "/ui/", "/ui/{version}/{path:path}"), EVERYBODY
+)
+"""Pages and static files, which contain no user data."""
 _UNCOUNTED = ("/healthz", "/readyz")
 """Monitoring routes: no authentication and no rate limit, so that they work under overload."""
 
@@ -120,21 +125,21 @@ class AuthMiddleware:
 
 
 def guard(app: FastAPI, node: Node, seed_contract: LegacyApi) -> None:
-    """Add a permission check to every route. Raises ``KeyError`` for a route that the permission table doesn't
-    contain.
-    """
+    """Add a permission check to every route. Raises ``KeyError`` for a route without roles."""
     for route in app.router.routes:
         roles = permitted_roles(route, seed_contract)
         route.handle = _guarded(route.handle, roles, node)  # type: ignore[method-assign, assignment] # replaces the method of this one route
 
 
 def permitted_roles(route: BaseRoute, seed_contract: LegacyApi) -> frozenset[Role]:
-    """Return the roles that may use a route. Raises ``KeyError`` if the permission table doesn't contain it."""
-    return permitted(operation_of(route), seed_contract)
+    """Return the roles that may use a route. Raises ``KeyError`` unless it is an ``Operation`` or one of the open pages."""
+    if isinstance(route, Operation):
+        return route.roles | route.legacy_roles if seed_contract is LegacyApi.OPEN else route.roles
+    return _PAGES[operation_of(route)]
 
 
 def operation_of(route: BaseRoute) -> str:
-    """Return a route's name in the permission table: its ``operationId``, or its path if it has none."""
+    """Return a route's name: its ``operationId``, or its path if it has none."""
     if isinstance(route, APIRoute):
         return route.operation_id or route.path
     return route.path if isinstance(route, Route) else repr(route)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 from fastapi import Request as HttpRequest
 
-from nodes.api.schemas.fields import invalid
+from nodes.api.parameters import invalid
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, EPOCH_HEADER, FORWARDED_HEADER, MET_HEADER
 from nodes.errors import DriverBlocked, Forbidden, Unauthenticated
 from nodes.http_server.root_path import PREFIX_HEADER, is_path

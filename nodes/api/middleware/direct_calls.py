@@ -37,11 +37,15 @@ class DirectCalls:
     ) -> None:
         """``permitted`` returns the roles that may use a route; None: there is no authentication."""
         self._app = app
+        self._routes = {
+            (method, route.path): route
+            for route in routes
+            if isinstance(route, APIRoute) and route.path.startswith(_API)
+            for method in route.methods or ()
+        }
+        self._permitted = permitted
         self._endpoints: dict[tuple[str, str], _Endpoint | None] = {}
-        for route in routes:
-            if isinstance(route, APIRoute) and route.path.startswith(_API):
-                endpoint = _endpoint_of(route, None if permitted is None else permitted(route))
-                self._endpoints |= {(method, route.path): endpoint for method in route.methods or ()}
+        """Of the routes that have been used."""
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Serve a request."""
@@ -49,13 +53,15 @@ class DirectCalls:
             await self._app(scope, receive, send)
             return
         # 1. Find the endpoint, by the path as it is or with an id.
-        method, path, identifier = scope["method"], scope["path"], ""
-        endpoint = self._endpoints.get((method, path))
-        if endpoint is None and (method, path) not in self._endpoints:
-            parts = path.split("/")
+        key, identifier = (scope["method"], scope["path"]), ""
+        if key not in self._routes:
+            parts = key[1].split("/")
             if len(parts) > _ID_PART:
                 identifier, parts[_ID_PART] = parts[_ID_PART], _ID
-                endpoint = self._endpoints.get((method, "/".join(parts)))
+                key = key[0], "/".join(parts)
+        if key not in self._endpoints and (route := self._routes.get(key)) is not None:
+            self._endpoints[key] = _endpoint_of(route, None if self._permitted is None else self._permitted(route))
+        endpoint = self._endpoints.get(key)
         http = HttpRequest(scope, receive, send)
         if endpoint is None or not endpoint.permits(http):
             await self._app(scope, receive, send)

@@ -17,7 +17,7 @@ _REQUEST, _TRIP = REQUEST_HEADER.lower().encode(), TRIP_HEADER.lower().encode()
 _IS_ID = re.compile(rb"[A-Za-z0-9._:/+=@-]{1,128}")
 """Valid ids from callers: they are copied into the log and the response."""
 _TRIP_PATH = re.compile(r"/v1/trips/([a-z0-9.-]{1,128})")
-_WATCHED = ("/healthz", "/readyz", "/metrics")
+_WATCHED = ("/healthz", "/readyz", "/availablez", "/metrics")
 """Routes that monitoring calls every few seconds, logged at level debug."""
 
 _log = logging.getLogger("nodes.requests")

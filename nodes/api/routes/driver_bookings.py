@@ -1,4 +1,4 @@
-"""Parameters and responses shared by the lists of reservations, sessions and trips (``nodes.driver_bookings``)."""
+"""Parameters and responses shared by the lists of reservations, sessions and trips (``nodes.drivers.bookings``)."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -9,8 +9,9 @@ from fastapi import Depends, Query, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.middleware.caller import asked_prefix, caller_of, driver_of
+from nodes.api.parameters import WhoseQuery, invalid
 from nodes.api.request_handler import RequestHandler, read_headers
-from nodes.api.schemas.fields import NodeId, PointId, WhoseQuery, invalid
+from nodes.api.schemas.fields import NodeId, PointId
 from nodes.config import Limits
 from nodes.domain.ids import owner_of
 from nodes.requests.request import BookingKind, ReadBookings
@@ -70,9 +71,7 @@ def page_of_driver_or_point(limits: Limits, id_pattern: str) -> Callable[..., Re
     return page
 
 
-async def list_bookings(
-    handler: RequestHandler, http: HttpRequest, operation: str, kind: BookingKind, page: RequestedPage
-) -> Response:
+async def bookings_page(handler: RequestHandler, http: HttpRequest, kind: BookingKind, page: RequestedPage) -> Response:
     """Respond with a page: of the driver who asks, or of the driver or point that an operator names."""
     whose = driver_of(http, page.driver_id)
     if whose is None and page.point_id is None:
@@ -80,15 +79,15 @@ async def list_bookings(
     query = ReadBookings(kind, page.limit, whose, page.point_id, page.is_active, page.before)
     node_id = page.node_id or (None if page.point_id is None else owner_of(page.point_id))
     if node_id is not None or read_headers(http).forwarded_by is not None:
-        response = await handler.ask(http, operation, node_id or handler.node.id, query)
+        response = await handler.send(http, node_id or handler.node.id, query)
     else:
 
         async def answer() -> Answer:
             handler.node.check_history()
             return (await handler.node.driver_bookings.everywhere(query, caller_of(http))).answer()
 
-        response = await handler.run(operation, answer)
-    return _linked(response, http)
+        response = await handler.answer(http, answer)
+    return linked(response, http)
 
 
 def _place(cursor: str | None) -> tuple[int, str] | None:
@@ -98,7 +97,7 @@ def _place(cursor: str | None) -> tuple[int, str] | None:
     return int(made_ms), identifier
 
 
-def _linked(response: Response, http: HttpRequest) -> Response:
+def linked(response: Response, http: HttpRequest) -> Response:
     """Add the ``Link`` to the next page. A page that another node returned is passed on unchanged."""
     cursor = orjson.loads(response.body).get("next_cursor") if response.status_code == 200 else None
     if isinstance(cursor, str):

@@ -8,14 +8,13 @@ from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 from fastapi.responses import StreamingResponse
 
-from nodes.api.documentation import Responses, problems
+from nodes.api.documentation import Responses
 from nodes.api.middleware.caller import check_token_for
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.parameters import OnlyThisNode, invalid
 from nodes.api.request_handler import RequestHandler
-from nodes.api.routes._at_node import OnlyThisNode, check_is_this_node
-from nodes.api.schemas.fields import invalid
 from nodes.errors import StoreFailed
-from nodes.store._export_position import position_of
-from nodes.store.export import ExportedTable
+from nodes.store.export import ExportedTable, position_of
 from nodes.store.sql_store import SqlStore
 
 _LINES_TYPE = "application/x-ndjson"
@@ -30,15 +29,17 @@ _LINES: Responses = {200: {"description": "Lines of JSON", "content": _CONTENT}}
 
 def export_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
-    router = APIRouter(prefix="/v1", tags=["operation"])
+    api = Operations("operation", "/v1")
     node = handler.node
 
-    @router.get(
+    @api.get(
         "/export/{table}",
-        operation_id="exportTable",
-        summary="Export a snapshot of the node's database",
+        "exportTable",
+        "Export a snapshot of the node's database",
+        OPERATORS,
+        _LINES,
+        is_forwarded=False,
         response_class=Response,
-        responses=_LINES | problems(forwarded=False),
     )
     async def export_table(
         http: HttpRequest,
@@ -59,7 +60,7 @@ def export_router(handler: RequestHandler) -> APIRouter:
         Only one export runs at a time. It contains drivers' ids and stored responses.
         """
         check_token_for(http, node.id)
-        check_is_this_node(handler, asked)
+        handler.check_is_this_node(asked)
         if not isinstance(node.store, SqlStore):
             raise StoreFailed("store", "a node without a database has nothing to export")
         try:
@@ -70,7 +71,7 @@ def export_router(handler: RequestHandler) -> APIRouter:
         first = await anext(lines)  # an error here still becomes a status; later ones can only end the stream
         return StreamingResponse(_all((first,), lines), media_type=_LINES_TYPE)
 
-    return router
+    return api.router
 
 
 async def _all(first: Iterable[bytes], rest: AsyncGenerator[bytes, None]) -> AsyncIterator[bytes]:

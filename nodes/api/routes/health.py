@@ -4,18 +4,20 @@ import orjson
 from fastapi import APIRouter, Response
 from fastapi import Request as HttpRequest
 
-from nodes.api.documentation import problems, success
+from nodes.api.documentation import success
 from nodes.api.middleware.caller import check_token_for
+from nodes.api.operations import EVERYBODY, NODES, OPERATORS, Operations
+from nodes.api.parameters import OnlyThisNode
 from nodes.api.request_handler import RequestHandler
-from nodes.api.routes._at_node import OnlyThisNode, check_is_this_node
 from nodes.api.schemas.responses import HealthAnswer
+from nodes.requests.principal import Role
 
 _METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 
 
 def health_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
-    router = APIRouter(tags=["operation"])
+    api = Operations("operation")
     node = handler.node
 
     def health(status: str, code: int) -> Response:
@@ -27,24 +29,21 @@ def health_router(handler: RequestHandler) -> APIRouter:
         }
         return Response(orjson.dumps(body), code, media_type="application/json")
 
-    @router.get(
-        "/healthz",
-        operation_id="isAlive",
-        summary="Check that the node runs",
-        responses=success(HealthAnswer, point=False),
-    )
+    @api.get("/healthz", "isAlive", "Check that the node runs", EVERYBODY, HealthAnswer, has_problems=False)
     async def is_alive() -> Response:
         """200 while the process responds, also without a connection to the broker: reservations don't need it."""
         return health("alive", 200)
 
-    @router.get(
+    @api.get(
         "/readyz",
-        operation_id="isReady",
-        summary="Check that the node accepts requests",
-        responses=success(HealthAnswer, point=False)
+        "isReady",
+        "Check that the node accepts requests",
+        EVERYBODY,
+        success(HealthAnswer, point=False)
         | success(
             HealthAnswer, 503, "The node is stopping, its database has failed, or it must not serve", point=False
         ),
+        has_problems=False,
     )
     async def is_ready() -> Response:
         """503 while the node is stopping, if its database has failed, or if it must not serve (the log has the reason)."""
@@ -56,18 +55,19 @@ def health_router(handler: RequestHandler) -> APIRouter:
             return health("failed", 503)
         return health("draining", 503) if node.actor.draining else health("ready", 200)
 
-    @router.get(
+    @api.get(
         "/metrics",
-        operation_id="getMetrics",
-        summary="Metrics for Prometheus",
+        "getMetrics",
+        "Metrics for Prometheus",
+        OPERATORS | NODES | {Role.READER},
+        {200: {"content": {"text/plain": {"schema": {"type": "string"}}}, "description": "Metrics"}},
+        is_forwarded=False,
         response_class=Response,
-        responses={200: {"content": {"text/plain": {"schema": {"type": "string"}}}, "description": "Metrics"}}
-        | problems(forwarded=False),
     )
     async def get_metrics(http: HttpRequest, asked: OnlyThisNode = None) -> Response:
         """All metrics of the node in Prometheus' text format."""
         check_token_for(http, node.id)
-        check_is_this_node(handler, asked)
+        handler.check_is_this_node(asked)
         return Response(node.metrics.text(), media_type=_METRICS_TYPE)
 
-    return router
+    return api.router

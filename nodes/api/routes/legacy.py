@@ -16,9 +16,10 @@ from fastapi import Request as HttpRequest
 from fastapi.exceptions import RequestValidationError
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
-from nodes.api.documentation import command_docs, problems, success
+from nodes.api.documentation import command_docs, success
 from nodes.api.middleware.caller import caller_of, driver_who
-from nodes.api.request_handler import Deadline, Headers, RequestHandler, read_headers
+from nodes.api.operations import ANY_TOKEN, DRIVERS, EVERYBODY, OPERATORS, Operations
+from nodes.api.request_handler import Deadline, Headers, RequestHandler, ok, read_headers
 from nodes.api.schemas.fields import Address, DriverId, Name, Text
 from nodes.domain import ids, refusals
 from nodes.domain.commands import CreatePoint, ReserveNow
@@ -30,6 +31,7 @@ from nodes.node import Node
 from nodes.requests.request import FindPoints, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import KEY_INVALID, NOT_FOUND, UNKNOWN_NODE, is_refusal, problem
+from nodes.util.long_work import paced
 
 _COORDINATES = re.compile(r"\s*(-?\d{1,3}(?:\.\d+)?)\s*,\s*(-?\d{1,3}(?:\.\d+)?)\s*")
 _NOT_ALNUM = re.compile(r"[^A-Z0-9]")
@@ -153,15 +155,19 @@ class ReservaFeita(BaseModel):
 
 def legacy_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
-    router = APIRouter(tags=["API legada"])
+    api = Operations("API legada")
     node = handler.node
 
-    @router.post(
+    @api.post(
         "/",
-        operation_id="criarPonto",
-        summary="Cria um ponto de carregamento",
-        openapi_extra=command_docs(),
-        responses=success(PontoCriado, description="Criado") | problems("point-exists", command=True, forwarded=False),
+        "criarPonto",
+        "Cria um ponto de carregamento",
+        OPERATORS,
+        success(PontoCriado, description="Criado"),
+        "point-exists",
+        docs=command_docs(),
+        is_forwarded=False,
+        legacy_roles=EVERYBODY,
     )
     async def criar_ponto(
         http: HttpRequest,
@@ -181,44 +187,56 @@ def legacy_router(handler: RequestHandler) -> APIRouter:
             "preco_kwh": preco_kwh,
         }
         ponto = corpo or _from_query({name: value for name, value in given.items() if value is not None})
-        return await handler.run("criarPonto", lambda: _create(node, http, ponto))
+        return await handler.answer(http, lambda: _create(node, http, ponto))
 
-    @router.get(
+    @api.get(
         "/",
-        operation_id="listarPontos",
-        summary="Lista os pontos deste servidor",
-        responses=success(list[Ponto], description="Os pontos", point=False) | problems(forwarded=False),
+        "listarPontos",
+        "Lista os pontos deste servidor",
+        ANY_TOKEN,
+        success(list[Ponto], description="Os pontos", point=False),
+        is_forwarded=False,
+        legacy_roles=EVERYBODY,
     )
-    async def listar_pontos(disponivel: bool | None = None, em_manutencao: bool | None = None) -> Response:
+    async def listar_pontos(
+        http: HttpRequest, disponivel: bool | None = None, em_manutencao: bool | None = None
+    ) -> Response:
         """Todos, ou só os que estão (ou não) disponíveis ou em manutenção."""
 
         async def answer() -> Answer:
             node.check_history()
             now_ms = node.clock.now_ms()
-            found = [_ponto(point, now_ms) for point in node.actor.points() if point.spec.retired_ms is None]
+            found = [
+                _ponto(point, now_ms) async for point in paced(node.actor.points()) if point.spec.retired_ms is None
+            ]
             await node.actor.flushed()
             wanted = [
                 ponto
                 for ponto in found
                 if disponivel in (None, ponto["disponivel"]) and em_manutencao in (None, ponto["em_manutencao"])
             ]
-            return Answer(200, orjson.dumps(wanted))
+            return ok(wanted)
 
-        return await handler.run("listarPontos", answer)
+        return await handler.answer(http, answer)
 
-    @router.post(
+    @api.post(
         "/reservar",
-        operation_id="reservar",
-        summary="Reserva um posto a partir de agora",
-        openapi_extra=command_docs(),
-        responses=success(ReservaFeita, description="Reservado")
-        | problems("not-found", "window-taken", "point-unavailable", "window-too-short", command=True),
+        "reservar",
+        "Reserva um posto a partir de agora",
+        DRIVERS,
+        success(ReservaFeita, description="Reservado"),
+        "not-found",
+        "window-taken",
+        "point-unavailable",
+        "window-too-short",
+        docs=command_docs(),
+        legacy_roles=EVERYBODY,
     )
     async def reservar(reserva: ReservaBody, http: HttpRequest) -> Response:
         """Se o posto é de outro servidor, o pedido é encaminhado a ele. Um posto ocupado é recusado na hora, sem espera."""
-        return await handler.run("reservar", lambda: _reserve(node, http, reserva))
+        return await handler.answer(http, lambda: _reserve(node, http, reserva))
 
-    return router
+    return api.router
 
 
 def _from_query(given: dict[str, str]) -> PontoBody:

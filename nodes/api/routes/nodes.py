@@ -5,24 +5,26 @@ from collections.abc import AsyncIterator
 from contextlib import aclosing, suppress
 from typing import Annotated
 
-import orjson
 from fastapi import APIRouter, Depends, Header, Path, Query, Response
 from fastapi import Request as HttpRequest
 from fastapi.sse import EventSourceResponse, ServerSentEvent
 
-from nodes.api.documentation import EPOCH_HEADER, FORWARDED_HEADER, problems, success
+from nodes.api.documentation import EPOCH_HEADER, FORWARDED_HEADER
 from nodes.api.middleware.caller import check_node, check_token_for, identity_of
 from nodes.api.node_list import known_nodes
-from nodes.api.request_handler import RequestHandler
+from nodes.api.operations import ANY_TOKEN, NODES, OPERATORS, Operations
+from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import NodeId, PointId
 from nodes.api.schemas.requests import PingBody
 from nodes.api.schemas.responses import NodeList, RemovedAnswer
-from nodes.cluster._event_reader import read_events
+from nodes.cluster.event_reader import read_events
 from nodes.cluster.event_stream import EVENTS_MISSED, NextItem, StreamItem, resume_ver
 from nodes.config import Limits
+from nodes.domain.cluster import NodeState
+from nodes.errors import StoreUnreadable
 from nodes.node import Node
 from nodes.requests.principal import Role
-from nodes.requests.request import NodeState, Ping, PingPayload
+from nodes.requests.request import Ping, PingPayload
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NODE_ALIVE, UNKNOWN_NODE, problem
 
@@ -45,7 +47,7 @@ async def remove_node(node: Node, node_id: str) -> Answer:
         return problem(NODE_ALIVE, detail, node=node_id, state=known.state)
     cleared = node.publisher is not None and await node.publisher.clear(node_id, points)
     removed = {"id": node_id, "state": known.state, "points": len(points), "cleared": cleared}
-    return Answer(200, orjson.dumps(removed))
+    return ok(removed)
 
 
 _CHECK_INTERVAL_S = 1.0
@@ -54,28 +56,27 @@ _CHECK_INTERVAL_S = 1.0
 
 def network_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
-    router = APIRouter(prefix="/v1", tags=["network"])
+    api = Operations("network", "/v1")
     node = handler.node
 
-    @router.get(
-        "/nodes",
-        operation_id="listNodes",
-        summary="List the known nodes",
-        responses=success(NodeList, point=False) | problems(forwarded=False),
-    )
-    async def list_nodes() -> Response:
+    @api.get("/nodes", "listNodes", "List the known nodes", ANY_TOKEN, NodeList, is_forwarded=False)
+    async def list_nodes(http: HttpRequest) -> Response:
         """The responding node first, then the others by id, each with its state, since when, and why."""
 
         async def answer() -> Answer:
-            return Answer(200, orjson.dumps({"items": known_nodes(node)}))
+            return ok({"items": known_nodes(node)})
 
-        return await handler.run("listNodes", answer)
+        return await handler.answer(http, answer)
 
-    @router.delete(
+    @api.delete(
         "/nodes/{id}",
-        operation_id="removeNode",
-        summary="Remove a node that is dead or has left",
-        responses=success(RemovedAnswer, point=False) | problems("unknown-node", "node-alive", forwarded=False),
+        "removeNode",
+        "Remove a node that is dead or has left",
+        OPERATORS,
+        RemovedAnswer,
+        "unknown-node",
+        "node-alive",
+        is_forwarded=False,
     )
     async def remove(http: HttpRequest, node_id: Annotated[NodeId, Path(alias="id")]) -> Response:
         """Removes its points from all lists, and its retained messages from the broker (`cleared` says whether that
@@ -84,21 +85,25 @@ def network_router(handler: RequestHandler) -> APIRouter:
         Unless they were cleared, a new node may list the removed one as `UNKNOWN`, until it is removed there too.
         """
         check_token_for(http, node_id)
-        return await handler.run("removeNode", lambda: remove_node(node, node_id))
+        return await handler.answer(http, lambda: remove_node(node, node_id))
 
-    @router.post(
+    @api.post(
         "/ping",
-        operation_id="ping",
-        summary="Ping a node (between nodes)",
-        openapi_extra={"parameters": [FORWARDED_HEADER, EPOCH_HEADER]},
-        responses=success(PingPayload, point=False) | problems("stale-epoch", "body-too-large", forwarded=False),
+        "ping",
+        "Ping a node (between nodes)",
+        NODES,
+        PingPayload,
+        "stale-epoch",
+        "body-too-large",
+        docs={"parameters": [FORWARDED_HEADER, EPOCH_HEADER]},
+        is_forwarded=False,
     )
     async def ping(body: PingBody, http: HttpRequest) -> Response:
         """Exchanges what both nodes know about the states of all nodes. With `reach`, the node first pings another one,
         which the sender cannot reach.
         """
         check_node(http, body.tidings.sender.node)
-        return await handler.ask(http, "ping", node.id, Ping(body.tidings, body.reach))
+        return await handler.send(http, node.id, Ping(body.tidings, body.reach))
 
     async def event_reader(http: HttpRequest) -> AsyncIterator[NextItem]:
         """Register a reader of the event stream for the duration of the request.
@@ -110,12 +115,14 @@ def network_router(handler: RequestHandler) -> APIRouter:
         with node.event_stream.joined(*_share(http, node.config.limits)) as next_item:
             yield next_item
 
-    @router.get(
+    @api.get(
         "/events",
-        operation_id="watchEvents",
-        summary="Stream events (server-sent events)",
+        "watchEvents",
+        "Stream events (server-sent events)",
+        ANY_TOKEN,
+        {},
+        is_forwarded=False,
         response_class=EventSourceResponse,
-        responses=problems(forwarded=False),
     )
     async def watch_events(
         http: HttpRequest,
@@ -143,13 +150,14 @@ def network_router(handler: RequestHandler) -> APIRouter:
         identity = identity_of(http)
         reader = None if identity is None else identity.principal
         reading = read_events(node.actor, node.store, reader, after, _while_signed_in(handler, http, next_item))
-        async with aclosing(reading) as items:
-            async for item in items:
-                is_wanted = (point_id is None or item.subject == point_id) and (node_id is None or item.node == node_id)
-                if is_wanted or item.type == EVENTS_MISSED:
-                    yield ServerSentEvent(event=item.type, id=item.id, raw_data=item.data.decode())
+        with suppress(StoreUnreadable):  # the status is sent by now: the stream ends, and its client resumes it
+            async with aclosing(reading) as items:
+                async for item in items:
+                    is_wanted = point_id in (None, item.subject) and node_id in (None, item.node)
+                    if is_wanted or item.type == EVENTS_MISSED:
+                        yield ServerSentEvent(event=item.type, id=item.id, raw_data=item.data.decode())
 
-    return router
+    return api.router
 
 
 def _share(http: HttpRequest, limits: Limits) -> tuple[str | None, int]:

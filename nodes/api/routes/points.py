@@ -6,10 +6,12 @@ import orjson
 from fastapi import APIRouter, Query, Response
 from fastapi import Request as HttpRequest
 
-from nodes.api.documentation import TIMING_HEADER, command_docs, problems, query_docs, success
+from nodes.api.documentation import TIMING_HEADER, command_docs, query_docs, success
 from nodes.api.middleware.caller import driver_who
+from nodes.api.operations import ANY_TOKEN, DRIVERS, OPERATORS, Operations
+from nodes.api.parameters import PointPath, invalid
 from nodes.api.request_handler import RequestHandler, read_headers, respond_with_etag
-from nodes.api.schemas.fields import Moment, Name, NodeId, PointId, PointPath, invalid
+from nodes.api.schemas.fields import Moment, Name, NodeId, PointId
 from nodes.api.schemas.requests import PlugInBody, PointBody, PointPatchBody
 from nodes.api.schemas.responses import CalendarAnswer, ChangedPointAnswer, PointAnswer, PointPage, SessionAnswer
 from nodes.domain.calendar import Window
@@ -27,16 +29,18 @@ _NEAR_PATTERN = r"^-?\d{1,3}(\.\d{1,15})?,-?\d{1,3}(\.\d{1,15})?$"
 
 def points_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
-    router = APIRouter(prefix="/v1/points", tags=["points"])
+    api = Operations("points", "/v1/points")
     node = handler.node
     limits = node.config.limits
 
-    @router.get(
+    @api.get(
         "",
-        operation_id="listPoints",
-        summary="Find points, on any node",
-        openapi_extra={"parameters": [TIMING_HEADER]},
-        responses=success(PointPage, point=False) | problems(forwarded=False),
+        "listPoints",
+        "Find points, on any node",
+        ANY_TOKEN,
+        PointPage,
+        docs={"parameters": [TIMING_HEADER]},
+        is_forwarded=False,
     )
     async def list_points(
         http: HttpRequest,
@@ -74,47 +78,40 @@ def points_router(handler: RequestHandler) -> APIRouter:
 
         is_timed = read_headers(http).is_timed
 
-        return await handler.run(
-            "listPoints", lambda: node.list_points(filters, cursor or "", limit, is_timed=is_timed)
-        )
+        return await handler.answer(http, lambda: node.list_points(filters, cursor or "", limit, is_timed=is_timed))
 
-    @router.post(
+    @api.post(
         "",
-        operation_id="createPoint",
-        summary="Create a point",
-        openapi_extra=command_docs(),
-        responses=success(PointAnswer, 201, "Created") | problems("point-exists", "point-invalid", command=True),
+        "createPoint",
+        "Create a point",
+        OPERATORS,
+        success(ChangedPointAnswer, 201, "Created"),
+        "point-exists",
+        "point-invalid",
+        docs=command_docs(),
     )
     async def create_point(body: PointBody, http: HttpRequest) -> Response:
         """An `id` without a dot creates a point of this node; `server2.centro-01` creates one of `server2`."""
         identifier = body.id if "." in body.id else point_id(node.id, body.id)
-        return await handler.ask(http, "createPoint", identifier, CreatePoint(body.spec()))
+        return await handler.send(http, identifier, CreatePoint(body.spec()))
 
-    @router.get(
-        "/{id}",
-        operation_id="getPoint",
-        summary="Get a point",
-        openapi_extra=query_docs(),
-        responses=success(PointAnswer) | problems("unknown-point"),
-    )
+    @api.get("/{id}", "getPoint", "Get a point", ANY_TOKEN, success(PointAnswer), "unknown-point", docs=query_docs())
     async def get_point(identifier: PointPath, http: HttpRequest, fresh: bool = False) -> Response:
         """Another node's point is returned as last published by its owner; with `fresh`, the owner is asked."""
         if not fresh and (view := node.known_point(identifier)) is not None:
             is_stale = orjson.loads(view.body)["stale"]
             return respond_with_etag(view, ReadPoint(), http.headers.get("if-none-match", ""), is_stale=is_stale)
-        return await handler.ask(http, "getPoint", identifier, ReadPoint())
+        return await handler.send(http, identifier, ReadPoint())
 
-    @router.patch(
+    @api.patch(
         "/{id}",
-        operation_id="changePoint",
-        summary="Change or retire a point; report or clear a fault",
-        openapi_extra=command_docs(),
-        responses=success(ChangedPointAnswer)
-        | problems(
-            "unknown-point",
-            "point-invalid",
-            command=True,
-        ),
+        "changePoint",
+        "Change or retire a point; report or clear a fault",
+        OPERATORS,
+        success(ChangedPointAnswer),
+        "unknown-point",
+        "point-invalid",
+        docs=command_docs(),
     )
     async def change_point(identifier: PointPath, body: PointPatchBody, http: HttpRequest) -> Response:
         """A fault ends a running session, which is not billed. Maintenance lets it go on, but no new one can begin.
@@ -128,14 +125,16 @@ def points_router(handler: RequestHandler) -> APIRouter:
         charge, and a running session is stopped and billed (`point-retired`). Its sessions and bills stay. Older nodes show
         it as under maintenance.
         """
-        return await handler.ask(http, "changePoint", identifier, body.action())
+        return await handler.send(http, identifier, body.action())
 
-    @router.get(
+    @api.get(
         "/{id}/calendar",
-        operation_id="getCalendar",
-        summary="Get the reserved windows of a point",
-        openapi_extra=query_docs(),
-        responses=success(CalendarAnswer) | problems("unknown-point"),
+        "getCalendar",
+        "Get the reserved windows of a point",
+        ANY_TOKEN,
+        success(CalendarAnswer),
+        "unknown-point",
+        docs=query_docs(),
     )
     async def get_calendar(
         identifier: PointPath,
@@ -154,29 +153,26 @@ def points_router(handler: RequestHandler) -> APIRouter:
             if item is not None:
                 answer = Answer(200, orjson.dumps(item), item["witness"])
                 return respond_with_etag(answer, query, "", is_stale=item["stale"])
-        return await handler.ask(http, "getCalendar", identifier, query)
+        return await handler.send(http, identifier, query)
 
-    @router.post(
+    @api.post(
         "/{id}/start",
-        operation_id="plugIn",
-        summary="Start a session, with or without a reservation",
-        openapi_extra=command_docs(),
-        responses=success(SessionAnswer, 201, "Started")
-        | success(SessionAnswer, 200, "Started by an earlier request")
-        | problems(
-            "unknown-point",
-            "point-unavailable",
-            "point-occupied",
-            "departure-too-early",
-            "station-offline",
-            "station-not-ready",
-            "window-taken",
-            "window-invalid",
-            "window-in-past",
-            "window-too-short",
-            "window-too-long",
-            command=True,
-        ),
+        "plugIn",
+        "Start a session, with or without a reservation",
+        DRIVERS,
+        success(SessionAnswer, 201, "Started") | success(SessionAnswer, 200, "Started by an earlier request"),
+        "unknown-point",
+        "point-unavailable",
+        "point-occupied",
+        "departure-too-early",
+        "station-offline",
+        "station-not-ready",
+        "window-taken",
+        "window-invalid",
+        "window-in-past",
+        "window-too-short",
+        "window-too-long",
+        docs=command_docs(),
     )
     async def plug_in(identifier: PointPath, body: PlugInBody, http: HttpRequest) -> Response:
         """Uses the driver's own reservation if one can start now; otherwise the point is reserved from now on, if it is free.
@@ -185,9 +181,9 @@ def points_router(handler: RequestHandler) -> APIRouter:
         `late_stop_s` (at least five minutes) again and again while the car charges, until somebody else has reserved or
         `max_window_s` is reached.
         """
-        return await handler.ask(http, "plugIn", identifier, body.action(driver_who(http, body.driver_id)))
+        return await handler.send(http, identifier, body.action(driver_who(http, body.driver_id)))
 
-    return router
+    return api.router
 
 
 def _near(text: str | None, radius_m: float) -> Near | None:

@@ -5,7 +5,8 @@ from typing import Annotated
 from fastapi import APIRouter, Query, Response
 from fastapi import Request as HttpRequest
 
-from nodes.api.documentation import problems, query_docs, success
+from nodes.api.documentation import query_docs
+from nodes.api.operations import NODES, Operations
 from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.fields import NodeId, PointId
 from nodes.api.schemas.responses import AttestedAnswer, JournalAnswer, SnapshotAnswer
@@ -16,7 +17,7 @@ _VER_MAX = 2**53 - 1
 
 def replication_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
-    router = APIRouter(prefix="/v1", tags=["network"])
+    api = Operations("network", "/v1")
     node = handler.node
     limits = node.config.limits
     asked = Annotated[
@@ -24,12 +25,14 @@ def replication_router(handler: RequestHandler) -> APIRouter:
     ]
     counted = Annotated[int, Query(ge=1, le=limits.page_size_max)]
 
-    @router.get(
+    @api.get(
         "/journal",
-        operation_id="getJournal",
-        summary="Get the events of a node's points (between nodes)",
-        openapi_extra=query_docs(),
-        responses=success(JournalAnswer, point=False) | problems("journal-trimmed"),
+        "getJournal",
+        "Get the events of a node's points (between nodes)",
+        NODES,
+        JournalAnswer,
+        "journal-trimmed",
+        docs=query_docs(),
     )
     async def get_journal(
         http: HttpRequest,
@@ -38,14 +41,10 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         limit: counted = limits.page_size,
     ) -> Response:
         """Sorted by `ver`, which has no gaps, and without drivers. `points` has the present state of the points concerned."""
-        return await handler.ask(http, "getJournal", node_id or node.id, ReadJournal(after, limit))
+        return await handler.send(http, node_id or node.id, ReadJournal(after, limit))
 
-    @router.get(
-        "/snapshot",
-        operation_id="getSnapshot",
-        summary="Get all points of a node (between nodes)",
-        openapi_extra=query_docs(),
-        responses=success(SnapshotAnswer, point=False) | problems(),
+    @api.get(
+        "/snapshot", "getSnapshot", "Get all points of a node (between nodes)", NODES, SnapshotAnswer, docs=query_docs()
     )
     async def get_snapshot(
         http: HttpRequest,
@@ -56,19 +55,20 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         """Sorted by id, in their present state at the node itself. All pages together are complete up to the `head_ver`
         of the first one.
         """
-        return await handler.ask(http, "getSnapshot", node_id or node.id, ReadSnapshot(after or "", limit))
+        return await handler.send(http, node_id or node.id, ReadSnapshot(after or "", limit))
 
-    @router.get(
+    @api.get(
         "/attested",
-        operation_id="getAttested",
-        summary="Get the last position that a node has confirmed (between nodes)",
-        openapi_extra=query_docs(),
-        responses=success(AttestedAnswer, point=False) | problems(),
+        "getAttested",
+        "Get the last position that a node has confirmed (between nodes)",
+        NODES,
+        AttestedAnswer,
+        docs=query_docs(),
     )
     async def get_attested(http: HttpRequest, of: NodeId, node_id: asked = None) -> Response:
         """The highest position that the node `of` itself has confirmed; gossip doesn't count. Before a node serves, it asks
         the others for its own position: a higher one than in its database means that the database is an outdated copy.
         """
-        return await handler.ask(http, "getAttested", node_id or node.id, ReadConfirmedPosition(of))
+        return await handler.send(http, node_id or node.id, ReadConfirmedPosition(of))
 
-    return router
+    return api.router

@@ -5,11 +5,12 @@ from typing import Annotated
 from fastapi import APIRouter, Depends, Response
 from fastapi import Request as HttpRequest
 
-from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, problems, query_docs, success
+from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, query_docs, success
 from nodes.api.middleware.caller import coordinator_of, driver_of, driver_who
+from nodes.api.operations import DRIVERS, NODES, Operations
+from nodes.api.parameters import ReservationPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler, respond
-from nodes.api.routes.driver_bookings import RequestedPage, list_bookings, page_of_driver_or_point
-from nodes.api.schemas.fields import ReservationPath, WhoseQuery
+from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver_or_point
 from nodes.api.schemas.requests import MoveBody, ReservationBody, StartBody
 from nodes.api.schemas.responses import ReservationAnswer, ReservationPage, SessionAnswer
 from nodes.domain.commands import Cancel, StartReservation
@@ -20,36 +21,34 @@ from nodes.responses.problems import METHOD_NOT_ALLOWED, problem
 
 def reservations_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
-    router = APIRouter(prefix="/v1/reservations", tags=["reservations"])
+    api = Operations("reservations", "/v1/reservations")
     limits = handler.node.config.limits
 
-    @router.post(
+    @api.post(
         "",
-        operation_id="reserve",
-        summary="Reserve a point",
-        openapi_extra=command_docs(needs_key=True),
-        responses=success(ReservationAnswer, 201, "Reserved")
-        | problems(
-            "unknown-point",
-            "point-unavailable",
-            *WINDOW_PROBLEMS,
-            "departure-too-early",
-            "idempotency-key-missing",
-            command=True,
-        ),
+        "reserve",
+        "Reserve a point",
+        DRIVERS,
+        success(ReservationAnswer, 201, "Reserved"),
+        "unknown-point",
+        "point-unavailable",
+        *WINDOW_PROBLEMS,
+        "departure-too-early",
+        "idempotency-key-missing",
+        docs=command_docs(needs_key=True),
+        legacy_roles=NODES,
     )
     async def reserve(body: ReservationBody, http: HttpRequest) -> Response:
         """A start up to a minute in the past counts as now. If the window is taken, the problem names the next free one."""
-        return await handler.ask(
-            http, "reserve", body.point_id, body.action(driver_who(http, body.driver_id)), needs_key=True
-        )
+        return await handler.send(http, body.point_id, body.action(driver_who(http, body.driver_id)), needs_key=True)
 
-    @router.get(
+    @api.get(
         "",
-        operation_id="listReservations",
-        summary="List the reservations of a driver or a point",
-        openapi_extra=query_docs(),
-        responses=listed(ReservationPage) | problems(),
+        "listReservations",
+        "List the reservations of a driver or a point",
+        DRIVERS,
+        listed(ReservationPage),
+        docs=query_docs(),
     )
     async def list_reservations(
         http: HttpRequest,
@@ -58,14 +57,17 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         """From all nodes, newest first, including the stops of trips. Drivers get their own reservations; other callers
         name a driver or a point. Nodes that did not respond are listed in `missing`.
         """
-        return await list_bookings(handler, http, "listReservations", BookingKind.RESERVATIONS, page)
+        return await bookings_page(handler, http, BookingKind.RESERVATIONS, page)
 
-    @router.get(
+    @api.get(
         "/{id}",
-        operation_id="getReservation",
-        summary="Get a reservation",
-        openapi_extra=query_docs(),
-        responses=success(ReservationAnswer) | problems("unknown-point", "unknown-reservation"),
+        "getReservation",
+        "Get a reservation",
+        DRIVERS,
+        success(ReservationAnswer),
+        "unknown-point",
+        "unknown-reservation",
+        docs=query_docs(),
     )
     async def get_reservation(
         reservation_id: ReservationPath,
@@ -74,25 +76,23 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
     ) -> Response:
         """Also after it has ended. Drivers can only get their own; others are not found."""
         query = ReadReservation(reservation_id, driver_of(http, driver_id))
-        return await handler.ask(http, "getReservation", point_of(reservation_id), query)
+        return await handler.send(http, point_of(reservation_id), query)
 
-    @router.patch(
+    @api.patch(
         "/{id}",
-        operation_id="moveReservation",
-        summary="Move or extend a reservation",
-        openapi_extra=command_docs(),
-        responses=success(ReservationAnswer, 200, "It has that window, now or since an earlier request")
-        | problems(
-            "unknown-point",
-            "unknown-reservation",
-            "reservation-pending",
-            "reservation-over",
-            "too-late-to-move",
-            "point-unavailable",
-            *(each for each in WINDOW_PROBLEMS if each != "too-many-reservations"),
-            "method-not-allowed",
-            command=True,
-        ),
+        "moveReservation",
+        "Move or extend a reservation",
+        DRIVERS,
+        success(ReservationAnswer, 200, "It has that window, now or since an earlier request"),
+        "unknown-point",
+        "unknown-reservation",
+        "reservation-pending",
+        "reservation-over",
+        "too-late-to-move",
+        "point-unavailable",
+        *(each for each in WINDOW_PROBLEMS if each != "too-many-reservations"),
+        "method-not-allowed",
+        docs=command_docs(),
     )
     async def move_reservation(reservation_id: ReservationPath, body: MoveBody, http: HttpRequest) -> Response:
         """In one step: after a refusal the reservation is as it was. Time can be given up until `cancel_until_ms`, and added
@@ -103,19 +103,23 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         Older nodes answer 405.
         """
         point_id, action = point_of(reservation_id), body.action(reservation_id, driver_of(http, body.driver_id))
-        response = await handler.ask(http, "moveReservation", point_id, action)
+        response = await handler.send(http, point_id, action)
         if response.status_code != METHOD_NOT_ALLOWED.status:
             return response
         detail = f"{owner_of(point_id)} runs a version that can't move reservations; cancel it and reserve again"
         return respond(problem(METHOD_NOT_ALLOWED, detail))
 
-    @router.delete(
+    @api.delete(
         "/{id}",
-        operation_id="cancelReservation",
-        summary="Cancel a reservation",
-        openapi_extra=command_docs(),
-        responses=success(ReservationAnswer, 200, "Cancelled, now or by an earlier request")
-        | problems("unknown-point", "unknown-reservation", "reservation-over", "too-late-to-cancel", command=True),
+        "cancelReservation",
+        "Cancel a reservation",
+        DRIVERS | NODES,
+        success(ReservationAnswer, 200, "Cancelled, now or by an earlier request"),
+        "unknown-point",
+        "unknown-reservation",
+        "reservation-over",
+        "too-late-to-cancel",
+        docs=command_docs(),
     )
     async def cancel_reservation(
         reservation_id: ReservationPath,
@@ -126,27 +130,24 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         can only cancel stops of trips that it coordinates; other reservations are not found.
         """
         action = Cancel(reservation_id, driver_of(http, driver_id), coordinator_of(http))
-        return await handler.ask(http, "cancelReservation", point_of(reservation_id), action)
+        return await handler.send(http, point_of(reservation_id), action)
 
-    @router.post(
+    @api.post(
         "/{id}/start",
-        operation_id="startReservation",
-        summary="Start the session of a reservation",
-        openapi_extra=command_docs(),
-        responses=success(SessionAnswer, 201, "Started")
-        | success(SessionAnswer, 200, "Started by an earlier request")
-        | problems(
-            "unknown-point",
-            "unknown-reservation",
-            "reservation-over",
-            "too-early-to-start",
-            "departure-too-early",
-            "point-unavailable",
-            "point-occupied",
-            "station-offline",
-            "station-not-ready",
-            command=True,
-        ),
+        "startReservation",
+        "Start the session of a reservation",
+        DRIVERS,
+        success(SessionAnswer, 201, "Started") | success(SessionAnswer, 200, "Started by an earlier request"),
+        "unknown-point",
+        "unknown-reservation",
+        "reservation-over",
+        "too-early-to-start",
+        "departure-too-early",
+        "point-unavailable",
+        "point-occupied",
+        "station-offline",
+        "station-not-ready",
+        docs=command_docs(),
     )
     async def start_reservation(
         reservation_id: ReservationPath, http: HttpRequest, body: StartBody | None = None
@@ -154,6 +155,6 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         """Possible from `early_start_s` before the window, if the point is free until then, to `no_show_s` after its start."""
         wish = body or StartBody()
         action = StartReservation(reservation_id, driver_of(http, wish.driver_id), wish.max_energy_wh, *wish.needs())
-        return await handler.ask(http, "startReservation", point_of(reservation_id), action)
+        return await handler.send(http, point_of(reservation_id), action)
 
-    return router
+    return api.router

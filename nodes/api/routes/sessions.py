@@ -6,18 +6,19 @@ import orjson
 from fastapi import APIRouter, Depends, Response
 from fastapi import Request as HttpRequest
 
-from nodes.api.documentation import command_docs, listed, problems, query_docs, success
+from nodes.api.documentation import command_docs, listed, query_docs, success
 from nodes.api.middleware.caller import driver_of, identity_of
+from nodes.api.operations import AT_CHARGER, DRIVERS, Operations
+from nodes.api.parameters import SessionPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler
-from nodes.api.routes.driver_bookings import RequestedPage, list_bookings, page_of_driver_or_point
-from nodes.api.schemas._power import FollowAnswer, FollowBody
-from nodes.api.schemas.fields import SessionPath, WhoseQuery
+from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver_or_point
 from nodes.api.schemas.requests import MeterBody, NeedsBody, StopBody
 from nodes.api.schemas.responses import SessionAnswer, SessionPage
 from nodes.domain.commands import Meter, StateNeeds, Stop
 from nodes.domain.ids import SESSION_ID_PATTERN, point_of
 from nodes.requests.principal import Role
 from nodes.requests.request import BookingKind, FollowPower, ReadSession
+from nodes.sites.schemas import FollowAnswer, FollowBody
 
 _FOR_CHARGERS = """id point_id reservation_id status started_ms ended_ms energy_wh implausible_wh cost_minor price_per_kwh_minor
 currency max_power_w max_energy_wh metered_ms reason stop_reason stop_pending meter_start_wh meter_stop_wh power
@@ -29,21 +30,17 @@ _ANONYMOUS = {"driver_id": "", "id_tag": None, "station_id": None, "transaction_
 
 def sessions_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
-    router = APIRouter(prefix="/v1/sessions", tags=["sessions"])
+    api = Operations("sessions", "/v1/sessions")
     limits = handler.node.config.limits
 
-    async def ask(http: HttpRequest, operation: str, action: ReadSession | Meter | StateNeeds | Stop) -> Response:
-        response = await handler.ask(http, operation, point_of(action.session_id), action)
+    async def ask(http: HttpRequest, action: ReadSession | Meter | StateNeeds | Stop) -> Response:
+        response = await handler.send(http, point_of(action.session_id), action)
         identity = identity_of(http)
         is_charger = identity is not None and identity.principal.role is Role.CHARGER
         return _for_charger(response) if is_charger and response.status_code == 200 else response
 
-    @router.get(
-        "",
-        operation_id="listSessions",
-        summary="List the sessions of a driver or a point",
-        openapi_extra=query_docs(),
-        responses=listed(SessionPage) | problems(),
+    @api.get(
+        "", "listSessions", "List the sessions of a driver or a point", DRIVERS, listed(SessionPage), docs=query_docs()
     )
     async def list_sessions(
         http: HttpRequest, page: Annotated[RequestedPage, Depends(page_of_driver_or_point(limits, SESSION_ID_PATTERN))]
@@ -51,14 +48,17 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         """From all nodes, newest first. Drivers get their own sessions; other callers name a driver or a point. Nodes that
         did not respond are listed in `missing`.
         """
-        return await list_bookings(handler, http, "listSessions", BookingKind.SESSIONS, page)
+        return await bookings_page(handler, http, BookingKind.SESSIONS, page)
 
-    @router.get(
+    @api.get(
         "/{id}",
-        operation_id="getSession",
-        summary="Get a session",
-        openapi_extra=query_docs(),
-        responses=success(SessionAnswer) | problems("unknown-point", "unknown-session"),
+        "getSession",
+        "Get a session",
+        AT_CHARGER,
+        success(SessionAnswer),
+        "unknown-point",
+        "unknown-session",
+        docs=query_docs(),
     )
     async def get_session(
         session_id: SessionPath,
@@ -66,15 +66,19 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         driver_id: WhoseQuery = None,
     ) -> Response:
         """Also after it has ended. Drivers can only get their own; others are not found. Chargers get no driver and no card."""
-        return await ask(http, "getSession", ReadSession(session_id, driver_of(http, driver_id)))
+        return await ask(http, ReadSession(session_id, driver_of(http, driver_id)))
 
-    @router.put(
+    @api.put(
         "/{id}/needs",
-        operation_id="stateNeeds",
-        summary="State departure and energy",
-        openapi_extra=command_docs(),
-        responses=success(SessionAnswer)
-        | problems("unknown-point", "unknown-session", "session-over", "departure-too-early", command=True),
+        "stateNeeds",
+        "State departure and energy",
+        DRIVERS,
+        success(SessionAnswer),
+        "unknown-point",
+        "unknown-session",
+        "session-over",
+        "departure-too-early",
+        docs=command_docs(),
     )
     async def state_needs(session_id: SessionPath, body: NeedsBody, http: HttpRequest) -> Response:
         """Of an active session, also one that a card began. In a site, the scheduler plans with them; they promise nothing,
@@ -83,14 +87,17 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         It replaces both values. A session begins with those of its start, else of its reservation; a repeated start changes
         neither.
         """
-        return await ask(http, "stateNeeds", StateNeeds(session_id, *body.needs(), driver_of(http, body.driver_id)))
+        return await ask(http, StateNeeds(session_id, *body.needs(), driver_of(http, body.driver_id)))
 
-    @router.post(
+    @api.post(
         "/{id}/power",
-        operation_id="followPower",
-        summary="Get a session's power limit, and acknowledge one",
-        openapi_extra=query_docs(),
-        responses=success(FollowAnswer, point=False) | problems("unknown-point", "unknown-session"),
+        "followPower",
+        "Get a session's power limit, and acknowledge one",
+        AT_CHARGER,
+        FollowAnswer,
+        "unknown-point",
+        "unknown-session",
+        docs=query_docs(),
     )
     async def follow_power(session_id: SessionPath, http: HttpRequest, body: FollowBody | None = None) -> Response:
         """For the client that controls the current at a point without a station. Ask right after the start, and then at least
@@ -99,17 +106,20 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         """
         wish = body or FollowBody()
         action = FollowPower(session_id, wish.applied, driver_of(http, wish.driver_id))
-        return await handler.ask(http, "followPower", point_of(session_id), action)
+        return await handler.send(http, point_of(session_id), action)
 
-    @router.post(
+    @api.post(
         "/{id}/meter",
-        operation_id="meter",
-        summary="Report a meter reading",
-        openapi_extra=command_docs(),
-        responses=success(SessionAnswer)
-        | problems(
-            "unknown-point", "unknown-session", "session-over", "meter-went-back", "energy-implausible", command=True
-        ),
+        "meter",
+        "Report a meter reading",
+        AT_CHARGER,
+        success(SessionAnswer),
+        "unknown-point",
+        "unknown-session",
+        "session-over",
+        "meter-went-back",
+        "energy-implausible",
+        docs=command_docs(),
     )
     async def meter(session_id: SessionPath, body: MeterBody, http: HttpRequest) -> Response:
         """The energy since the session's start, which cannot decrease. What exceeds the point's power times the duration, or
@@ -120,15 +130,19 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         If a session ended without a reading, the first one that comes within a day completes its bill.
         """
         reading = Meter(session_id, body.energy_wh, driver_of(http, body.driver_id), body.state)
-        return await ask(http, "meter", reading)
+        return await ask(http, reading)
 
-    @router.post(
+    @api.post(
         "/{id}/stop",
-        operation_id="stop",
-        summary="Stop a session",
-        openapi_extra=command_docs(),
-        responses=success(SessionAnswer, 200, "Stopped, now or by an earlier request")
-        | problems("unknown-point", "unknown-session", "meter-went-back", "energy-implausible", command=True),
+        "stop",
+        "Stop a session",
+        AT_CHARGER,
+        success(SessionAnswer, 200, "Stopped, now or by an earlier request"),
+        "unknown-point",
+        "unknown-session",
+        "meter-went-back",
+        "energy-implausible",
+        docs=command_docs(),
     )
     async def stop(session_id: SessionPath, http: HttpRequest, body: StopBody | None = None) -> Response:
         """Ends the session and its reservation, and returns the cost. Repeating it changes nothing, except that a reading
@@ -136,9 +150,9 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         """
         wish = body or StopBody()
         action = Stop(session_id, wish.energy_wh, driver_of(http, wish.driver_id))
-        return await ask(http, "stop", action)
+        return await ask(http, action)
 
-    return router
+    return api.router
 
 
 def _for_charger(response: Response) -> Response:

@@ -7,16 +7,19 @@ from fastapi import APIRouter, Response
 from fastapi import Request as HttpRequest
 from pydantic import Field
 
-from nodes.api.documentation import nothing, problems, success
-from nodes.api.middleware.caller import asked_prefix, cookie_name, identity_of, is_tls
-from nodes.api.request_handler import RequestHandler
+from nodes.api.documentation import nothing
+from nodes.api.middleware.caller import asked_prefix, caller_of, cookie_name, identity_of, is_tls
+from nodes.api.operations import AT_CHARGER, EVERYBODY, Operations
+from nodes.api.request_handler import RequestHandler, read_headers
 from nodes.api.schemas.fields import Body, Millis
 from nodes.api.schemas.responses import AnswerModel
-from nodes.auth.permissions import permitted
 from nodes.auth.tokens import TOKEN_BYTES_MAX
 from nodes.config import Metering
+from nodes.drivers.blocks import device_subject
+from nodes.drivers.notices import Notices
 from nodes.errors import Forbidden, Unauthenticated
 from nodes.requests.principal import Principal, Role
+from nodes.responses.answer import Answer
 
 _ATTRIBUTES = "HttpOnly; SameSite=Strict"
 
@@ -42,14 +45,9 @@ class WhoAnswer(AnswerModel):
 
 def session_router(handler: RequestHandler) -> APIRouter:
     """Return the routes."""
-    router = APIRouter(prefix="/v1/session", tags=["signing in"])
+    api = Operations("signing in", "/v1/session")
 
-    @router.get(
-        "",
-        operation_id="whoAmI",
-        summary="Get the signed-in user",
-        responses=success(WhoAnswer, point=False) | problems(forwarded=False),
-    )
+    @api.get("", "whoAmI", "Get the signed-in user", EVERYBODY, WhoAnswer, is_forwarded=False)
     async def who_am_i(http: HttpRequest) -> Response:
         """401 without a valid token, unless the node requires none: then `authentication` is false."""
         identity = identity_of(http)
@@ -59,14 +57,16 @@ def session_router(handler: RequestHandler) -> APIRouter:
             raise identity.flaw or Unauthenticated("not signed in")
         role, metering = identity.principal.role, handler.node.config.metering
         is_left_out = role is Role.DRIVER and metering is Metering.CHARGERS
-        return _who_response(identity.principal, reports_energy=role in permitted("meter") and not is_left_out)
+        return _who_response(identity.principal, reports_energy=role in AT_CHARGER and not is_left_out)
 
-    @router.post(
+    @api.post(
         "",
+        "signIn",
+        "Exchange a token for a session cookie",
+        EVERYBODY,
+        nothing("Signed in: the cookie `recarga_session_<port>` is set"),
+        is_forwarded=False,
         status_code=204,
-        operation_id="signIn",
-        summary="Exchange a token for a session cookie",
-        responses=nothing("Signed in: the cookie `recarga_session_<port>` is set") | problems(forwarded=False),
     )
     async def sign_in(http: HttpRequest, body: SignInBody | None = None) -> Response:
         """The token is sent as `Authorization: Bearer` or in the body. The cookie expires with it. Requests with the cookie,
@@ -87,20 +87,29 @@ def session_router(handler: RequestHandler) -> APIRouter:
         if principal.role is Role.NODE or principal.expires_ms is None:
             raise Forbidden("nodes cannot sign in")
         left_s = (principal.expires_ms - handler.node.clock.now_ms()) // 1000
-        return _with_cookie(http, token, left_s)
+        return with_cookie(http, token, left_s)
 
-    @router.delete(
-        "",
-        status_code=204,
-        operation_id="signOut",
-        summary="Delete the session cookie",
-        responses=nothing("The cookie is deleted") | problems(forwarded=False),
-    )
+    @api.delete("", "signOut", "Sign out", EVERYBODY, nothing("The cookie is deleted"), status_code=204)
     async def sign_out(http: HttpRequest) -> Response:
-        """The token itself stays valid until it expires."""
-        return _with_cookie(http, "", 0)
+        """A device that signed in by a link is signed out at all nodes, so a copy of its cookie is worthless. A token from
+        `recarga token` stays valid until it expires or is revoked.
+        """
+        caller, authenticator, blocks = caller_of(http), handler.authenticator, handler.node.drivers
+        if caller is None or authenticator is None or (device := authenticator.device_of(caller)) is None:
+            return with_cookie(http, "", 0)
 
-    return router
+        async def end_device() -> Answer:
+            authority = authenticator.authority(caller)
+            await blocks.deliver(
+                Notices(blocks, authenticator).write(device_subject(device), authority, is_blocked=True)
+            )
+            return Answer(200, b"{}")
+
+        ended = await handler.answer_at(http, handler.callers_node(http), end_device)
+        is_for_browser = ended.status_code == 200 and read_headers(http).forwarded_by is None
+        return with_cookie(http, "", 0) if is_for_browser else ended
+
+    return api.router
 
 
 def _who_response(principal: Principal | None, *, reports_energy: bool) -> Response:
@@ -115,7 +124,7 @@ def _who_response(principal: Principal | None, *, reports_energy: bool) -> Respo
     return Response(orjson.dumps(body), media_type="application/json", headers={"Cache-Control": "no-store"})
 
 
-def _with_cookie(http: HttpRequest, token: str, left_s: int) -> Response:
+def with_cookie(http: HttpRequest, token: str, left_s: int) -> Response:
     """Set the cookie, with ``Secure`` if a proxy before the node uses TLS."""
     headers, scheme = http.headers.raw, http.scope["scheme"]
     name, secure = cookie_name(headers, scheme), "; Secure" if is_tls(headers, scheme) else ""

@@ -1,4 +1,4 @@
-"""Field types of request and response bodies."""
+"""Field types of request and response bodies. Clients import them too, so nothing here needs FastAPI."""
 
 import re
 from dataclasses import MISSING
@@ -6,8 +6,6 @@ from datetime import UTC, datetime, timedelta
 from itertools import islice
 from typing import Annotated, Any
 
-from fastapi import Path, Query
-from fastapi.exceptions import RequestValidationError
 from pydantic import (
     AfterValidator,
     AwareDatetime,
@@ -21,15 +19,8 @@ from pydantic import (
 
 from nodes.domain import fields
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS, MS_MAX, Member
-from nodes.domain.ids import POINT_ID_PATTERN, RESERVATION_ID_PATTERN, SESSION_ID_PATTERN, TRIP_ID_PATTERN
 from nodes.responses.record_models import described, field_of, or_none
 from nodes.util.time_zones import checked_time_zone
-
-
-def invalid(place: str, field: str, message: str, value: object) -> RequestValidationError:
-    """Return the validation error of one field. ``place``: ``body``, ``query``, ``path`` or ``header``."""
-    return RequestValidationError([{"type": "value_error", "loc": (place, field), "msg": message, "input": value}])
-
 
 WHO_DRIVES = "the driver; required unless the request has a driver's token"
 
@@ -94,12 +85,6 @@ TripId = Annotated[str, field_of(fields.TripId)]
 DriverId = Annotated[
     Text, Field(min_length=1, max_length=100, description="the driver's id: any printable text", examples=["ana"])
 ]
-WhoseQuery = Annotated[
-    DriverId | None,
-    Query(
-        description="limits the request to this driver. With a driver's token, it is always limited to the token's driver"
-    ),
-]
 Name = Annotated[Text, Field(min_length=1, max_length=MAX_NAME_CHARS, examples=["Centro 1"])]
 Address = Annotated[Text, Field(max_length=MAX_ADDRESS_CHARS, examples=["Rua da Aurora 10, Recife"])]
 EnergyWh = Annotated[int, field_of(fields.EnergyWh, strict=True)]
@@ -119,10 +104,8 @@ Moment = Annotated[
     Field(ge=0, le=MS_MAX, description="milliseconds since the Unix epoch, or RFC 3339 with a time zone"),
 ]
 
-PointPath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.centro-01"])]
-ReservationPath = Annotated[str, Path(alias="id", pattern=RESERVATION_ID_PATTERN, examples=["server1.centro-01.r2-17"])]
-TripPath = Annotated[str, Path(alias="id", pattern=TRIP_ID_PATTERN, examples=["server1.trip.t2-5"])]
-SessionPath = Annotated[str, Path(alias="id", pattern=SESSION_ID_PATTERN, examples=["server1.centro-01.s2-18"])]
+
+Version = Annotated[int | None, Field(description="changes with the record; see `if_version`. Null from older nodes")]
 
 
 class Body(BaseModel):

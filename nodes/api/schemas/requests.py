@@ -38,8 +38,8 @@ from nodes.domain.commands import (
 )
 from nodes.domain.fields import MAX_NAME_CHARS, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
-from nodes.domain.point import _SET_BY_NODE, Connector, Location, PointSpec, Terms
-from nodes.domain.tariff_rules import NO_OWN_PRICE, NO_TARIFF
+from nodes.domain.point import SET_BY_NODE, Connector, Location, PointSpec, Terms
+from nodes.domain.tariffs.rules import NO_OWN_PRICE, NO_TARIFF
 from nodes.requests.request import Nearby, PingPayload, PlanTrip, StopWish, coordinator_of
 from nodes.responses.record_models import ModelOf, field
 
@@ -100,7 +100,7 @@ class _NewPoint(Body):
 
 def _point_field(member: Member) -> tuple[Any, Any] | None:
     """Field rule of a new point: without what the node sets."""
-    return None if member.name in _SET_BY_NODE else request_field(member)
+    return None if member.name in SET_BY_NODE else request_field(member)
 
 
 class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):

@@ -17,23 +17,20 @@ from nodes.api.schemas.fields import (
     response_field_without_range,
 )
 from nodes.cluster.membership.reason import ReasonCode
+from nodes.domain.cluster import NodeState, Refused
 from nodes.domain.fields import Member
 from nodes.domain.point import Location, PointSpec, PointStatus, StationState, Terms
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.domain.trip import Trip, TripStatus
-from nodes.ports import Refused
-from nodes.power._state import Reason
-from nodes.requests.request import NodeState
+from nodes.domain.sites.allotment import Reason
+from nodes.domain.trips.trip import STOP_MEMBERS, Known, Trip, TripStatus
 from nodes.responses.record_models import ModelOf
-from nodes.trips.answers import STOP_MEMBERS
-from nodes.trips.participant import Known
 
 
 class AnswerModel(BaseModel):
     """Base of response bodies. Later versions may add members."""
 
-    model_config = ConfigDict(extra="allow")
+    model_config = ConfigDict(extra="allow", defer_build=True)  # clients read only the declarations
 
 
 class TermsAnswer(ModelOf[AnswerModel, Terms, response_field_without_range]):
@@ -123,8 +120,9 @@ class ReservationAnswer(ModelOf[AnswerModel, Reservation, response_field]):
 
 
 class ChangedPointAnswer(PointAnswer):
-    """A changed point."""
+    """A new or changed point."""
 
+    warnings: list[str] | None = Field(default=None, description="when its tariff has no price, if so")
     affected_reservations: list[ReservationAnswer] | None = Field(
         default=None,
         description="after a change that takes the point out of service: the next 100 reservations, which can't be used meanwhile, or which its retirement has cancelled",

@@ -7,8 +7,6 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from nodes.clients.commands._figures import figures
-from nodes.clients.commands._readings import readings
 from nodes.clients.commands.command import (
     DeadlineOption,
     DriverOption,
@@ -23,11 +21,11 @@ from nodes.clients.commands.command import (
     print_error,
 )
 from nodes.clients.commands.driver import (
-    _move,
     _needs,
     cancel,
     events,
     meter,
+    move,
     reservations,
     reserve,
     sessions,
@@ -37,8 +35,10 @@ from nodes.clients.commands.driver import (
     trips,
     watch,
 )
+from nodes.clients.commands.meter_readings import readings
 from nodes.clients.commands.network import calendar, nodes, points
-from nodes.clients.commands.operator import _company, _retire, change, create, fault, maintenance, show
+from nodes.clients.commands.operator import _company, change, create, fault, maintenance, retire, show
+from nodes.clients.commands.revenue import figures
 from nodes.clients.errors import BadInput
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ for _function in (
     points,
     calendar,
     reserve,
-    _move,
+    move,
     cancel,
     reservations,
     start,
@@ -101,7 +101,7 @@ for _function in (
     add_command(app, _function, _function.__name__.lstrip("_"))
 
 _point = typer.Typer(help="Show a point; create and change points as an operator.", no_args_is_help=True)
-for _point_function in (show, create, change, maintenance, fault, _retire):
+for _point_function in (show, create, change, maintenance, fault, retire):
     add_command(_point, _point_function, _point_function.__name__.lstrip("_"))
 app.add_typer(_point, name="point")
 

@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Annotated, Any, Concatenate, NoReturn, ParamSp
 
 import typer
 
-from nodes._redaction import redacted
 from nodes.clients.errors import (
     OUTCOME_UNKNOWN,
     PROBLEM_PREFIX,
@@ -31,6 +30,7 @@ from nodes.clients.errors import (
 from nodes.clients.input import parse_thousandths, resolve_driver
 from nodes.clients.output import LANGUAGES, Localizer, json_line, language_of_user, plain
 from nodes.clients.times import now_ms
+from nodes.redaction import redacted
 
 if TYPE_CHECKING:
     from nodes.clients.api import Network
@@ -230,6 +230,14 @@ def open_network(settings: Settings) -> "Network":
     return Network(HttpClient(settings.nodes or DEFAULT_NODES, token=token, retry_policy=retry_policy))
 
 
+Yes = Annotated[bool, typer.Option("--yes", help="Don't ask.")]
+
+
+def is_asked(yes: bool) -> bool:
+    """Whether there is a person to ask before a change. Scripts go on without a question."""
+    return not yes and sys.stdin.isatty()
+
+
 class CommandContext:
     """First argument of every command's function: its settings, the API client, and methods that print results."""
 
@@ -250,14 +258,20 @@ class CommandContext:
 
     async def learn_tariff(self, item: "Point | Reservation") -> None:
         """Read the tariff of an item that is about to be printed as text."""
-        from nodes.clients._tariff_api import learn_tariffs
+        from nodes.clients.tariff_api import learn_tariffs
 
         if not self.json:
             await learn_tariffs(self.network, self.localizer.tariffs, [item])
 
     def print_object(self, item: "ApiObject", text: str) -> None:
-        """Print an object as JSON, or else ``text``."""
+        """Print an object as JSON, or else ``text``; and the warnings that the node has sent with it."""
         self.print_line(json_line(item.raw) if self.json else text)
+        self.print_warnings(item)
+
+    def print_warnings(self, item: "ApiObject") -> None:
+        """Print the warnings that a node has sent with an object."""
+        for warning in item.raw.get("warnings") or ():
+            self.warn(plain(warning))
 
     def print_list(
         self,
@@ -286,6 +300,11 @@ class CommandContext:
         """Print ``rich`` tables or texts."""
         for renderable in renderables:
             self._console.print(renderable)
+
+    def confirm(self, question: str) -> None:
+        """Ask the person at the terminal. Raises ``BadInput`` unless they agree."""
+        if typer.prompt(question, "", show_default=False, err=True).lower() not in ("y", "yes", "s", "sim"):
+            raise BadInput("bad.not_confirmed")
 
     def warn(self, text: str) -> None:
         """Print a line to standard error."""

@@ -10,6 +10,7 @@ import typer
 from nodes.clients.commands.command import CommandContext, KeyOption
 from nodes.clients.commands.network import check_point_id, time_zones_of
 from nodes.clients.commands.tables import reservations_table, sessions_table
+from nodes.clients.descriptions import cost_so_far, idle_note, point_status, price_of
 from nodes.clients.errors import (
     OUTCOME_NONE,
     PROBLEM_PREFIX,
@@ -21,7 +22,7 @@ from nodes.clients.errors import (
     Undecided,
 )
 from nodes.clients.input import parse_stops, parse_thousandths
-from nodes.clients.output import cost_so_far, idle_note, json_line, plain, point_status, price_of
+from nodes.clients.output import json_line, plain
 from nodes.clients.times import now_ms, parse_duration_ms, parse_time_ms
 from nodes.domain.ids import is_point_id, is_reservation_id, is_session_id, is_trip_id, point_of
 
@@ -90,7 +91,7 @@ async def reserve(
     await _print_reserved(context, reservation, requested_ms)
 
 
-async def _move(
+async def move(
     context: CommandContext,
     what: Annotated[
         str, typer.Argument(metavar="RESERVATION|SESSION", help="Id of a reservation or a running session.")

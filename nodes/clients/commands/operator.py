@@ -8,9 +8,10 @@ import typer
 
 from nodes.clients.commands.command import CommandContext, KeyOption
 from nodes.clients.commands.network import check_point_id
+from nodes.clients.descriptions import point_sheet
 from nodes.clients.errors import BadInput, ClientError
 from nodes.clients.input import parse_currency, parse_position, parse_power, parse_price
-from nodes.clients.output import json_line, plain, point_sheet
+from nodes.clients.output import json_line, plain
 from nodes.clients.times import parse_duration_s
 from nodes.domain.point import TERMS_RANGES
 
@@ -135,7 +136,7 @@ async def change(
         await _warn_if_far(context, changed)
 
 
-async def _retire(
+async def retire(
     context: CommandContext,
     point: PointArgument,
     is_back: Annotated[bool, typer.Option("--undo", help="Bring a retired point back into service.")] = False,

@@ -6,15 +6,16 @@ from typing import TYPE_CHECKING, Annotated, Any
 import orjson
 import typer
 
-from nodes.clients.commands import _station_history, client
+from nodes.clients.commands import client, station_history
 from nodes.clients.commands.command import (
     CommandContext,
     add_command,
 )
 from nodes.clients.commands.network import check_point_id
 from nodes.clients.commands.tables import cards_table, stations_table
+from nodes.clients.descriptions import station_sheet
 from nodes.clients.errors import BadInput, NotFound
-from nodes.clients.output import json_line, plain, station_sheet
+from nodes.clients.output import json_line, plain
 from nodes.clients.times import parse_time_ms
 from nodes.domain.ids import owner_of
 
@@ -33,7 +34,8 @@ ConnectorArgument = Annotated[
 ]
 
 
-def _stations(context: CommandContext) -> "Stations":
+def stations(context: CommandContext) -> "Stations":
+    """Return the requests about stations."""
     from nodes.clients.station_api import COMMAND_TIMEOUT_S, Stations
 
     return Stations(context.network, context.settings.deadline_s or COMMAND_TIMEOUT_S)
@@ -44,13 +46,13 @@ def _stations(context: CommandContext) -> "Stations":
 
 async def list_stations(context: CommandContext) -> None:
     """List the stations of all nodes. Those that wait to be accepted come first."""
-    found = await _stations(context).list()
+    found = await stations(context).list()
     context.print_list(found.items, found.errors, stations_table, "no_stations")
 
 
 async def show(context: CommandContext, station: StationArgument) -> None:
     """Show a station with its connectors, its last warning, and what it has reported that is not billed."""
-    _print(context, await _stations(context).get(station))
+    _print(context, await stations(context).get(station))
 
 
 async def accept(
@@ -96,7 +98,7 @@ async def accept(
 ) -> None:
     """Let a station charge, or change its points, password or certificate. It need not have connected before."""
     points = _parse_connectors(connectors)
-    api = _stations(context)
+    api = stations(context)
     try:
         node_id = (await api.get(station)).node
     except NotFound:
@@ -120,7 +122,7 @@ async def accept(
 
 async def reject(context: CommandContext, station: StationArgument) -> None:
     """Let a station charge no more."""
-    api = _stations(context)
+    api = stations(context)
     _print(context, await api.change(station, (await api.get(station)).node, registration="REJECTED"))
 
 
@@ -132,7 +134,7 @@ async def delete(
     ] = False,
 ) -> None:
     """Delete a station. Its sessions stay, and its points are free for another one."""
-    api = _stations(context)
+    api = stations(context)
     deleted = await api.delete(await api.get(station), is_forced=is_forced)
     context.print_object(deleted, context.localizer("station_deleted", station=plain(deleted.id)))
 
@@ -143,7 +145,7 @@ async def _dismiss(
     number: Annotated[int, typer.Argument(metavar="NUMBER", help="As 'recarga station show' lists it.")],
 ) -> None:
     """Remove a report that fits no charge from a station's list, when you have dealt with it. It stays unbilled."""
-    api = _stations(context)
+    api = stations(context)
     found = await api.get(station)
     if all(each.number != number for each in found.unassigned):
         raise BadInput("bad.unassigned", station=found.id, n=number)
@@ -195,7 +197,7 @@ async def command(
         raise BadInput("bad.payload", reason=error) from error
     if not isinstance(parsed, dict):
         raise BadInput("bad.payload", reason=payload[:60])
-    api = _stations(context)
+    api = stations(context)
     found = await api.get(station)
     result = await api.command(found, action, parsed)
     if result.status != "ANSWERED":
@@ -204,7 +206,7 @@ async def command(
 
 
 async def _command(context: CommandContext, station_id: str, call: "Any") -> None:
-    api = _stations(context)
+    api = stations(context)
     station = await api.get(station_id)
     action, payload = call(station)
     result = await api.command(station, action, payload)
@@ -233,7 +235,7 @@ def _parse_connectors(texts: list[str] | None) -> dict[str, str]:
 
 async def list_cards(context: CommandContext) -> None:
     """List the cards of all nodes."""
-    found = await _stations(context).cards()
+    found = await stations(context).cards()
     context.print_list(found.items, found.errors, cards_table, "no_cards")
 
 
@@ -257,7 +259,7 @@ async def set_card(
         raise BadInput("bad.card_status", typed=status[:40], known=", ".join(_CARD_STATUSES))
     expires_ms = None if expires is None else parse_time_ms(expires, context.now_ms)
     driver = context.settings.driver
-    saved = await _stations(context).put_card(
+    saved = await stations(context).put_card(
         tag, driver, status.upper(), expires_ms, parent, concurrent=concurrent, if_new=if_new
     )
     if not saved.items:
@@ -271,7 +273,7 @@ async def set_card(
 
 async def delete_card(context: CommandContext, tag: TagArgument) -> None:
     """Delete a card on all nodes. Its sessions stay."""
-    deleted = await _stations(context).delete_card(tag)
+    deleted = await stations(context).delete_card(tag)
     card = deleted.items[0]
     context.print_object(card, context.localizer("card_deleted", card=plain(card.id_tag)))
     if deleted.errors:
@@ -295,10 +297,10 @@ for _function in (show, accept, reject, delete, restart, unlock, start, command)
     add_command(station, _function)
 add_command(station, _dismiss, "dismiss")
 for _function in (
-    _station_history.history,
-    _station_history.messages,
-    _station_history.uptime,
-    _station_history.config,
+    station_history.history,
+    station_history.messages,
+    station_history.uptime,
+    station_history.config,
 ):
     add_command(station, _function)
 

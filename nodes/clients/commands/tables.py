@@ -8,17 +8,16 @@ from rich import box
 from rich.table import Table
 from rich.text import Text
 
-from nodes.clients.output import (
-    Localizer,
+from nodes.clients.descriptions import (
     connector_text,
     cost_so_far,
     idle_note,
-    plain,
     point_status,
     session_status,
     station_status,
     style_of,
 )
+from nodes.clients.output import Localizer, plain
 
 if TYPE_CHECKING:
     from nodes.clients.objects import Card, KnownNode, Point, Reservation, Session, Station

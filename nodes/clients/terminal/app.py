@@ -9,10 +9,11 @@ from nodes.clients.api import Network
 from nodes.clients.errors import ClientError
 from nodes.clients.objects import Reservation, Session
 from nodes.clients.output import Localizer
-from nodes.clients.terminal._base_app import TABS, BaseApp
+from nodes.clients.terminal.base_app import TABS, BaseApp
 from nodes.clients.terminal.driver_actions import DriverActions, resolve_user
+from nodes.clients.terminal.keyed_table import KeyedTable
 from nodes.clients.terminal.operator_actions import OperatorActions
-from nodes.clients.terminal.panes import KeyedTable, MinePane, NodesPane, OperatorPane, TripPane
+from nodes.clients.terminal.panes import MinePane, NodesPane, OperatorPane, TripPane
 from nodes.clients.terminal.points_pane import MEDIUM_COLUMNS, WIDE_COLUMNS, PointsPane
 from nodes.clients.terminal.station_actions import StationActions
 from nodes.clients.times import now_ms

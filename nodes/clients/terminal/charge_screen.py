@@ -9,12 +9,13 @@ from textual.containers import Horizontal, Vertical
 from textual.screen import ModalScreen
 from textual.widgets import Button, Digits, ProgressBar, Static
 
-from nodes.clients._bill_api import Bills, receipt
 from nodes.clients.api import Network, new_key
+from nodes.clients.bill_api import Bills, receipt
+from nodes.clients.descriptions import cost_so_far, idle_note, price_of, session_status
 from nodes.clients.errors import ClientError, NotFound
 from nodes.clients.event_stream import follow
 from nodes.clients.objects import Reservation, Session, is_unfinished
-from nodes.clients.output import Localizer, cost_so_far, idle_note, plain, price_of, session_status
+from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.forms import ConfirmScreen
 from nodes.clients.times import now_ms
 

@@ -5,11 +5,12 @@ from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
 from nodes.clients.api import Network, StopRequest
+from nodes.clients.descriptions import price_of
 from nodes.clients.errors import OUTCOME_NONE, ClientError, Problem, TemporaryFailure, Unreachable
 from nodes.clients.input import driver_of
 from nodes.clients.objects import Point, Reservation, Session
-from nodes.clients.output import Localizer, plain, price_of
-from nodes.clients.terminal._base_app import BaseApp
+from nodes.clients.output import Localizer, plain
+from nodes.clients.terminal.base_app import BaseApp
 from nodes.clients.terminal.booking_screen import BookingScreen, WindowRequest
 from nodes.clients.terminal.charge_screen import ChargeScreen
 from nodes.clients.terminal.forms import ConfirmScreen

@@ -5,11 +5,11 @@ from collections.abc import Callable, Mapping
 from contextlib import aclosing, suppress
 from enum import Enum
 
-from nodes.clients._tariff_api import learn_tariffs
 from nodes.clients.api import ListResult, Network, look_up
 from nodes.clients.errors import ClientError, NotAllowed
 from nodes.clients.event_stream import Connected, Disconnected, EventStream, ReceivedEvent
 from nodes.clients.objects import Json, Point, Reservation, Session, is_unfinished
+from nodes.clients.tariff_api import learn_tariffs
 from nodes.clients.terminal.state import POINTS_MAX, AppState
 from nodes.clients.times import now_ms
 from nodes.domain.ids import is_point_id

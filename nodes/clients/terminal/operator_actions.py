@@ -6,7 +6,7 @@ from itertools import islice
 from nodes.clients.objects import Point, affected_reservations
 from nodes.clients.operator_api import Operator, PointChange
 from nodes.clients.output import plain
-from nodes.clients.terminal._base_app import BaseApp
+from nodes.clients.terminal.base_app import BaseApp
 from nodes.clients.terminal.driver_actions import Actions
 from nodes.clients.terminal.forms import ConfirmScreen, FormScreen
 from nodes.clients.terminal.panes import OperatorPane

@@ -1,138 +1,19 @@
-"""Panes of the terminal application, its table widget, and the status bar. ``points_pane`` holds the largest pane."""
-
-from collections.abc import Mapping, Sequence
+"""Panes of the terminal application, and its status bar. ``points_pane`` holds the largest pane."""
 
 from rich.text import Text
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical, VerticalScroll
-from textual.coordinate import Coordinate
-from textual.widgets import DataTable, Input, Static
+from textual.widgets import Input, Static
 
 from nodes.clients.api import StopRequest
+from nodes.clients.descriptions import cost_so_far, point_sheet, price_of, session_status, shown_status, style_of
 from nodes.clients.errors import NotAllowed
 from nodes.clients.objects import KnownNode, Point, Reservation, Session, is_unfinished, order_in_lists
-from nodes.clients.output import (
-    Localizer,
-    cost_so_far,
-    plain,
-    point_sheet,
-    price_of,
-    session_status,
-    shown_status,
-    style_of,
-)
+from nodes.clients.output import Localizer, plain
+from nodes.clients.terminal.keyed_table import Cells, KeyedTable
 from nodes.clients.terminal.live import LiveUpdates
 from nodes.clients.terminal.state import AppState, parse_filter
 from nodes.clients.times import now_ms, time_zone_name
-
-Cells = Sequence[Text]
-
-_NARROW, _NARROWEST = 24, 6
-"""Widths that the column of names keeps, before other columns are left out: those that can be missed, and needed ones."""
-
-
-def fit_columns(natural: Sequence[int], flexible: int, room: int, needed: int = 1) -> tuple[int, ...]:
-    """Return the widths of the columns that fit into ``room``, from the left; ``natural`` are the widths of their contents.
-
-    The flexible column is narrowed first, then columns are left out from the right; the first ``needed`` ones only where
-    hardly anything of the flexible one would remain. No other column is narrowed: 2.79 would become 2.7.
-    """
-    widths = list(natural)
-    while True:
-        left = room - sum(widths) + natural[flexible]
-        enough = min(natural[flexible], _NARROW if len(widths) > needed else _NARROWEST)
-        if left >= enough or len(widths) == flexible + 1:
-            widths[flexible] = max(1, min(left, natural[flexible]))
-            return tuple(widths)
-        widths.pop()
-
-
-def shorten(text: Text, width: int) -> Text:
-    """Return a text of at most ``width`` characters. The end stays: names often differ only there, as in *Centro 12*."""
-    if text.cell_len <= width:
-        return text
-    end = text[-(width // 3) :] if width > 3 else Text()
-    start = text.copy()
-    start.truncate(width - 1 - end.cell_len)
-    return start.append("…").append_text(end)
-
-
-class KeyedTable(DataTable[Text]):
-    """A table that is filled as a whole and updates only the cells that differ, so that the cursor keeps its place.
-
-    Cells are ``Text``, because Textual would parse a ``str`` as markup. Column widths are measured here: where Textual 8.2
-    measures them itself, it does so after drawing, and what it has drawn until then stays on the screen.
-    """
-
-    def __init__(self, name: str) -> None:
-        super().__init__(id=f"{name}-table", cursor_type="row")
-        self._shown: dict[str, tuple[Text, ...]] = {}
-        self._headers: tuple[str, ...] = ()
-        self._natural: tuple[int, ...] = ()
-        """Widths of the columns' contents."""
-        self._widths: tuple[int, ...] = ()
-        self._given: tuple[Sequence[str], Mapping[str, Cells], int, int] | None = None
-        """Arguments of the last ``fill``."""
-
-    @property
-    def selected(self) -> str | None:
-        """The key of the row under the cursor, or None in an empty table."""
-        if not self._shown or not self.is_valid_row_index(self.cursor_row):
-            return None
-        return self.coordinate_to_cell_key(Coordinate(self.cursor_row, 0)).row_key.value
-
-    def fill(self, headers: Sequence[str], rows: Mapping[str, Cells], flexible: int = 0, needed: int = 1) -> None:
-        """Show these rows, by key and in this order.
-
-        ``flexible``: index of the column that may be narrowed; ``needed``: as in ``fit_columns``.
-        """
-        self._given = headers, rows, flexible, needed
-        columns = zip(*(map(Text, headers), *rows.values()) if rows else (map(Text, headers),), strict=True)
-        natural = tuple(max(cell.cell_len for cell in column) for column in columns)
-        if tuple(headers) == self._headers and list(rows) == list(self._shown):  # don't rearrange it for narrower texts
-            natural = tuple(map(max, natural, self._natural))
-        room = self.scrollable_content_region.width or self.app.size.width
-        widths = fit_columns([width + 2 * self.cell_padding for width in natural], flexible, room, needed)
-        widths = tuple(width - 2 * self.cell_padding for width in widths)
-        wanted = {
-            key: tuple(
-                shorten(cell, widths[flexible]) if column == flexible else cell
-                for column, cell in enumerate(cells[: len(widths)])
-            )
-            for key, cells in rows.items()
-        }
-        if (tuple(headers), widths, list(wanted)) == (self._headers, self._widths, list(self._shown)):
-            self._update_cells(wanted)
-        else:
-            self._rebuild(tuple(headers), widths, wanted)
-        self._shown, self._natural = wanted, natural
-
-    def on_resize(self) -> None:
-        """Arrange the columns for the new width."""
-        if self._given is not None:
-            self.fill(*self._given)
-
-    def _update_cells(self, wanted: Mapping[str, tuple[Text, ...]]) -> None:
-        for key, cells in wanted.items():
-            for header, cell, before in zip(self._headers, cells, self._shown[key], strict=False):
-                if cell != before:
-                    self.update_cell(key, header, cell)
-
-    def _rebuild(
-        self, headers: tuple[str, ...], widths: tuple[int, ...], wanted: Mapping[str, tuple[Text, ...]]
-    ) -> None:
-        selected, row = self.selected, self.cursor_row
-        self.clear(columns=True)
-        self._headers, self._widths = headers, widths
-        first_row = next(iter(wanted.values()), tuple(Text() for _ in widths))
-        for header, width, cell in zip(headers, widths, first_row, strict=False):  # the last columns may be left out
-            self.add_column(Text(header, justify=cell.justify), key=header, width=width)
-        for key, cells in wanted.items():
-            self.add_row(*cells, key=key)
-        keys = list(wanted)
-        if keys:
-            new_row = keys.index(selected) if selected is not None and selected in wanted else min(row, len(keys) - 1)
-            self.move_cursor(row=new_row)
 
 
 class StatusBar(Horizontal):

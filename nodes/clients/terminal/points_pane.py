@@ -7,9 +7,10 @@ from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical, VerticalScroll
 from textual.widgets import Input, Static
 
+from nodes.clients.descriptions import point_notes, point_status, price_of
 from nodes.clients.objects import Point
-from nodes.clients.output import Localizer, plain, point_notes, point_status, price_of
-from nodes.clients.terminal.panes import KeyedTable
+from nodes.clients.output import Localizer, plain
+from nodes.clients.terminal.keyed_table import KeyedTable
 from nodes.clients.terminal.state import AppState, parse_filter
 from nodes.clients.times import local_time, midnight_ms
 

@@ -6,7 +6,7 @@ from nodes.clients.errors import ClientError, Refused
 from nodes.clients.objects import Station
 from nodes.clients.output import plain
 from nodes.clients.station_api import Call, Stations, restart_call, unlock_call
-from nodes.clients.terminal._base_app import BaseApp
+from nodes.clients.terminal.base_app import BaseApp
 from nodes.clients.terminal.driver_actions import Actions
 from nodes.clients.terminal.forms import ConfirmScreen, Field, FormScreen, InvalidField
 from nodes.clients.terminal.stations_pane import StationsPane

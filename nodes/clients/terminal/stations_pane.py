@@ -5,9 +5,10 @@ from textual.app import ComposeResult
 from textual.containers import Horizontal, VerticalScroll
 from textual.widgets import Static
 
+from nodes.clients.descriptions import station_sheet, station_status
 from nodes.clients.objects import Station
-from nodes.clients.output import Localizer, plain, station_sheet, station_status
-from nodes.clients.terminal.panes import Cells, KeyedTable
+from nodes.clients.output import Localizer, plain
+from nodes.clients.terminal.keyed_table import Cells, KeyedTable
 from nodes.clients.terminal.state import AppState
 from nodes.clients.times import now_ms
 

@@ -24,7 +24,7 @@ from nodes.ports import Clock, Peers, Timer
 from nodes.requests.request import ReadJournal, ReadSnapshot, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, is_problem
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 from nodes.util.tasks import end
 
 _HEAD = 2**53 - 1

@@ -2,6 +2,7 @@
 
 import asyncio
 import ssl
+from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -9,13 +10,13 @@ from urllib.parse import quote, unquote, urlsplit
 
 from aiomqtt import MqttError, Will
 
-from nodes._redaction import redacted_url
-from nodes.cluster.gossip._broker_connection import BrokerConnection, LoginRefused
-from nodes.cluster.gossip._broker_refusals import RefusalTracker
+from nodes.cluster.gossip.broker_connection import BrokerConnection, LoginRefused
+from nodes.cluster.gossip.broker_refusals import RefusalTracker
 from nodes.config import Limits
 from nodes.errors import BusError, ConfigError
 from nodes.ports import BrokerRefusal, BusListener, Clock, Message, Rng
-from nodes.util._backoff import backoff
+from nodes.redaction import redacted_url
+from nodes.util.backoff import backoff
 from nodes.util.tasks import end
 
 _PORTS = {"mqtt": 1883, "mqtts": 8883, "ws": 80, "wss": 443}
@@ -71,7 +72,7 @@ class BrokerAddress:
 
 
 class MqttBus:
-    """One connection to a broker, with reconnects and a time limit for every exchange."""
+    """One connection to a broker, with reconnects and a limit for the broker's silence in every exchange."""
 
     def __init__(self, address: BrokerAddress, client_id: str, clock: Clock, rng: Rng, limits: Limits) -> None:
         self.connects = 0
@@ -95,7 +96,7 @@ class MqttBus:
         self._task = asyncio.get_running_loop().create_task(self._run(listener, subscriptions))
 
     async def publish(self, *messages: Message) -> None:
-        """See ``Bus.publish``. If the broker doesn't confirm in time, the connection is replaced."""
+        """See ``Bus.publish``. If the broker is silent instead of confirming, the connection is replaced."""
         connection = self._connection
         if connection is None:
             raise BusError("not connected")
@@ -103,11 +104,10 @@ class MqttBus:
             return
         self._refusals.on_publishing(messages, asyncio.get_running_loop().time())
         try:
-            async with asyncio.timeout(self._limits.broker_timeout_s):
-                await connection.publish(messages)
-        except (MqttError, TimeoutError) as error:
+            await connection.publish(messages)
+        except MqttError as error:
             connection.abort()
-            raise BusError(str(error) or "the broker does not respond") from error
+            raise BusError(str(error)) from error
 
     async def stop(self) -> None:
         """See ``Bus.stop``."""
@@ -140,13 +140,13 @@ class MqttBus:
             self._refusals.on_message(message)
             listener.on_message(message)
 
-        early: list[Message] = []
+        # What comes before SUBACK, however long that takes. Anti-entropy makes up for what doesn't fit.
+        early: deque[Message] = deque(maxlen=self._limits.view_points_max)
         connection = self._new_connection(listener.will(), early.append)
         try:
             async with asyncio.timeout(self._limits.broker_timeout_s):
                 await connection.open(self._address.host, self._address.port)
-            async with asyncio.timeout(self._limits.broker_timeout_s):
-                refused = await connection.subscribe(subscriptions)
+            refused = await connection.subscribe(subscriptions)
             self._refusals.on_subscribed(refused)
             self.connects += 1
             self._connection = connection
@@ -193,9 +193,8 @@ class MqttBus:
             await asyncio.wait([connection.ended], timeout=_KEEPALIVE_S / 2)
             if connection.ended.done():
                 raise MqttError(connection.ended.result())
-            async with asyncio.timeout(self._limits.broker_timeout_s):
-                if refused:
-                    refused = await connection.subscribe(refused)
-                    self._refusals.on_subscribed(refused)
-                elif (probe := self._refusals.check_echo(loop.time())) is not None:
-                    await connection.publish([probe])
+            if refused:
+                refused = await connection.subscribe(refused)
+                self._refusals.on_subscribed(refused)
+            elif (probe := self._refusals.check_echo(loop.time())) is not None:
+                await connection.publish([probe])

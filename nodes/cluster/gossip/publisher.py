@@ -30,7 +30,7 @@ from nodes.domain.events import (
 from nodes.domain.point import Point, PointStatus
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
-from nodes.domain.trip import TRIP_EVENTS
+from nodes.domain.trips.trip import TRIP_EVENTS
 from nodes.errors import BusError, StoreError
 from nodes.ports import Buggify, Bus, Clock, JournalEvent, Message, Timer
 from nodes.responses.record_json import Json, availability_json

@@ -19,6 +19,8 @@ from nodes.requests.request import FindPoints, ReadConfirmedPosition, ReadJourna
 from nodes.responses.answer import Answer, Witness
 from nodes.responses.problems import JOURNAL_TRIMMED, problem
 from nodes.responses.record_json import Json, availability_json
+from nodes.store.queries import journal_after
+from nodes.util.long_work import paced
 
 
 class ReplicationEndpoint:
@@ -63,13 +65,14 @@ class ReplicationEndpoint:
         If that part of the journal has been trimmed, the response is the problem ``journal-trimmed``, and the
         caller reads a snapshot instead.
         """
+        await self._hash_first()
         await self._node_actor.flushed()
         first_ver = await self._first()
         if query.after_ver < first_ver - 1:
             return _trimmed(first_ver)
         limit = min(query.limit, self._limits.page_size_max)
         is_behind = query.after_ver < self._node_actor.journal.ver
-        events = await self._store.read_journal(query.after_ver, limit) if is_behind else []
+        events = await self._store.read(journal_after, query.after_ver, limit) if is_behind else []
         if events and events[0].ver > query.after_ver + 1:  # trimmed meanwhile
             return _trimmed(events[0].ver)
         page = self._position()
@@ -84,6 +87,7 @@ class ReplicationEndpoint:
     async def snapshot(self, query: ReadSnapshot) -> Answer:
         """Return points in their present state, sorted by id."""
         limit = min(query.limit, self._limits.page_size_max)
+        await self._hash_first()
         points = self._node_actor.points()
         first = bisect_right(points, query.after, key=lambda point: point.id)
         wanted = [point.id for point in points[first : first + limit]]
@@ -101,6 +105,11 @@ class ReplicationEndpoint:
         epoch, ver = (0, 0) if known is None else known.attested
         vouched = known is not None and known.is_configured
         return Answer(200, orjson.dumps({"of": query.of, "epoch": epoch, "ver": ver, "vouched": vouched}))
+
+    async def _hash_first(self) -> None:
+        """Hash all points in steps, once. Afterwards only the changed ones are hashed."""
+        async for point in paced(() if self._hash else self._node_actor.points()):
+            self._hash.set(point.id, (point.epoch, point.seq))
 
     def _position(self) -> Json:
         """Return this node's position: epoch, connection to the broker, journal and points hash."""
@@ -126,7 +135,7 @@ class ReplicationEndpoint:
     async def _first(self) -> int:
         """Return the first ``ver`` in the journal."""
         if self._first_ver is None:
-            first = await self._store.read_journal(0, 1)
+            first = await self._store.read(journal_after, 0, 1)
             if not first:
                 return 1
             self._first_ver = first[0].ver

@@ -23,10 +23,10 @@ from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.topics import Kind, Topic, node_topic
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.config import Limits
+from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
 from nodes.domain.point import PointStatus
 from nodes.ports import Message
-from nodes.requests.request import NodeState
 from nodes.responses.answer import Witness
 from nodes.responses.record_json import Json
 
@@ -80,6 +80,8 @@ class NodeView:
     """When its messages contradicted each other, as ``View.serial``; 0: they don't."""
     heard: int = 0
     """When its last message arrived, as ``View.serial``."""
+    stated_url: str | None = None
+    """The URL in its own last ping, which its token proves. ``url`` may be what any other node says of it."""
 
     @property
     def shown(self) -> tuple[NodeState, Reason]:

@@ -20,8 +20,9 @@ from typing import NamedTuple
 from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.config import Limits
+from nodes.domain.cluster import NodeState
 from nodes.errors import StaleEpoch
-from nodes.requests.request import Claim, NodeState
+from nodes.requests.request import Claim
 
 
 def confirmations_wanted(nodes: int, limits: Limits) -> int:

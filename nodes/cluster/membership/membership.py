@@ -13,9 +13,10 @@ from nodes.cluster.membership.members import Members, Now
 from nodes.cluster.membership.prober import Prober
 from nodes.cluster.peers.fencing import FencedPeers, FencingState
 from nodes.config import Limits
+from nodes.domain.cluster import NodeState
 from nodes.errors import NotServing, Superseded
 from nodes.ports import Clock, Peers
-from nodes.requests.request import PING_PAYLOAD, Claim, NodeState, Ping, PingPayload, Request
+from nodes.requests.request import PING_PAYLOAD, Claim, Ping, PingPayload, Request
 from nodes.responses.answer import Answer
 
 FAREWELL = "left"
@@ -93,6 +94,8 @@ class Membership:
         if answered_at is not None and payload.met > members.claim.epoch:
             raise self.supersede(sender.node, answered_at, payload.met, payload.vouched)
         known = self._view.nodes.get(sender.node)
+        if known is not None and answered_at is None and sender.epoch >= known.met_epoch:
+            known.stated_url = sender.url
         as_given = known is not None and known.is_configured and known.url == answered_at
         is_replaced = known is not None and known.state is NodeState.ALIVE and sender.epoch > known.met_epoch
         if not members.meet(sender, now, answered=answered_at is not None, as_given=as_given):

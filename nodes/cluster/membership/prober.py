@@ -10,9 +10,10 @@ from pydantic import ValidationError
 from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.members import Members, Now
 from nodes.config import Limits
+from nodes.domain.cluster import NodeState
 from nodes.errors import NotServing, RequestError, StaleEpoch
 from nodes.ports import Clock, Peers, Timer
-from nodes.requests.request import PING_PAYLOAD, Claim, NodeState, Ping, PingPayload, Request
+from nodes.requests.request import PING_PAYLOAD, Claim, Ping, PingPayload, Request
 from nodes.responses.answer import Answer
 from nodes.util.tasks import end
 

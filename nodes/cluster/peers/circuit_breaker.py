@@ -10,7 +10,7 @@ from nodes.errors import PeerTimeout, PeerUnreachable
 from nodes.ports import Clock, Peers
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 
 
 class BreakerState(StrEnum):

@@ -6,7 +6,7 @@ from typing import Protocol
 
 import orjson
 
-from nodes.cluster._lease import Lease
+from nodes.cluster.lease import Lease
 from nodes.domain.frozen import replaced
 from nodes.errors import NotServing, PeerTimeout
 from nodes.ports import Peers

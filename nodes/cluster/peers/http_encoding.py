@@ -26,7 +26,7 @@ from nodes.domain.commands import (
     Stop,
 )
 from nodes.domain.fields import without_later
-from nodes.domain.tariff_rules import NO_OWN_PRICE
+from nodes.domain.tariffs.rules import NO_OWN_PRICE
 from nodes.requests.request import (
     PING_PAYLOAD,
     CallApi,
@@ -53,6 +53,7 @@ from nodes.requests.request import (
 )
 from nodes.responses.answer import Answer, Timing, Witness
 from nodes.responses.record_json import needs_json, spec_json
+from nodes.util.http_headers import retry_after_s
 
 KEY_HEADER = "Idempotency-Key"
 TIMEOUT_HEADER = "Recarga-Timeout-Ms"
@@ -121,14 +122,14 @@ def http_request(request: Request, timeout_ms: int, forwarded_by: str | None = N
 
 def answer_from(status: int, headers: Mapping[str, str], body: bytes) -> Answer:
     """Return the answer in an HTTP response."""
-    retry_after, location = headers.get("Retry-After", ""), headers.get("Location")
+    location = headers.get("Location")
     epoch = headers.get(EPOCH_HEADER, "")
     return Answer(
         status=status,
         body=body,
         witness=witness_from(headers.get("ETag", "")),
         location=location if location is not None and location.isascii() else None,
-        retry_after_s=int(retry_after) if _is_count(retry_after) else None,
+        retry_after_s=retry_after_s(headers),
         timing=timing_from(headers.get("Server-Timing", "")),
         epoch=int(epoch) if _is_count(epoch) else None,
     )

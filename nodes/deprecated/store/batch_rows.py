@@ -27,8 +27,8 @@ from nodes.domain.events import (
 from nodes.domain.point import Point, PointSpec
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
-from nodes.domain.station import Card, Station
-from nodes.domain.trip import (
+from nodes.domain.stations.station import Card, Station
+from nodes.domain.trips.trip import (
     TRIP_EVENTS,
     Trip,
     TripAborted,

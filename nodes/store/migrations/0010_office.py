@@ -90,7 +90,7 @@ def _add_charges(op: Operations) -> None:
 
 
 def _folded(name: str) -> str:
-    """Return what ``nodes.util._names.folded`` does in this version."""
+    """Return what ``nodes.util.names.folded`` does in this version."""
     marks = dict.fromkeys(range(0x300, 0x370)) | str.maketrans("øłđħ\N{LATIN SMALL LETTER DOTLESS I}", "oldhi")
     bare = unicodedata.normalize("NFKD", name).casefold().translate(marks)
     return " ".join(unicodedata.normalize("NFC", bare).lower().split())

@@ -6,6 +6,7 @@ lock stays taken while a batch of a killed process is still being written.
 """
 
 import hashlib
+from collections.abc import Sequence
 from contextlib import AbstractContextManager, suppress
 from typing import Any
 
@@ -16,40 +17,45 @@ from sqlalchemy.exc import DBAPIError, SQLAlchemyError
 
 from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreForeign, StoreFull, StoreHeld, StoreReadOnly
 from nodes.store.models import Row
-from nodes.store.postgres._batch_writer import SUPERSEDED, PostgresBatchWriter
-from nodes.store.postgres.url import _each_host, without_password
+from nodes.store.postgres.batch_writer import SUPERSEDED, PostgresBatchWriter
+from nodes.store.postgres.url import each_host, without_password
 
 _LOCK_TIMEOUT_MS = 2_000
 """How long to wait for the advisory lock. When a process was killed, the server releases its lock within this time, even on
 a slow disk."""
 
 # Two nodes must not serve at a time, so a node has to notice a broken connection before the server gives its lock to another:
-# the node within 11 s (_CLIENT), the server after 30 s (_SERVER).
-_CLIENT: dict[str, str | int] = {
+# the node within 11 s (CLIENT), the server after 30 s (SERVER).
+CLIENT: dict[str, str | int] = {
     "connect_timeout": 10,  # seconds
     "keepalives_idle": 5,  # seconds without traffic until the first probe
     "keepalives_interval": 2,  # seconds between two probes
     "keepalives_count": 3,  # unanswered probes that end the connection
     "tcp_user_timeout": 10_000,  # ms until sent data must be acknowledged
 }
-_SERVER = {
+SERVER = {
     "client_encoding": "UTF8",
     "tcp_keepalives_idle": "15",
     "tcp_keepalives_interval": "5",
     "tcp_keepalives_count": "3",
     "tcp_user_timeout": "30000",
-    "client_min_messages": "warning",  # see _STANDBY_WAIT
+    "client_min_messages": "warning",  # see STANDBY_WAIT
     "idle_session_timeout": "0",  # a node may be idle for hours, such as at night
-    # Defaults for people's queries would stop the node, because it doesn't retry after an error of its database.
+    # Defaults for people's queries would stop the node, because it doesn't repeat a write that has failed.
     "idle_in_transaction_session_timeout": "0",
     "lock_timeout": "0",
     "statement_timeout": "0",
     "transaction_timeout": "0",
 }
 """Settings of every session. Those that the server's version doesn't have are left out."""
-_STANDBY_WAIT = "SyncRepWaitForLSN"
+STANDBY_WAIT = "SyncRepWaitForLSN"
 """PostgreSQL's function that waits for the synchronous standby. If somebody cancels the wait, the commit succeeds with a
 warning from there, whose text depends on the server's language."""
+KEEP_COMMITS = (
+    "select set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'local', 'on'), false)"
+)
+"""Fixes the setting for a session, whatever the server's configuration becomes. ``local`` wouldn't wait for the synchronous standby."""
+BACKEND = "select pg_backend_pid()"
 _VERSION_MIN = 13
 _NAME_CHARS_MAX = 63
 
@@ -59,18 +65,36 @@ for _table in Row.metadata.tables.values():
         _index.dialect_options["postgresql"]["where"] = _index.dialect_options["sqlite"]["where"]
 
 
-def _lock_key(node_id: str, suffix: str = "") -> int:
+def lock_key(node_id: str, suffix: str = "") -> int:
     """Return the key of an advisory lock; without a suffix, that of the writing connection."""
     return int.from_bytes(hashlib.sha256(f"recarga_{node_id}{suffix}".encode()).digest()[:8], signed=True)
 
 
-def _holders(key: int) -> str:
+def holders(key: int) -> str:
     """Return the end of a query about the sessions that hold a lock."""
     return (
         "from pg_locks join pg_stat_activity using (pid) where locktype = 'advisory' and granted and objsubid = 1 "
         f"and classid::bigint = {key >> 32 & 0xFFFFFFFF} and objid::bigint = {key & 0xFFFFFFFF} "
         "and datname = current_database()"
     )
+
+
+def check_pooler(name: str, info: psycopg.ConnectionInfo, backends: set[int]) -> None:
+    """Raise ``StoreFailed`` if a connection has no session of its own. ``backends`` are those that have run its statements.
+
+    A pooler in transaction or statement mode either takes turns, or gives the next client the backend that was used last.
+    """
+    if backends == {info.backend_pid}:  # a pooler makes one up
+        return
+    with psycopg.connect(info.dsn, password=info.password, autocommit=True) as other:
+        if len(backends) > 1 or _backend_of(other) in backends:
+            detail = "a pooler shares its sessions between clients, so no lock keeps a second process of this node out"
+            raise StoreFailed(name, f"{detail}; connect directly, or in session mode (PgBouncer: pool_mode = session)")
+
+
+def _backend_of(connection: "psycopg.Connection[Any]") -> int:
+    pid: int = connection.execute(BACKEND).fetchall()[0][0]
+    return pid
 
 
 class PostgresSchema:
@@ -83,7 +107,7 @@ class PostgresSchema:
         self._schema = f"recarga_{node_id}"
         self.name = f"{without_password(url)} schema {self._schema}"
         self._url = url
-        self._key = _lock_key(node_id)
+        self._key = lock_key(node_id)
         self._admission = admission
         self._engine: Engine | None = None
         self._connection: Connection | None = None
@@ -100,7 +124,7 @@ class PostgresSchema:
         try:
             self._engine = self._new_engine(holder)
             self._connection = self._engine.connect()
-            if len(_each_host(self._url)) > 1:
+            if len(each_host(self._url)) > 1:
                 info = self._own().info
                 self._place = {"host": info.host, "hostaddr": info.hostaddr, "port": str(info.port)}
             self._own().add_notice_handler(self._on_notice)
@@ -112,7 +136,7 @@ class PostgresSchema:
 
     def check(self, connection: Connection) -> set[str]:
         """See ``Medium.check``. Whether the server's disk really syncs can't be checked."""
-        self._check_server(connection)
+        self.check_server(connection.exec_driver_sql(SERVER_SAYS).one())
         found = connection.exec_driver_sql(
             "select relname from pg_class where relnamespace = to_regnamespace(%s) and relkind in ('r','p','v','m','f')",
             (f'"{self._schema}"',),
@@ -130,8 +154,6 @@ class PostgresSchema:
         del connection
         own, self._epoch = self._own(), epoch
         own.autocommit = True
-        # Keep the value that ``check`` has seen, in case the server's configuration is changed while the node runs.
-        own.execute("select set_config('synchronous_commit', current_setting('synchronous_commit'), false)")
         writer = PostgresBatchWriter(own, node_id, epoch, self._check_replicated)
         self._check_replicated()
         return writer
@@ -186,8 +208,8 @@ class PostgresSchema:
 
     def _new_engine(self, holder: str) -> Engine:
         configured = set(self._url.query)
-        has_several_hosts = len(_each_host(self._url)) > 1
-        defaults = _CLIENT | ({"target_session_attrs": "read-write"} if has_several_hosts else {})
+        has_several_hosts = len(each_host(self._url)) > 1
+        defaults = CLIENT | ({"target_session_attrs": "read-write"} if has_several_hosts else {})
         engine = create_engine(
             self._url,
             isolation_level="REPEATABLE READ",  # as SQLite: a transaction sees one state of the database
@@ -197,16 +219,19 @@ class PostgresSchema:
             connect_args={name: value for name, value in defaults.items() if name not in configured}
             | {"application_name": holder[:_NAME_CHARS_MAX]},
         )
-        settings = _SERVER | {"search_path": f'"{self._schema}"'}
+        settings = SERVER | {"search_path": f'"{self._schema}"'}
         values = ", ".join("(%s, %s)" for _ in settings)
         known = f"(values {values}) as wanted(name, value) join pg_settings using (name)"
         sql = f"select set_config(name, wanted.value, false) from {known}"  # noqa: S608 - placeholders
         parameters = [word for setting in settings.items() for word in setting]
 
-        @event.listens_for(engine, "connect")
+        @event.listens_for(engine, "connect", insert=True)  # before SQLAlchemy's own, which statement mode refuses
         def configure(connection: "psycopg.Connection[Any]", _record: Any) -> None:
             connection.autocommit = True
+            if self._connection is None and self._admission is None:  # the writing one, and no election has checked
+                check_pooler(self.name, connection.info, {_backend_of(connection) for _ in range(3)})
             connection.execute(sql.encode(), parameters)
+            connection.execute(KEEP_COMMITS)
             if self._admission is not None and connection.execute(self._admission.encode()).fetchone() is None:
                 connection.close()
                 raise psycopg.OperationalError("this process has lost its lease")
@@ -237,7 +262,7 @@ class PostgresSchema:
         own.autocommit = False
 
     def _on_notice(self, notice: "psycopg.errors.Diagnostic") -> None:
-        self._is_unreplicated |= notice.source_function == _STANDBY_WAIT
+        self._is_unreplicated |= notice.source_function == STANDBY_WAIT
 
     def _check_replicated(self) -> None:
         """Raise ``StoreFailed`` if a commit may be missing on the synchronous standby.
@@ -249,14 +274,15 @@ class PostgresSchema:
 
     def _holder(self, own: "psycopg.Connection[Any]") -> str:
         """Return the name and address of the process that holds the lock, as far as this role may read them."""
-        row = own.execute(f"select application_name, host(client_addr), pid {_holders(self._key)}".encode()).fetchone()
+        row = own.execute(f"select application_name, host(client_addr), pid {holders(self._key)}".encode()).fetchone()
         if row is None:
             return "unknown"
         name, address, pid = row
         return f"{name or 'unknown'} (from {address or 'the same machine'}, PostgreSQL's process {pid})"
 
-    def _check_server(self, connection: Connection) -> None:
-        version, encoding, fsync, commit, read_only, standby = connection.exec_driver_sql(_SERVER_SAYS).one()
+    def check_server(self, said: Sequence[Any]) -> None:
+        """Raise ``StoreError`` unless a node can serve from a server with this answer to ``SERVER_SAYS``."""
+        version, encoding, fsync, commit, read_only, standby = said
         if version < _VERSION_MIN * 10_000:
             raise StoreFailed(self.name, f"PostgreSQL {_VERSION_MIN} or newer is needed")
         if encoding != "UTF8":
@@ -276,7 +302,7 @@ _NO_SYNC = (
     "synchronous_commit is off: acknowledged changes would be lost in a crash; "
     "turn it on (ALTER ROLE … SET synchronous_commit = on)"
 )
-_SERVER_SAYS = (
+SERVER_SAYS = (
     "select current_setting('server_version_num')::int, current_setting('server_encoding'), current_setting('fsync'), "
     "current_setting('synchronous_commit'), current_setting('transaction_read_only'), pg_is_in_recovery()"
 )

@@ -35,7 +35,7 @@ def parse_database_url(text: str) -> URL:
         url = url.set(password=password).difference_update_query(["password"])
     _load_driver()
     try:
-        _each_host(url)
+        each_host(url)
     except (ArgumentError, ValueError):
         raise ConfigError("--database-url: expected several hosts as host1:port1,host2:port2") from None
     return url
@@ -53,14 +53,14 @@ def _read(text: str) -> URL:
     return make_url(text[: found.start(1)] + text[found.end(1) :]).update_query_dict({"host": names, "port": ports})
 
 
-def _parameters(url: URL) -> dict[str, str]:
+def parameters(url: URL) -> dict[str, str]:
     """Return libpq's parameters."""
     return {name: str(value) for name, value in url.get_dialect()().create_connect_args(url)[1].items()}
 
 
-def _each_host(url: URL) -> list[URL]:
+def each_host(url: URL) -> list[URL]:
     """Return a URL for each of the hosts, in their order."""
-    given = _parameters(url)
+    given = parameters(url)
     lists = {name: given[name].split(",") for name in ("host", "hostaddr", "port") if name in given}
     count = max(map(len, lists.values()), default=1)
     if count == 1:

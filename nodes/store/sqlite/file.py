@@ -11,7 +11,7 @@ from sqlalchemy.exc import DBAPIError, SQLAlchemyError
 from sqlalchemy.util import LRUCache
 
 from nodes.errors import StoreCorrupt, StoreError, StoreFailed, StoreFull, StoreReadOnly
-from nodes.store.sqlite._batch_writer import SqliteBatchWriter
+from nodes.store.sqlite.batch_writer import SqliteBatchWriter
 from nodes.store.sqlite.process_lock import ENDING_S, ProcessLock
 from nodes.store.sqlite.writer_process import WriterProcess
 

@@ -18,6 +18,7 @@ CREATE TABLE allotment (
   grants TEXT NOT NULL,
   wiring VARCHAR,
   is_cleared BOOLEAN NOT NULL,
+  traits TEXT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 
@@ -349,6 +350,8 @@ CREATE TABLE session (
   reserved_ms BIGINT,
   curve TEXT,
   states TEXT,
+  lag_ms BIGINT,
+  is_lag_steady BOOLEAN,
   PRIMARY KEY (id)
 );
 

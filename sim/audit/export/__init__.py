@@ -1,4 +1,4 @@
-"""Export of a history for external checkers: JSON lines for Porcupine, EDN for Elle (``docs/audit.md``)."""
+"""Export of a history for external checkers: JSON lines for Porcupine, EDN for Elle (``docs/reference/audit_export.md``)."""
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

@@ -31,7 +31,13 @@
 
   document.addEventListener("pointermove", show, { passive: true });
   document.addEventListener("pointerdown", show, { passive: true });
-  document.addEventListener("scroll", () => { tip.hidden = true; }, { passive: true });
+  document.addEventListener(
+    "scroll",
+    () => {
+      tip.hidden = true;
+    },
+    { passive: true },
+  );
 })();
 
 // Second part: opens folded sections for links, for printing and on request. Only recent browsers do the first two themselves.
@@ -43,7 +49,9 @@
   };
   const follow = () => reveal(location.hash)?.scrollIntoView();
   window.addEventListener("hashchange", follow);
-  document.addEventListener("click", (event) => reveal(event.target.closest?.('a[href^="#"]')?.hash ?? ""));
+  document.addEventListener("click", (event) =>
+    reveal(/** @type {any} */ (event.target).closest?.('a[href^="#"]')?.hash ?? ""),
+  );
   if (location.hash) window.addEventListener("load", follow);
 
   let closed = [];
@@ -56,11 +64,13 @@
     closed = [];
   });
 
-  const folds = [...document.querySelectorAll(".fold")];
+  const folds = /** @type {HTMLDetailsElement[]} */ ([...document.querySelectorAll(".fold")]);
   if (!folds.length) return;
   const button = document.createElement("button");
   const allOpen = () => folds.every((fold) => fold.open);
-  const name = () => { button.textContent = allOpen() ? "Close all sections" : "Open all sections"; };
+  const name = () => {
+    button.textContent = allOpen() ? "Close all sections" : "Open all sections";
+  };
   button.className = "open-all";
   button.addEventListener("click", () => {
     const open = !allOpen();
@@ -77,11 +87,17 @@
   const series = document.getElementById("series");
   if (!series) return; // a sweep's page has none
   const data = JSON.parse(series.textContent);
-  const places = [...document.querySelectorAll(".live")].filter((place) => data.charts[place.dataset.chart]);
-  if (!places.length || typeof uPlot === "undefined") return;
+  const places = /** @type {HTMLElement[]} */ ([...document.querySelectorAll(".live")]).filter(
+    (place) => data.charts[place.dataset.chart],
+  );
+  const { uPlot } = /** @type {any} */ (window);
+  if (!places.length || uPlot === undefined) return;
 
   const dark = window.matchMedia("(prefers-color-scheme: dark)");
-  const times = Array.from({ length: data.buckets + 1 }, (_, at) => data.civil_start_s + at * data.bucket_s * data.scale);
+  const times = Array.from(
+    { length: data.buckets + 1 },
+    (_, at) => data.civil_start_s + at * data.bucket_s * data.scale,
+  );
   const whole = [times[0], times[0] + data.buckets * data.bucket_s * data.scale];
   const civil = (at_s) => data.civil_start_s + at_s * data.scale;
   const linked = uPlot.sync("time");
@@ -122,10 +138,14 @@
   };
 
   const clock = (seconds, withSeconds) => new Date(seconds * 1000).toISOString().slice(11, withSeconds ? 19 : 16);
-  const day = (seconds) => new Date(seconds * 1000).toLocaleDateString("en", { weekday: "short", day: "numeric", timeZone: "UTC" });
-  const axisWords = (_, splits, __, ___, step) => splits.map((split) => (split % 86400 ? clock(split, step < 60) : day(split)));
-  const stacked = (columns) => columns.map((_, at) => times.map((__, bucket) =>
-    columns.slice(0, at + 1).reduce((sum, column) => sum + column[bucket], 0)));
+  const day = (seconds) =>
+    new Date(seconds * 1000).toLocaleDateString("en", { weekday: "short", day: "numeric", timeZone: "UTC" });
+  const axisWords = (_, splits, __, ___, step) =>
+    splits.map((split) => (split % 86400 ? clock(split, step < 60) : day(split)));
+  const stacked = (columns) =>
+    columns.map((_, at) =>
+      times.map((__, bucket) => columns.slice(0, at + 1).reduce((sum, column) => sum + column[bucket], 0)),
+    );
   const dash = (series, at) => (series.findIndex(({ ink }) => ink === series[at].ink) < at ? [4, 3] : undefined);
 
   // In a closed section there is no width yet.
@@ -136,7 +156,12 @@
     const style = place.dataset.style;
     const fixed = shades();
     const raw = series.map(({ values }) => [...values, style === "dots" ? null : values.at(-1)]); // the last column has an end
-    const axis = { stroke: colour("soft"), grid: { stroke: colour("grid"), width: 1 }, ticks: { stroke: colour("grid"), width: 1 }, font: "12px system-ui, sans-serif" };
+    const axis = {
+      stroke: colour("soft"),
+      grid: { stroke: colour("grid"), width: 1 },
+      ticks: { stroke: colour("grid"), width: 1 },
+      font: "12px system-ui, sans-serif",
+    };
     const order = style === "stacked" ? series.map((_, at) => series.length - 1 - at) : series.map((_, at) => at);
     const columns = style === "stacked" ? stacked(raw) : raw;
     const options = {
@@ -144,8 +169,14 @@
       height: style === "stacked" ? 240 : 160,
       tzDate: (seconds) => uPlot.tzDate(new Date(seconds * 1000), "Etc/UTC"),
       cursor: { sync: { key: linked.key }, drag: { x: true, y: false } },
-      scales: { x: { time: true, range: (_, min, max) => (min === null ? whole : [min, max]) }, y: { range: (_, __, max) => [0, (max || 1) * 1.05] } },
-      axes: [{ ...axis, values: axisWords }, { ...axis, size: 66, label: unit, labelSize: 18, labelFont: "12px system-ui, sans-serif" }],
+      scales: {
+        x: { time: true, range: (_, min, max) => (min === null ? whole : [min, max]) },
+        y: { range: (_, __, max) => [0, (max || 1) * 1.05] },
+      },
+      axes: [
+        { ...axis, values: axisWords },
+        { ...axis, size: 66, label: unit, labelSize: 18, labelFont: "12px system-ui, sans-serif" },
+      ],
       series: [
         { label: "time", value: (_, seconds) => (seconds === null ? "" : clock(seconds, true)) },
         ...order.map((at) => ({
@@ -156,10 +187,20 @@
           dash: style === "lines" ? dash(series, at) : undefined,
           paths: style === "dots" ? () => null : uPlot.paths.stepped({ align: 1 }),
           points: { show: style === "dots", size: 5 },
-          value: (_, __, ___, bucket) => (bucket === null || bucket === undefined || raw[at][bucket] === null ? "" : String(Math.round(raw[at][bucket] * 1000) / 1000)),
+          value: (_, __, ___, bucket) =>
+            bucket === null || bucket === undefined || raw[at][bucket] === null
+              ? ""
+              : String(Math.round(raw[at][bucket] * 1000) / 1000),
         })),
       ],
-      hooks: { draw: [bands], setScale: [(chart, key) => { if (key === "x") follow(chart); }] },
+      hooks: {
+        draw: [bands],
+        setScale: [
+          (chart, key) => {
+            if (key === "x") follow(chart);
+          },
+        ],
+      },
     };
     return new uPlot(options, [times, ...order.map((at) => columns[at])], place);
   };
@@ -172,10 +213,11 @@
       place.setAttribute("aria-label", place.parentElement.querySelector(".static svg").getAttribute("aria-label"));
       return draw(place);
     });
-    window.timeSeries = drawn;
+    Object.assign(window, { timeSeries: drawn });
   };
 
-  for (const place of places.filter((each) => !each.nextElementSibling?.classList.contains("live") || !places.includes(each.nextElementSibling))) {
+  const isLastOfRow = (place) => !places.some((other) => other === place.nextElementSibling);
+  for (const place of places.filter(isLastOfRow)) {
     const hint = document.createElement("p");
     hint.className = "hint";
     hint.textContent = "Drag to zoom, double-click to reset. Click a name to hide its series.";

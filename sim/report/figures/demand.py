@@ -5,7 +5,6 @@ from dataclasses import dataclass
 
 from markupsafe import Markup
 
-from sim._wording import numeral
 from sim.measure.columns import Outcome
 from sim.measure.timeline import Timeline
 from sim.report.figures.canvas import (
@@ -25,6 +24,7 @@ from sim.report.figures.canvas import (
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import duration
+from sim.wording import numeral
 
 _UNITS = ((1.0, "second"), (60.0, "minute"), (3_600.0, "hour"))
 

@@ -5,12 +5,12 @@ from math import ceil, log10
 
 from markupsafe import Markup
 
-from sim._wording import numeral
 from sim.measure.timeline import Heatmap
 from sim.report.figures.canvas import Scale, Size, element, fault_flags, figure_svg, joined, line, number, text
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import count, duration, milliseconds, share
+from sim.wording import numeral
 
 SIZE = Size("panel", 340, wide=False)
 _HEIGHT, _TOP, _LEFT, _RIGHT, _FOOT = 312.0, 26.0, 46.0, 12.0, 40.0

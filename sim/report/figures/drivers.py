@@ -5,7 +5,6 @@ from itertools import accumulate, zip_longest
 
 from markupsafe import Markup
 
-from sim._wording import count, numeral
 from sim.measure.drivers import WaitingTimes
 from sim.report.figures.canvas import (
     Scale,
@@ -23,6 +22,7 @@ from sim.report.figures.canvas import (
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import duration
+from sim.wording import count, numeral
 
 _TOP, _LEFT, _RIGHT, _HEIGHT, _FOOT = 34.0, 46.0, 8.0, 200.0, 26.0
 

@@ -6,7 +6,6 @@ from math import floor, log10
 
 from markupsafe import Markup
 
-from sim._wording import numeral, percent
 from sim.measure.latency import ALL, Latency, LatencyPair
 from sim.measure.limits import LimitVerdict
 from sim.report.figures.canvas import (
@@ -23,6 +22,7 @@ from sim.report.figures.canvas import (
 )
 from sim.report.wording import milliseconds
 from sim.scenario.limits import FUNCTIONS, Figure, Number, parse_limit
+from sim.wording import numeral, percent
 
 _LATENCIES = frozenset({"latency_ms", "sent_latency_ms"})
 

@@ -19,13 +19,13 @@ from sim.worlds.model.points import ModelPoints
 from sim.worlds.model.trips import ModelTrips
 
 if TYPE_CHECKING:
-    from sim.fleet._power_sites import PowerSite
-    from sim.fleet._shared_power import SharedPower
+    from sim.fleet.power_sites import PowerSite
+    from sim.fleet.shared_power import SharedPower
 
 _SEARCH: Json = {"what": "points"}
 
 
-def _has_plain_visits(scenario: Scenario) -> bool:
+def has_plain_visits(scenario: Scenario) -> bool:
     """Whether all chargers work, and drivers only repeat recorded sessions, or walk in and leave when they have said."""
     fleet = scenario.fleet
     if scenario.network.has_outages:
@@ -70,7 +70,7 @@ class ModelClient(FleetClient):
         self._trips = ModelTrips(self.points)
         self._items = {point.id: {"id": point.id} for point in self.points}
         self._chargers_fail = self.scenario.network.has_outages
-        self.is_queue_told_all = _has_plain_visits(self.scenario)
+        self.is_queue_told_all = has_plain_visits(self.scenario)
 
     def request(
         self,
@@ -103,7 +103,7 @@ class ModelClient(FleetClient):
     def shared_power(self, site: "PowerSite") -> "SharedPower":
         """See ``FleetClient.shared_power``."""
         if site.name not in self._shared:
-            from sim.fleet._shared_power import SharedPower  # runs without a limit don't import the schedulers
+            from sim.fleet.shared_power import SharedPower  # runs without a limit don't import the schedulers
 
             self._shared[site.name] = SharedPower(self.environment, site, self.power_log)
         return self._shared[site.name]

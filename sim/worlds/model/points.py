@@ -8,7 +8,7 @@ import orjson
 
 from nodes.actors.answers import subject_id
 from nodes.domain.apply import Subject, apply
-from nodes.domain.bill import Bill
+from nodes.domain.billing.bill import Bill
 from nodes.domain.commands import Cancel, ChangePoint, ClearFault, Command, MoveReservation, ReportFault, Stop, Tick
 from nodes.domain.decide import decide
 from nodes.domain.events import Event, PointCreated, ReservationReleased, SessionStopped
@@ -17,14 +17,14 @@ from nodes.domain.point import Holdings, Point
 from nodes.domain.refusals import Refusal, ReservationOver, SessionOver
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
-from nodes.domain.tariff_rules import with_tariff_in_force
+from nodes.domain.tariffs.rules import with_tariff_in_force
 from nodes.points.native import EntryModel
 from nodes.requests.request import Request
 from nodes.responses.problems import type_of
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.target import PointSearch
 from sim.history import Json
-from sim.worlds.model._billing import ModelBills, catalog_of
+from sim.worlds.model.billing import ModelBills, catalog_of
 from sim.worlds.model.places import Places
 from sim.worlds.model.taken import TakenPoints
 

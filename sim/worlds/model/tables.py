@@ -9,12 +9,12 @@ from importlib.resources import files
 from pathlib import Path
 from typing import Any
 
-from nodes.domain.bill import Bill
+from nodes.domain.billing.bill import Bill
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.store._rows import RowFormat
+from nodes.store.row_conversion import RowFormat
 from nodes.store.schema_version import SCHEMA_VERSION
 
 _ROWS_AT_ONCE = 5_000

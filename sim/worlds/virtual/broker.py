@@ -13,11 +13,11 @@ from typing import TypeVarTuple, Unpack
 from nodes.config import Limits
 from nodes.errors import BusError
 from nodes.ports import BusListener, Clock, Message, Rng
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 from nodes.util.tasks import end
 from sim.scenario.quantities import BROKER
-from sim.worlds.virtual._cpu import Cpu
 from sim.worlds.virtual.connections import Stream
+from sim.worlds.virtual.cpu import Cpu
 from sim.worlds.virtual.network import Network
 
 Ts = TypeVarTuple("Ts")

@@ -6,7 +6,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any, Protocol, TypeVar, TypeVarTuple, Unpack
 
 from nodes.responses.answer import Answer
-from sim.worlds.virtual._cpu import Cpu
+from sim.worlds.virtual.cpu import Cpu
 from sim.worlds.virtual.network import Network, number_of
 
 T = TypeVar("T")

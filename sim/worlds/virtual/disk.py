@@ -18,13 +18,13 @@ from typing import Protocol
 
 from nodes.errors import StoreFull
 from nodes.ports import Batch
-from nodes.store._batch import rows_of
+from nodes.store.batch import rows_of
 from nodes.store.database import SqliteDatabase
-from nodes.store.sqlite._batch_writer import SqliteBatchWriter
+from nodes.store.sqlite.batch_writer import SqliteBatchWriter
 from nodes.store.sqlite.file import FLEETING
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
-from sim.worlds.virtual._cpu import Cpu, complete
+from sim.worlds.virtual.cpu import Cpu, complete
 
 _SECTOR = 512
 """Bytes that a disk writes atomically. The sectors of one write may reach the disk in any order."""

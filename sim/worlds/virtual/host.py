@@ -8,24 +8,25 @@ from random import Random
 from typing import Any, TypeVar
 
 from nodes.actors.strategies import MakeTransactions
-from nodes.cluster._lease import Lease
+from nodes.cluster.lease import Lease
 from nodes.config import Limits, NodeConfig
 from nodes.domain.point import PointSpec
 from nodes.errors import StoreError
 from nodes.node import Node
-from nodes.points._sites import SiteEntry
-from nodes.points._tariffs import CatalogEntries
+from nodes.points.site_entries import SiteEntry
+from nodes.points.tariff_entries import CatalogEntries
 from nodes.ports import Buggify, never
+from nodes.requests.request import Request
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.engine.simulated_process import SimulatedProcess
 from sim.scenario.virtual import Virtual
-from sim.worlds.virtual._archive import VirtualArchive
-from sim.worlds.virtual._lock import SupersededAdapter, VirtualLock
+from sim.worlds.virtual.archive import VirtualArchive
 from sim.worlds.virtual.broker import VirtualBroker, VirtualBus
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.disk import VirtualDisk
+from sim.worlds.virtual.lock import SupersededAdapter, VirtualLock
 from sim.worlds.virtual.network import Addresses, Network
 from sim.worlds.virtual.node_adapter import ApiAdapter, DirectAdapter, NodeAdapter
 from sim.worlds.virtual.peers import VirtualPeers
@@ -96,6 +97,7 @@ _SEGMENT_SLACK = 8
 """Records by which one command may exceed a journal segment's limit: its events and its cached response."""
 
 
+_WARM_UP_BOOT_S = 5.0
 _TAKEOVER_S = (0.2, 0.6)
 """What a standby needs to load its node."""
 
@@ -126,6 +128,8 @@ class SharedServices:
     """Whether processes need a lease."""
     on_superseded_act: Callable[[str, str], None] = lambda _node_id, _what: None
     """Called when a process that has lost its lock still acts, with its node and what it did."""
+    on_peer_request: Callable[[str, Request], None] = lambda _node_id, _request: None
+    """See ``VirtualPeers.on_request``."""
 
 
 class Host:
@@ -225,6 +229,8 @@ class Host:
         """Start the process after a boot time, unless it is running by then or restarts are prevented."""
         loop, network = self._shared.loop, self._shared.network
         delay_s = self._rng.uniform(*_TAKEOVER_S) if is_takeover else self._shared.virtual.boot_s.draw(self._rng)
+        if loop.time() < 0:  # the warm-up has to end in time, also after several crashes
+            delay_s = min(delay_s, _WARM_UP_BOOT_S)
         loop.call_later(delay_s, self._start_if_down, context=network.context)
 
     def kill(self) -> None:
@@ -301,7 +307,7 @@ class Host:
         process = self._process
         assert process is not None
         rng = shared.randomness.stream("jitter", process.name)
-        store = self._store = VirtualStore(self.disk)
+        store = self._store = VirtualStore(self.disk, shared.buggify)
         network, broker, machine = shared.network, shared.broker, self.machine
         client = self.id
         if shared.has_standbys:
@@ -316,6 +322,7 @@ class Host:
         peers = VirtualPeers(
             self.id, shared.connections, shared.addresses.find, requests_max=requests_max, machine=machine
         )
+        peers.on_request = shared.on_peer_request
         node = Node(
             config,
             self.clock,

@@ -11,13 +11,13 @@ import orjson
 from nodes.config import NodeConfig, Strategy
 from nodes.documents import parse_document
 from nodes.points.points_file import points_file_of
-from sim._archives import FOLDER
-from sim.fleet._power_setup import own_schedulers
+from sim.archives import FOLDER
 from sim.fleet.city import City
+from sim.fleet.power_setup import own_schedulers
 from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario
-from sim.worlds.virtual._cpu import Cores, Cpu, points_near
 from sim.worlds.virtual.clock import VirtualClock
+from sim.worlds.virtual.cpu import Cores, Cpu, points_near
 from sim.worlds.virtual.disk import VirtualDisk
 from sim.worlds.virtual.host import Host, SharedServices
 from sim.worlds.virtual.network import machine_name, machine_number, url_of
@@ -29,7 +29,7 @@ class FencedOffHost:
     At first it separates the machine from all others. Once ``is_back`` is set, the machine reaches the broker, and
     the nodes that have met the new process and can therefore fence off the old one. It stays separated from
     vehicles, which know the new address, and from nodes that have met only the old process: nothing would tell them
-    that it is outdated (``docs/cluster.md``, *Fencing*).
+    that it is outdated (``docs/explanation/cluster.md``, *Fencing*).
     """
 
     def __init__(self, machine: str, knows_successor: Callable[[str], bool]) -> None:

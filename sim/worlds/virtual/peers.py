@@ -37,6 +37,8 @@ class VirtualPeers:
         machine: str | None = None,
     ) -> None:
         """``machine`` is the machine's name, if it differs from the node's id."""
+        self.on_request: Callable[[str, Request], None] = lambda _node_id, _request: None
+        """Called with every request that is sent, and its receiver."""
         self._node_id = node_id
         self._machine = machine or node_id
         self._connections = connections
@@ -50,6 +52,7 @@ class VirtualPeers:
         if peer is None:
             raise PeerUnreachable(node_id, f"no host has the address {url}")
         self._serial += 1
+        self.on_request(node_id, request)
         label = request.key or f"{type(request.action).__name__} {request.point_id} {self._serial}"
         # Pings are not limited, as in nodes.cluster.peers.http_peers.
         with nullcontext() if isinstance(request.action, Ping) else self._in_flight.one_to(node_id):

@@ -7,7 +7,7 @@ from typing import Any
 
 from nodes.errors import NodeBusy
 from nodes.ocpp.connection import Connection
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 from sim.charger.station import ABNORMAL_CLOSURE, Station
 from sim.scenario.quantities import VEHICLES
 from sim.worlds.virtual.connections import Stream

@@ -6,24 +6,24 @@ from contextlib import suppress
 from io import BytesIO
 from random import Random
 
-from nodes.domain.station import Card, Registration
-from nodes.ocpp.operator import StationOperator
+from nodes.domain.stations.station import Card, Registration
 from nodes.ports import Clock
-from sim.charger._measuring import MessageLog
+from nodes.stations.operator import StationOperator
+from sim.charger.measuring import MessageLog
 from sim.charger.station import Station
 from sim.engine.loop import VirtualLoop
-from sim.fleet._power_sites import PowerSite
 from sim.fleet.city import CityStation
 from sim.fleet.client import FleetClient
+from sim.fleet.power_sites import PowerSite
 from sim.history import Json
 from sim.scenario.schema import Scenario
-from sim.worlds._stations import StationAccount, StationFleet, account_of
-from sim.worlds.virtual._site_world import SiteWorld, sites_of_stations
-from sim.worlds.virtual._station_watch import StationWatch
+from sim.worlds.stations import StationAccount, StationFleet, account_of
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.host import Host
 from sim.worlds.virtual.network import Network
+from sim.worlds.virtual.site_world import SiteWorld, sites_of_stations
 from sim.worlds.virtual.station_connections import StationConnections
+from sim.worlds.virtual.station_watch import StationWatch
 
 _REGISTER_S = 5.0
 """How long the operator waits for a response before asking again."""

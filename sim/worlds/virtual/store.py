@@ -1,33 +1,28 @@
 """The ``Store`` port on a simulated disk."""
 
 import asyncio
-from collections.abc import Callable
-from typing import TypeVar, TypeVarTuple
+from collections.abc import Sequence
 
-from nodes.errors import StoreFailed, StoreFull
-from nodes.ports import Batch, Recovered
-from nodes.store._reads import DatabaseReads
+from nodes.errors import StoreFailed, StoreFull, StoreUnreadable
+from nodes.ports import Batch, Buggify, Loader, Query, Recovered, T, Ts, never
 from sim.worlds.virtual.disk import VirtualDisk
 
-T = TypeVar("T")
-_Ts = TypeVarTuple("_Ts")
 
-
-class VirtualStore(DatabaseReads):
+class VirtualStore:
     """One process's access to its node's database: the production code, with the disk's delays and failures."""
 
-    def __init__(self, disk: VirtualDisk) -> None:
+    def __init__(self, disk: VirtualDisk, buggify: Buggify = never) -> None:
         self._disk = disk
-        self._database = disk.database
+        self._buggify = buggify
         self._is_open = self._is_disconnected = False
         self._reader = asyncio.Lock()
         """The reader thread, which runs one query at a time."""
 
-    def open(self, now_ms: int) -> Recovered:
+    def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
         """See ``Store.open``."""
         if self._disk.is_full:
             raise StoreFull(str(self._disk.database.path), "the disk is full")
-        recovered = self._disk.database.open(now_ms)
+        recovered = self._disk.database.open(now_ms, loaders)
         self._is_open = True
         return recovered
 
@@ -38,6 +33,30 @@ class VirtualStore(DatabaseReads):
             raise StoreFailed(str(self._disk.database.path), "the server ended the connection")
         self._check_open()
         await self._disk.write(batch)
+
+    async def read(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
+        """Run a query in the middle of the time that it takes."""
+        self._check_open()
+        takes_s, cpu = self._disk.read_s(), self._disk.cpu
+        await asyncio.sleep(takes_s / 2)
+        if self._buggify("store.unreadable"):
+            raise StoreUnreadable(str(self._disk.database.path), "injected: there is no free connection")
+        if cpu is None:
+            found = self._query(query, *arguments)
+            await asyncio.sleep(takes_s / 2)
+            return found
+        async with self._reader:
+            found = self._query(query, *arguments)
+            await asyncio.sleep(cpu.query(_rows_in(found)))
+        await asyncio.sleep(takes_s / 2)
+        await cpu.turn()
+        return found
+
+    read_long = read
+
+    async def wipe(self) -> bool:
+        """See ``Store.wipe``. Only a store with a writer process can."""
+        return True
 
     async def close(self) -> None:
         """See ``Store.close``."""
@@ -52,27 +71,11 @@ class VirtualStore(DatabaseReads):
 
     def read_from(self, disk: VirtualDisk) -> None:
         """Read what the successor writes, as a pool does after it has connected again."""
-        self._disk, self._database = disk, disk.database
+        self._disk = disk
 
-    async def _read(self, query: Callable[[*_Ts], T], *arguments: *_Ts) -> T:
-        """Run a query in the middle of the time that it takes."""
-        self._check_open()
-        takes_s, cpu = self._disk.read_s(), self._disk.cpu
-        await asyncio.sleep(takes_s / 2)
-        if cpu is None:
-            found = self._query(query, *arguments)
-            await asyncio.sleep(takes_s / 2)
-            return found
-        async with self._reader:
-            found = self._query(query, *arguments)
-            await asyncio.sleep(cpu.query(_rows_in(found)))
-        await asyncio.sleep(takes_s / 2)
-        await cpu.turn()
-        return found
-
-    def _query(self, query: Callable[[*_Ts], T], *arguments: *_Ts) -> T:
+    def _query(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
         self._disk.flush()
-        return query(*arguments)
+        return self._disk.database.read(query, *arguments)
 
     def _check_open(self) -> None:
         if not self._is_open:

@@ -12,6 +12,7 @@ from nodes.domain.calendar import Calendar, Entry, Window
 from nodes.domain.reservation import Reservation
 from nodes.ports import Store
 from nodes.store.journal import Journal
+from nodes.store.queries import in_force
 
 
 class Unserialised:
@@ -26,7 +27,7 @@ class Unserialised:
         point = actor.point
         if not isinstance(point.calendar, Overlapping):
             point.calendar = Overlapping(point.reservations)
-        _, held = await self._store.find_in_force(point.id)
+        _, held = await self._store.read(in_force, point.id)
         assumed = {reservation.id: reservation for reservation in held}
         # The number of the next version comes from the point itself, as a database's sequence gives each row its own.
         envelope.assumed = replace(point, reservations=assumed, calendar=Overlapping(assumed))

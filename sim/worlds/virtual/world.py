@@ -16,8 +16,6 @@ from sim.faults.plan import plan_faults
 from sim.fleet.city import City
 from sim.scenario.faults import Fault, Move
 from sim.scenario.schema import Scenario
-from sim.worlds.virtual._received import ReceivedLog
-from sim.worlds.virtual._site_world import add_meters
 from sim.worlds.virtual.broker import VirtualBroker
 from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.convergence import NotReadyError
@@ -27,6 +25,8 @@ from sim.worlds.virtual.host import Host, SharedServices
 from sim.worlds.virtual.machines import CLUSTER, Machines
 from sim.worlds.virtual.network import Addresses, Chance, Network
 from sim.worlds.virtual.peers import VirtualTarget
+from sim.worlds.virtual.received import ReceivedLog
+from sim.worlds.virtual.site_world import add_meters
 from sim.worlds.virtual.stations import VirtualStations
 from sim.worlds.virtual.unserialised import Unserialised
 
@@ -96,10 +96,10 @@ class VirtualWorld:
         self._shared.on_superseded_act = on_act
 
     def record_received(self, log: ReceivedLog) -> None:
-        """Record all responses to the fleet, MQTT messages and event streams. Call it before ``start``."""
+        """Record all responses to the fleet, MQTT messages, event streams and calls between nodes. Call it before ``start``."""
         self.target.on_answer = log.on_answer
         self.broker.on_message = log.on_message
-        self._shared.on_boot = log.watch
+        self._shared.on_boot, self._shared.on_peer_request = log.watch, log.on_peer_request
 
     async def start(self) -> None:
         """Start all nodes."""

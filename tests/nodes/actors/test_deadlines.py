@@ -6,8 +6,7 @@ from random import Random
 import pytest
 from simpy import Environment
 
-from nodes.actors.deadlines import Deadlines
-from nodes.actors.mailbox import Envelope
+from nodes.actors.mailbox import Deadlines, Envelope
 from nodes.errors import DeadlineExceeded
 from nodes.requests.request import ReadPoint, Request
 from sim.engine.loop import VirtualLoop

@@ -59,7 +59,7 @@ def start(clock: ManualClock, disk: Disk | None = None, limits: Limits | None = 
     failures: list[Exception] = []
     config = NodeConfig("server1", limits=limits or Limits())
     node_actor = NodeActor(
-        config, clock, store, on_durable=durable.extend, on_time=lambda _: None, on_failed=failures.append
+        config, clock, store, loaders=(), on_durable=durable.extend, on_time=lambda _: None, on_failed=failures.append
     )
     return Bench(clock, store, node_actor, durable, failures)
 
@@ -250,7 +250,7 @@ async def test_a_wait_that_expired_and_is_then_given_up_leaves_no_error_behind()
         await looking.wait()
         return None
 
-    slow.store.find_answer = find_answer  # type: ignore[method-assign]
+    slow.store.answer_find_answer = find_answer  # type: ignore[method-assign]
     asked = slow.reserve(60, "used")
     await run_ready_tasks()
     await slow.clock.advance(6)

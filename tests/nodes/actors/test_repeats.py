@@ -49,6 +49,7 @@ def start(clock: ManualClock, disk: Disk | None = None, **limits: int) -> Bench:
         NodeConfig("server1", limits=Limits(**limits)),
         clock,
         store,
+        loaders=(),
         on_durable=lambda _: None,
         on_time=lambda _: None,
         on_failed=lambda _: None,

@@ -34,7 +34,13 @@ class Bench:
     async def start(self) -> "Bench":
         config = NodeConfig("server1", limits=self.limits, strategy=self.strategy)
         self.actor = NodeActor(
-            config, self.clock, self.store, on_durable=self.durable.extend, on_time=lambda _: None, on_failed=print
+            config,
+            self.clock,
+            self.store,
+            loaders=(),
+            on_durable=self.durable.extend,
+            on_time=lambda _: None,
+            on_failed=print,
         )
         assert (await self.ask(CreatePoint(PointSpec("A", Location(), 22_000, None, 100)))).status == 201
         return self

@@ -6,12 +6,12 @@ from pathlib import Path
 import pytest
 from sqlalchemy import make_url
 
-from nodes.alerts._disks import Disk
+from nodes.alerts.conditions import Disk
 from nodes.config import NodeConfig
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
 from tests.nodes.contracts.playing import until
-from tests.nodes.ocpp.virtual_site import VirtualSite, play
+from tests.nodes.stations.virtual_site import VirtualSite, play
 
 
 @pytest.mark.parametrize("kind", ["sqlite", pytest.param("postgres", marks=pytest.mark.long)])

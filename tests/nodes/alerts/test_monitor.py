@@ -8,15 +8,15 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.alerts._disks import Disk
-from nodes.alerts._webhooks import Outcome
+from nodes.alerts.conditions import Disk
+from nodes.alerts.webhooks import Outcome
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
-from nodes.domain.station import Registration, Station
+from nodes.domain.stations.station import Registration, Station
 from nodes.ocpp.schemas import Version
-from tests.nodes.ocpp.virtual_site import ELSEWHERE, POINT, VirtualSite, charging, play
-from tests.nodes.power.garage import SITE, Garage
-from tests.nodes.power.garage import play as play_in_garage
-from tests.nodes.power.test_controller import _forget_profiles, _two_cars
+from tests.nodes.sites.garage import SITE, Garage
+from tests.nodes.sites.garage import play as play_in_garage
+from tests.nodes.sites.test_controller import _forget_profiles, _two_cars
+from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, VirtualSite, charging, play
 
 _DELIVERED, _DOWN = Outcome(204), Outcome(None, "no connection")
 

@@ -9,10 +9,10 @@ import pytest
 
 from nodes.documents import DocumentError
 from nodes.points import read_points_file
-from tests.nodes.api.test_tariffs import CENTRO, ok
 from tests.nodes.brokers import new_broker
 from tests.nodes.contracts.playing import until
 from tests.nodes.running import Client, running_node
+from tests.nodes.tariffs.test_routes import CENTRO, ok
 
 FEES = {"currency": "BRL", "energy": 2, "start_fee": 3}
 

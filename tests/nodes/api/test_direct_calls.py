@@ -179,7 +179,7 @@ async def test_an_unexpected_error_is_answered_alike(tmp_path: Path, monkeypatch
         raise ZeroDivisionError
 
     monkeypatch.setattr(
-        "nodes.api.request_handler.RequestHandler.ask" if at == "call" else "nodes.node.Node.handle", fails
+        "nodes.api.request_handler.RequestHandler.send" if at == "call" else "nodes.node.Node.handle", fails
     )
     async with pair(tmp_path, monkeypatch) as both:
         assert await both.ask("POST", "/v1/reservations", window(), Idempotency_Key="1") == (500, True)

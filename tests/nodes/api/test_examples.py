@@ -16,7 +16,7 @@ listNodes ping removeNode getAttested getJournal getSnapshot
 putStation listAllStationEvents listStationEvents listStationMessages getStationUptime getConfiguration changeConfiguration
 getStation listStations commandStation assignUnassigned dismissUnassigned putCard listCards deleteCard deleteStation
 listAlerts testWebhooks putCompany getCompany
-putSite getSite getSitePower listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
+putSite getSite getSitePower getSiteCheck checkSite listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices

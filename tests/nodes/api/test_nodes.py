@@ -11,7 +11,8 @@ import pytest
 
 from nodes.cluster.membership.members import Now
 from nodes.config import Limits
-from nodes.requests.request import PING_PAYLOAD, Claim, NodeState, PingPayload
+from nodes.domain.cluster import NodeState
+from nodes.requests.request import PING_PAYLOAD, Claim, PingPayload
 from tests import refusing
 from tests.nodes.running import Client, running_node
 
@@ -112,6 +113,7 @@ async def test_the_node_itself_and_unknown_ones_cannot_be_removed(
     assert (refused.status, refused.problem) == (status, slug)
 
 
+@pytest.mark.long
 async def test_a_node_that_stops_responding_is_suspected_then_dead_then_alive_again(network: Network) -> None:
     """With the reason, also in the event stream."""
     one = await network.node("server1")

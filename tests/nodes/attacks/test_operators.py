@@ -6,9 +6,12 @@ from typing import Any
 import pytest
 import pytest_asyncio
 
-from nodes.auth.permissions import PERMISSIONS
+from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.requests.principal import SIGNED_IN, Role
+from sim.worlds.process import free_port
 from tests.nodes.attacks.network import Network, network
+from tests.nodes.auth.test_permissions import DOCUMENT
+from tests.nodes.drivers.companies import until
 from tests.nodes.running import MINUTE, POINT
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
@@ -85,6 +88,8 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "listSites": ("GET", "/v1/sites?node=server2", None),
     "getSite": ("GET", SITE, None),
     "getSitePower": ("GET", f"{SITE}/power", None),
+    "getSiteCheck": ("GET", f"{SITE}/check", None),
+    "checkSite": ("POST", f"{SITE}/check", None),
     "putSite": ("PUT", SITE, {"limit_a": 63, "points": []}),
     "deleteSite": ("DELETE", SITE, None),
     "pushSiteMeter": ("POST", f"{SITE}/meter", {"power_w": 0}),
@@ -111,8 +116,11 @@ ABOUT_THE_NODE_ASKED = ("exportTable", "getMetrics", "criarPonto", "previewTarif
 
 async def test_every_operation_at_other_nodes_is_refused(net: Network) -> None:
     """Sent to the owner itself, or forwarded by a node that the token is for."""
+    operations = (operation for path in DOCUMENT["paths"].values() for operation in path.values())
     assert set(REQUESTS) == {
-        name for name, roles in PERMISSIONS.items() if Role.OPERATOR in roles and not roles.issuperset(SIGNED_IN)
+        operation["operationId"]
+        for operation in operations
+        if Role.OPERATOR in operation["x-roles"] and set(operation["x-roles"]) != set(SIGNED_IN)
     }
     for at in ("server2", "server1"):
         company = net.caller("operator", "company-1", at=at, nodes=["server1"])
@@ -150,3 +158,59 @@ async def test_lists_and_trips_leave_out_other_nodes(net: Network) -> None:
     for key, status in (("first", 201), ("taken", 409)):
         planned = await company.send("POST", "/v1/trips", {"stops": [stop], "driver_id": "bia"}, Idempotency_Key=key)
         assert planned.status == status, planned.body
+
+
+@pytest.fixture
+def sent(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, str]]:
+    """The address and the caller's token of each request that a node sends for a caller."""
+    seen, ask = [], HttpPeers.ask
+
+    def watched(peers, node_id, url, request, timeout_ms):
+        if request.caller is not None:
+            seen.append((url, request.caller.token))
+        return ask(peers, node_id, url, request, timeout_ms)
+
+    monkeypatch.setattr(HttpPeers, "ask", watched)
+    return seen
+
+
+PUBLIC = ("/v1/points/server2.a?fresh=true", "/v1/points/server2.a/calendar?fresh=true", "/v1/points/server2.a/quote")
+
+
+@pytest.mark.parametrize("role", ["operator", "driver", "reader", "charger"])
+async def test_no_operation_sends_a_token_to_a_node_that_it_is_not_for(net: Network, sent: list, role: str) -> None:
+    company = net.caller(role, "company-1", at="server1", nodes=["server1"])
+    for name, (method, path, body) in REQUESTS.items():
+        if name not in ABOUT_THE_NODE_ASKED:
+            await company.send(method, path, body, Idempotency_Key=f"{role} {name}")
+    for path in (*PUBLIC, "/v1/tariffs?node=server2"):
+        assert (await company.get(path)).status == 200, path
+    for path in (
+        "alerts",
+        "bills?all_nodes=true",
+        "charges",
+        "drivers",
+        "figures",
+        "reservations",
+        "tariffs/server2.x",
+    ):
+        await company.get(f"/v1/{path}")
+    await company.get("/v1/points/server2.a/quote?driver_id=company-1")
+    assert sent == []
+
+
+async def test_what_is_public_is_read_with_the_nodes_own_token(net: Network, sent: list) -> None:
+    for path in PUBLIC:
+        assert (await net.caller("operator", "root", at="server1").get(path)).status == 200
+    assert sent == []
+
+
+async def test_no_third_node_says_where_a_limited_token_goes(net: Network, sent: list, monkeypatch) -> None:
+    """Without ``--peer``, a node's address may be what a competitor's node has claimed."""
+    known = net.nodes["server1"].view.nodes["server2"]
+    await until(lambda: known.stated_url)
+    monkeypatch.setattr(known, "is_configured", False)
+    monkeypatch.setattr(known, "url", f"http://127.0.0.1:{free_port()}")
+    company = net.caller("operator", "company-1", at="server1", nodes=["server1", "server2"])
+    assert (await company.get("/v1/cards?node=server2")).status == 200
+    assert [url for url, _ in sent] == [net.nodes["server2"].url]

@@ -65,7 +65,7 @@ def test_a_limited_key_signs_for_its_role_only(tmp_path: Path) -> None:
 
 def test_the_documented_keys_sign_the_documented_tokens(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """In the order of the page, which a reader follows."""
-    page = (Path(__file__).parents[3] / "docs/security.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[3] / "docs/guides/manage_keys_and_tokens.md").read_text(encoding="utf-8")
     monkeypatch.chdir(tmp_path)
     commands = re.findall(r"^recarga ((?:keys|token) [^#>\n]+)", page, re.MULTILINE)
     assert len(commands) > 5

@@ -1,15 +1,15 @@
-"""The permission table covers every route."""
+"""Every route has its roles."""
 
-import inspect
 from pathlib import Path
 
 import orjson
 import pytest
+from fastapi.routing import APIRoute
 
 from nodes.api.app import create_app
-from nodes.api.middleware.auth import operation_of
-from nodes.auth import permissions
-from nodes.auth.permissions import PERMISSIONS, LegacyApi, permitted
+from nodes.api.middleware.auth import operation_of, permitted_roles
+from nodes.auth.permissions import LegacyApi
+from nodes.deprecated.permissions import PERMISSIONS as RELEASED
 from nodes.requests.principal import SIGNED_IN, Role
 from tests.nodes.running import running_node
 
@@ -17,16 +17,23 @@ PUBLIC = {"isAlive", "isReady", "whoAmI", "signIn", "signOut", "openInvitation"}
 DOCUMENT = orjson.loads((Path(__file__).parents[3] / "docs" / "openapi.json").read_bytes())
 
 
-async def test_every_route_is_in_the_table(tmp_path: Path) -> None:
-    """The application does not start with a route that the table lacks."""
+@pytest.fixture
+async def roles(tmp_path):
+    """By setting of the legacy API, the roles of each route."""
     async with running_node(tmp_path) as client:
-        operations = {operation_of(route) for route in create_app(client.node).router.routes}
-    assert operations <= set(PERMISSIONS)
-    assert {name for name in PERMISSIONS if name.isidentifier()} <= operations, "the table knows what is not there"
+        apps = {mode: create_app(client.node, seed_contract=mode) for mode in LegacyApi}
+    return {
+        mode: {operation_of(route): permitted_roles(route, mode) for route in app.router.routes}
+        for mode, app in apps.items()
+    }
 
 
-def test_only_these_operations_need_no_token() -> None:
-    assert {name for name, roles in PERMISSIONS.items() if Role.GUEST in roles and name.isidentifier()} == PUBLIC
+def test_only_these_operations_need_no_token(roles) -> None:
+    assert {name for name, may in roles[LegacyApi.TOKEN].items() if Role.GUEST in may and name.isidentifier()} == PUBLIC
+
+
+def test_released_operations_keep_their_roles(roles) -> None:
+    assert {name: roles[LegacyApi.TOKEN][name] for name in RELEASED} == RELEASED
 
 
 @pytest.mark.parametrize(
@@ -96,45 +103,34 @@ def test_only_these_operations_need_no_token() -> None:
         ),
     ],
 )
-def test_forbidden_operations_of_each_role(role: Role, forbidden: set[str]) -> None:
+def test_forbidden_operations_of_each_role(roles, role: Role, forbidden: set[str]) -> None:
     """The most important limits, stated a second time on purpose."""
-    assert not {name for name in forbidden if role in permitted(name)}
+    assert not {name for name in forbidden if role in roles[LegacyApi.TOKEN][name]}
 
 
-def test_the_legacy_api_has_a_setting_of_its_own() -> None:
-    """It has no effect on other operations."""
-    for name in ("criarPonto", "listarPontos", "reservar"):
-        assert permitted(name, LegacyApi.OPEN) == {*SIGNED_IN, Role.GUEST}
-        assert Role.GUEST not in permitted(name, LegacyApi.TOKEN)
-        assert permitted(name, LegacyApi.OFF) == set()
-    assert all(permitted("cancelReservation", mode) == PERMISSIONS["cancelReservation"] for mode in LegacyApi)
+def test_the_legacy_api_has_a_setting_of_its_own(roles) -> None:
+    """If it is open, nodes may reserve: they forward requests of its clients, which have no tokens."""
+    legacy = {"criarPonto", "listarPontos", "reservar"}
+    usual = roles[LegacyApi.TOKEN]
+    opened = dict.fromkeys(legacy, frozenset({*SIGNED_IN, Role.GUEST})) | {"reserve": usual["reserve"] | {Role.NODE}}
+    assert roles[LegacyApi.OPEN] == usual | opened
+    assert roles[LegacyApi.OFF] == {name: may for name, may in usual.items() if name not in legacy}
+    assert Role.NODE not in usual["reserve"]
 
 
-def test_nodes_may_reserve_only_if_the_legacy_api_is_open() -> None:
-    """They forward requests of its clients, which have no tokens."""
-    assert permitted("reserve", LegacyApi.OPEN) == PERMISSIONS["reserve"] | {Role.NODE}
-    assert all(Role.NODE not in permitted("reserve", mode) for mode in (LegacyApi.TOKEN, LegacyApi.OFF))
-
-
-def test_an_unknown_operation_is_an_error() -> None:
+def test_a_route_without_roles_is_an_error() -> None:
     with pytest.raises(KeyError):
-        permitted("deleteEverything")
+        permitted_roles(APIRoute("/v1/everything", lambda: None, operation_id="deleteEverything"), LegacyApi.TOKEN)
 
 
-def test_the_openapi_document_agrees_with_the_table() -> None:
+def test_the_openapi_document_has_the_roles(roles) -> None:
     """``x-roles`` and ``security`` of every operation; 401 and 403 if a token is required."""
     for path in DOCUMENT["paths"].values():
         for operation in path.values():
-            roles = permitted(operation["operationId"])
-            is_open = Role.GUEST in roles
-            assert operation["x-roles"] == ([] if is_open else sorted(roles))
+            may = roles[LegacyApi.TOKEN][operation["operationId"]]
+            is_open = Role.GUEST in may
+            assert operation["x-roles"] == ([] if is_open else sorted(may))
             assert bool(operation["security"]) is not is_open
             if not is_open and operation["operationId"] != "getMetrics":
                 assert {"401", "403", "429"} <= set(operation["responses"]), operation["operationId"]
     assert set(DOCUMENT["components"]["securitySchemes"]) == {"bearer", "cookie"}
-
-
-def test_the_table_has_one_line_per_operation() -> None:
-    """So that a reviewer sees all of it at once."""
-    rows = [line for line in inspect.getsource(permissions).splitlines() if line.startswith('    "') and "(" in line]
-    assert len(rows) == sum(1 for name, roles in PERMISSIONS.items() if Role.GUEST not in roles)

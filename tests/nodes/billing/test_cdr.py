@@ -8,14 +8,14 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.billing._cdr import CdrFormat
-from nodes.billing._lists import bill_json
-from nodes.domain import _bill_rules as rules
-from nodes.domain.bill import Bill, Corrections
+from nodes.billing.cdr_export import CdrFormat
+from nodes.billing.lists import bill_json
+from nodes.domain.billing import rules
+from nodes.domain.billing.bill import Bill, Corrections
 from nodes.domain.point import Location, Point, PointSpec
-from nodes.domain.pricing import price_cdr, price_usage, read_tariff, simple_tariff, simple_usage
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import ChargeState, Session, SessionStatus
+from nodes.domain.tariffs.pricing import price_cdr, price_usage, read_tariff, simple_tariff, simple_usage
 
 START_MS, ZONE = 1_777_878_000_000, "America/Recife"
 POINT = Point(
@@ -34,6 +34,8 @@ TARIFFS = [
     None,
     FEES | {"taxes": {"ICMS": 18, "ISS": 5}, "tax_included": "yes"},
     FEES | {"vat": 19, "tax_included": "no", "min_price": 9},
+    FEES | {"taxes": {"ICMS": {"percent": 18, "basis": "gross"}, "X": 10}, "tax_included": "no"},
+    FEES | {"idle": {"per_min": 0.1, "max": 0.5}, "vat": 19, "tax_included": "yes"},
 ]
 COMMON: dict[str, Any] = {
     "point_id": POINT.id,
@@ -75,7 +77,7 @@ def drafts(written: dict[str, Any] | None, random: Random) -> tuple[Any, list[Bi
 
 
 @pytest.mark.parametrize("version", ["2.2.1", "2.3.0"])
-@pytest.mark.parametrize("written", TARIFFS, ids=["simple", "gross", "net"])
+@pytest.mark.parametrize("written", TARIFFS, ids=["simple", "gross", "net", "tax of gross", "idle cap"])
 def test_a_cdr_priced_again_has_its_bills_totals(written: dict[str, Any] | None, version: str) -> None:
     for seed in range(5):
         tariff, bills = drafts(written, Random(seed))
@@ -112,3 +114,39 @@ def test_the_short_way_for_a_price_per_kwh_equals_the_calculator(currency: str) 
     for energy_wh in (1, 500, 10_000, 20_450):
         expected = price_usage(simple_tariff(189, currency), simple_usage(START_MS, 3_600_000, 0, energy_wh), None)
         assert rules._by_kwh(START_MS, START_MS + 3_600_000, energy_wh, 189, currency) == expected
+
+
+def test_a_tax_on_the_gross_price_has_the_equivalent_net_rate() -> None:
+    tariff, bills = drafts(
+        FEES | {"taxes": {"ICMS": {"percent": 18, "basis": "gross"}}, "tax_included": "yes"}, Random(0)
+    )
+    cdr = CdrFormat("2.3.0").cdr(bill_json(bills[0]), tariff)
+    assert [each.percent for each in bills[0].taxes] == ["18"]
+    assert cdr["total_cost"]["taxes"][0]["percentage"] == 21.9512
+    assert cdr["tariffs"][0]["elements"][0]["price_components"][0]["vat"] == pytest.approx(1800 / 82)
+
+
+@pytest.mark.parametrize(
+    ("address", "city", "code"),
+    [
+        ("Rua do Sol, 22", "unknown", None),
+        ("Rua do Sol, 2200", "unknown", None),
+        ("Avenida Norte, 1578 Bloco Sul", "unknown", None),
+        ("Rua do Sol, 22, Boa Vista", "unknown", None),
+        ("Rua do Sol, 22, Bloco AB", "unknown", None),
+        ("Rua do Sol, 22 - Boa Vista, São Paulo - SP, 01310-100, Brasil", "São Paulo", "01310-100"),
+        ("Rua do Sol, 22, Olinda/PE", "Olinda", None),
+        ("3 Mill Lane, York, YO1 7HH", "York", "YO1 7HH"),
+        ("Dijk 9, 2611 CD Delft, Netherlands", "Delft", "2611 CD"),
+        ("Am Markt 1, 60311 Frankfurt am Main", "Frankfurt am Main", "60311"),
+        ("Seeweg 4, 8001 Zürich", "Zürich", "8001"),
+        ("12 Oak St, Salem, OR 97301, USA", "Salem", "97301"),
+        (None, "unknown", None),
+    ],
+)
+def test_city_and_postal_code_are_given_only_if_they_are_recognised(
+    address: str | None, city: str, code: str | None
+) -> None:
+    bill = drafts(None, Random(0))[1][0]
+    place = CdrFormat().cdr(bill_json(replace(bill, place=replace(bill.place, address=address))), None)["cdr_location"]
+    assert (place["city"], place.get("postal_code")) == (city, code)

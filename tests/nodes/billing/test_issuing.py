@@ -7,15 +7,16 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.billing._operator import Assignment
-from nodes.domain.bill import BillQuery, Correction
+from nodes.billing.corrections import Assignment
+from nodes.billing.queries import list_bills
+from nodes.domain.billing.bill import BillQuery, Correction
 from nodes.domain.commands import Cancel, ChangePoint, Meter, PlugIn, ReportFault, Reserve, Stop
-from nodes.domain.pricing import read_tariff
+from nodes.domain.tariffs.pricing import read_tariff
 from nodes.ocpp.schemas import Version
-from nodes.points._catalog import TariffEntry
 from nodes.ports import Batch
 from nodes.responses.answer import Answer
-from tests.nodes.ocpp.virtual_site import POINT, VERSIONS, VirtualSite, charging, play
+from nodes.tariffs.entries import TariffEntry
+from tests.nodes.stations.virtual_site import POINT, VERSIONS, VirtualSite, charging, play
 
 DAY_S = 86_400
 
@@ -23,7 +24,7 @@ DAY_S = 86_400
 async def bills(place: VirtualSite, *names: str) -> list[tuple[Any, ...]]:
     """Return these members of all bills, whose numbers have no gaps."""
     await asyncio.sleep(1)
-    found = [bill for bill, _ in await place.node.store.list_bills(BillQuery(is_oldest_first=True, limit=100))]
+    found = [bill for bill, _ in await place.node.store.read(list_bills, BillQuery(is_oldest_first=True, limit=100))]
     assert [bill.number for bill in found] == list(range(1, len(found) + 1))
     return [tuple(getattr(bill, name) for name in names or ("cause", "energy_wh", "incl_minor")) for bill in found]
 
@@ -239,7 +240,7 @@ def test_a_session_that_cannot_be_billed_is_counted_until_the_next_start_bills_i
     async def story(place: VirtualSite) -> None:
         await unreported(place)
         with monkeypatch.context() as broken:
-            broken.setattr("nodes.domain._bill_rules.session_bill", lambda *_: 1 / 0)
+            broken.setattr("nodes.domain.billing.rules.session_bill", lambda *_: 1 / 0)
             await asyncio.sleep(2 * DAY_S)
         assert await bills(place) == []
         assert b"recarga_bills_failed 1.0" in place.node.metrics.text()

@@ -12,7 +12,7 @@ from nodes.auth.key_file import KeyFile, read_key_file, signing_key, write_key_f
 from nodes.auth.keys import read_keys
 from nodes.auth.revocations import Revocation
 from nodes.auth.tokens import Grant, sign, verify
-from nodes.broker_acl._secrets import SecretMirror
+from nodes.broker_acl.secrets import SecretMirror
 from nodes.errors import ConfigError
 from nodes.requests.principal import Role
 from nodes.util.clocks import LiveClock
@@ -52,6 +52,10 @@ async def test_a_second_run_keeps_keys_passwords_and_points(tmp_path: Path) -> N
     assert await access(tmp_path, *given) == (0, "")
     assert [path.read_text() for path in kept] == before
     assert "topic write pontos/server1.a/+\n" in (folder / "broker" / "acl").read_text()
+
+    kept[0].unlink()  # the network's key is lost: a new one would lock everybody out
+    code, errors = await access(tmp_path, *given)
+    assert (code, "server1 has keys of this network: restore it" in errors, kept[0].exists()) == (2, True, False)
 
 
 async def test_each_node_gets_a_key_that_signs_for_that_node_only(tmp_path: Path) -> None:

@@ -5,9 +5,9 @@ from collections.abc import Sequence
 from typing import Any
 
 from click.testing import Result
-from typer.testing import CliRunner
 
 from sim.cli import app
+from tests.cli_runner import CliRunner
 from tests.nodes.clients.processes import NodeProcess
 
 

@@ -6,11 +6,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from click.testing import Result
-from typer.testing import CliRunner
 
 from nodes.requests.principal import Role
 from sim.cli import app
 from sim.worlds.process import free_port
+from tests.cli_runner import CliRunner
 from tests.nodes.auth.ring import Ring
 from tests.nodes.clients.processes import NodeProcess, write_points
 

@@ -55,6 +55,9 @@ def test_a_report_that_fits_no_charge_is_assigned_once(nodes: tuple[NodeProcess,
     assert "give the point" in bills.run(*assign, "--to", "eva", code=2).stderr
     assert bills.one(*assign, "--to", "eva", "--point", "server1.a")["energy_wh"] == 6_500
     assert "billed already" in bills.run(*assign, "--to", "ivo", "--point", "server1.a", code=4).stderr
+    assert bills.one(*assign, "--to", "eva", "--kwh", "6.5")["energy_wh"] == 6_500, "the same request again"
+    for other in (("--kwh", "0.65"), ("--point", "server1.b")):
+        assert "correct that bill" in bills.run(*assign, "--to", "eva", *other, code=4).stderr
 
 
 def test_drivers_read_only_their_own_bills_and_correct_none(protected: ProtectedNode) -> None:

@@ -4,11 +4,11 @@ import json
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from typer.testing import CliRunner
 
 from sim.cli import app
 from sim.worlds.process import free_port
 from tests import refusing
+from tests.cli_runner import CliRunner
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import NodeProcess, get
 

@@ -11,21 +11,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from nodes import web
+from nodes.clients.descriptions import cost_so_far, idle_note, point_sheet, point_status, session_status
 from nodes.clients.errors import Refused, Undecided, Unreachable, problem_from
 from nodes.clients.objects import KnownNode
-from nodes.clients.output import (
-    LANGUAGES,
-    SHOWN_CHARS_MAX,
-    Localizer,
-    cost_so_far,
-    idle_note,
-    json_line,
-    language_of_user,
-    plain,
-    point_sheet,
-    point_status,
-    session_status,
-)
+from nodes.clients.output import LANGUAGES, SHOWN_CHARS_MAX, Localizer, json_line, language_of_user, plain
 from nodes.clients.texts import TEXTS
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.responses.problems import PROBLEMS
@@ -193,13 +182,16 @@ def test_an_unknown_status_is_shown_as_it_is() -> None:
     assert Localizer("pt").status("MELTING\x1b") == "MELTING�"
 
 
-@pytest.mark.parametrize(("language", "file"), [("en", "en.js"), ("pt", "pt.js")])
-def test_statuses_have_the_same_names_in_the_web_client(language: str, file: str) -> None:
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_statuses_have_the_same_names_in_the_web_client(language: str) -> None:
     """*Reserved* is left out: in Portuguese, a point and a reservation differ in gender."""
-    scripts = Path(web.__file__).parent / "static" / "js"
-    of_servers = (scripts / "servers_texts.js").read_text(encoding="utf-8").split('"pt-BR"')[language == "pt"]
-    text = (scripts / file).read_text(encoding="utf-8") + of_servers
-    theirs = dict(re.findall(r'"(?:status|reservation|node)\.([A-Z_]+)": "([^"]+)"', text))
+    parts = json.loads((Path(web.__file__).parent / "static" / "texts" / f"{language}.json").read_bytes())
+    texts = parts["first_visit"] | parts["later"]
+    theirs = {
+        key.partition(".")[2]: text
+        for key, text in texts.items()
+        if re.fullmatch(r"(status|reservation|node)\.[A-Z_]+", key)
+    }
     del theirs["RESERVED"]
     assert len(theirs) > 10
     assert {status: Localizer(language).status(status) for status in theirs} == {

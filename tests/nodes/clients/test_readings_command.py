@@ -7,8 +7,8 @@ from websockets.sync.client import connect
 
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import NodeProcess
-from tests.nodes.ocpp.stations import ago
-from tests.nodes.ocpp.test_signed_values import BOTH, KEY, OTHER_KEY
+from tests.nodes.stations.stations import ago
+from tests.nodes.stations.test_signed_values import BOTH, KEY, OTHER_KEY
 from tests.nodes.web.network import ask
 
 pytestmark = [pytest.mark.system, pytest.mark.long]
@@ -41,6 +41,11 @@ def test_readings_and_verdicts_are_printed_through_another_node(nodes: tuple[Nod
     printed = client.run("readings", session_id).stdout
     for part in ("7.4 kW", "signatures are valid", "signed 4.00 kWh, but the session has 4.50 kWh", KEY):
         assert part in printed
+    bills = CommandRunner(nodes[:1], "bills")
+    receipt = bills.run("show", session_id).stdout
+    assert "has signed 4.000 kWh, but 4.500 kWh are billed" in receipt and "verified" not in receipt
+    bills.run("correct", bills.one("show", session_id)["id"], "--kwh", "4", "--reason", "As signed")
+    assert "Signed meter values: verified" in bills.run("show", session_id).stdout
     assert station.one("accept", "CP1", "--meter-key", "")["meter_keys"] == []
     client.driver = "bia"
     client.run("readings", session_id, code=5)

@@ -18,6 +18,8 @@ def test_a_site_is_defined_limited_and_deleted(nodes: tuple[NodeProcess, NodePro
     site.run("set", SITE, "--amperes", "63", "--point", "server2.a")
     changed = site.one("set", SITE, "--kw", "30", "--point", "a", "--point", "b")
     assert (changed["limit_a"], changed["limit_w"], len(changed["points"])) == (63, 30_000, 2)
+    assert [each["point_id"] for each in site.one("set", SITE, "--without", "a")["points"]] == ["server2.b"]
+    assert "a is not in the site" in site.run("set", SITE, "--without", "a", code=2).stderr
     file.write_text("limit_a: 32\npoints:\n  - a\n  - nowhere\n")
     assert (
         "depot.yaml:4:5: points[1]: there is no point server2.nowhere"
@@ -30,6 +32,13 @@ def test_a_site_is_defined_limited_and_deleted(nodes: tuple[NodeProcess, NodePro
     assert "peak: 10 kW" in site.run("limit", SITE, "peak", "--kw", "10", "--for", "2h").stdout
     assert site.one("meter", SITE, "--kw", "-2,5")["limit_w"] == 12_500
     assert "server2.a  IDLE  0 kW  0 kW  –" in re.sub(" {2,}", "  ", site.run("power", SITE).stdout)
+    assert site.run("check", SITE).stdout == "No point of this site has a station.\n"
+    station = CommandRunner(nodes[:1], "station")
+    station.run("accept", "ABSENT", "--connector", "1=server2.a")
+    assert re.search(
+        r"server2.a \(ABSENT\).*profile +None accepted.*to do .*Connect", site.run("check", SITE).stdout, re.DOTALL
+    )
+    station.run("delete", "ABSENT")
     assert "no grid limit peek; did you mean 'peak'?" in site.run("lift", SITE, "peek", code=5).stderr
     assert site.one("lift", SITE, "peak")["grid_limits"] == []
     assert "3 × 32 A" in site.run("list").stdout

@@ -13,6 +13,7 @@ from urllib.parse import quote
 import pytest
 from websockets.sync.client import connect
 
+from nodes.clients.api import Network
 from nodes.clients.objects import Station
 from nodes.clients.station_api import CommandResult, Stations, restart_call, start_call, unlock_call
 from nodes.requests.principal import Role
@@ -221,7 +222,8 @@ def test_a_station_that_says_nothing_leaves_the_outcome_unknown() -> None:
 def test_a_node_that_has_crashed_is_named() -> None:
     """Otherwise its stations would be missing, and a card that was blocked could still charge there."""
     node = SimpleNamespace(id="server2", state="DEAD")
-    network = SimpleNamespace(client=None, nodes=AsyncMock(return_value=[node]))
+    network = Network(None)
+    network.nodes = AsyncMock(return_value=[node])
     found = asyncio.run(Stations(network).list())
     assert (found.items, [str(error) for error in found.errors]) == (
         [],

@@ -5,7 +5,8 @@ from pathlib import Path
 import pytest
 
 from nodes.clients.output import Localizer
-from nodes.domain.pricing import read_tariff, summary
+from nodes.clients.tariff_api import Quote
+from nodes.domain.tariffs.pricing import read_tariff, summary
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import NodeProcess
 
@@ -13,14 +14,27 @@ from tests.nodes.clients.processes import NodeProcess
 @pytest.mark.parametrize(
     ("language", "line"),
     [
-        ("en", "€ 0.19/kWh (Sat/Sun 22:00–06:00), else € 0.289/kWh; € 0.10/min idle after 10 min; at most € 80.00"),
-        ("pt", "€ 0,19/kWh (sáb/dom 22:00–06:00), senão € 0,289/kWh; € 0,10/min de ociosidade após 10 min; no máximo € 80,00"),
+        ("en", "€ 0.19/kWh (Sat/Sun 22:00-06:00), else € 0.289/kWh; € 0.10/min idle after 10 min; at most € 80.00"),
+        ("pt", "€ 0,19/kWh (sáb/dom 22:00-06:00), senão € 0,289/kWh; € 0,10/min de ociosidade após 10 min; no máximo € 80,00"),
     ],
 )  # fmt: skip
 def test_a_tariff_is_one_line_in_the_users_language(language: str, line: str) -> None:
     night = {"from": "22:00", "until": "06:00", "days": "sat-sun", "energy": 0.19}
     data = {"energy": 0.289, "times": [night], "idle": {"after_min": 10, "per_min": 0.1}, "max_price": 80}
     assert Localizer(language).tariff(summary(read_tariff(data, "EUR").tariff)) == line
+
+
+def test_the_line_shows_steps_and_taxes_that_come_on_top() -> None:
+    elements = [{"price_components": [{"type": "ENERGY", "price": 1.75, "step_size": 500}]}]
+    shown = summary(read_tariff({"elements": elements, "tax_included": "NO"}, "BRL").tariff)
+    assert Localizer("en").tariff(shown) == "R$ 1.75/kWh in steps of 500 Wh; plus taxes"
+    assert Localizer("pt").tariff(shown) == "R$ 1,75/kWh em frações de 500 Wh; mais impostos"
+
+
+def test_the_line_of_an_older_node_is_its_english_one() -> None:
+    amounts = dict.fromkeys(("charge_s", "energy_wh", "cost_minor", "staying_cost_minor"), 0)
+    quote = Quote.read({"currency": "BRL", "line": "BRL 1.75/kWh", "summary": {"currency": "BRL"}} | amounts)
+    assert Localizer("pt").tariff(quote.summary) == "BRL 1.75/kWh"
 
 
 @pytest.mark.system

@@ -6,14 +6,14 @@ from typing import Any, ClassVar
 import orjson
 import pytest
 
-from nodes.cluster._event_members import PUBLIC, RESTRICTED
+from nodes.cluster.event_members import PUBLIC, RESTRICTED
 from nodes.cluster.event_stream import own_event_item, restricted_event_item
 from nodes.cluster.gossip.messages import encode_event, relayed_payload
 from nodes.cluster.gossip.publisher import PendingPointChanges
 from nodes.domain import refusals
 from nodes.domain.events import EVENT_TYPES, PointChanged
 from nodes.domain.point import Location, Point, PointSpec
-from nodes.domain.trip import TRIP_EVENT_TYPES
+from nodes.domain.trips.trip import TRIP_EVENT_TYPES
 from nodes.ports import JournalEvent
 from nodes.responses.record_json import availability_json, public_fault
 
@@ -31,6 +31,11 @@ HIDDEN = {
     "tariff_id",
     "time_zone",
     "curve",
+    "awaits_car",
+    "lag_ms",
+    "is_lag_steady",
+    "until_ms",
+    "skipped_ms",
 }
 """Fields that no reader gets."""
 HIDDEN_TYPES: set[str] = set()
@@ -48,8 +53,8 @@ def marked(kind: Any) -> JournalEvent:
 
 @KINDS
 def test_every_field_is_either_listed_or_known_to_be_hidden(kind: Any) -> None:
-    """A new class or field isn't shown. Add it to ``nodes/cluster/_event_members.py``, or hide it above."""
-    advice = "list it in nodes/cluster/_event_members.py, or hide it in HIDDEN or HIDDEN_TYPES of this file"
+    """A new class or field isn't shown. Add it to ``nodes/cluster/event_members.py``, or hide it above."""
+    advice = "list it in nodes/cluster/event_members.py, or hide it in HIDDEN or HIDDEN_TYPES of this file"
     assert (kind in PUBLIC) != (kind.type in HIDDEN_TYPES), advice
     listed, names = [*PUBLIC.get(kind, ()), *RESTRICTED.get(kind, ())], {each.name for each in fields(kind)}
     assert sorted(listed) == ([] if kind.type in HIDDEN_TYPES else sorted(names - HIDDEN)), advice

@@ -9,8 +9,8 @@ from random import Random
 import pytest
 from simpy import Environment
 
-from nodes.cluster._lease import Lease
 from nodes.cluster.gossip.topics import validity_topic
+from nodes.cluster.lease import Lease
 from nodes.config import Limits, NodeConfig
 from nodes.domain.commands import ReportFault
 from nodes.domain.point import Location, PointSpec

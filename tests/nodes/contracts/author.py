@@ -8,7 +8,7 @@ from nodes.domain.point import Connector, Location, Point, PointSpec, Terms
 from nodes.domain.refusals import Refusal
 from nodes.ports import Batch, JournalEvent, Recovered, Store
 from nodes.responses.answer import Answer, CachedResponse
-from nodes.store._rows import snapshot
+from nodes.store.row_conversion import snapshot
 
 NOW = 1_800_000_000_000
 SPEC = PointSpec(

@@ -8,7 +8,7 @@ from typing import Any, Self
 import pytest
 
 from nodes.cluster.gossip import mqtt
-from nodes.cluster.gossip._broker_connection import BrokerConnection
+from nodes.cluster.gossip.broker_connection import BrokerConnection
 from nodes.cluster.gossip.mqtt import BrokerAddress, MqttBus
 from nodes.config import Limits
 from nodes.ports import Bus, Message

@@ -12,6 +12,7 @@ import pytest
 from sqlalchemy import URL, make_url
 
 from nodes.errors import StoreFull
+from nodes.node import LOADERS
 from nodes.ports import Store
 from nodes.store.sql_store import SqlStore
 from sim.engine.simulated_process import SimulatedProcess
@@ -54,7 +55,7 @@ class MemoryWorld(StoreWorld):
 
     async def crash_while_writing(self, seed: int) -> int:
         store, ver = self.new(), 0
-        store.open(NOW)
+        store.open(NOW, LOADERS)
         for number in range(1, 2 + seed):
             await store.append(numbered_batch(number, ver))
             ver += 3
@@ -123,7 +124,7 @@ class VirtualStoreWorld(InVirtualTime, StoreWorld):
         async def write() -> None:
             nonlocal acknowledged
             store = self.new()
-            ver = store.open(NOW).ver
+            ver = store.open(NOW, LOADERS).ver
             while True:
                 await store.append(numbered_batch(ver // 3 + 1, ver))
                 acknowledged += 1

@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from nodes.domain.allotment import Allotment, Grant
-from nodes.domain.bill import Bill, BillKind, BillQuery, BillTotals, DueBill, Place
+from nodes.billing.queries import list_bills, read_figures, sum_bills
+from nodes.billing.queries import load as load_billing
+from nodes.domain.billing.bill import Bill, BillKind, BillQuery, BillTotals, DueBill, Place
 from nodes.domain.commands import (
     BeginTransaction,
     Cancel,
@@ -21,12 +22,17 @@ from nodes.domain.commands import (
 )
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
-from nodes.domain.site import CurveStep, GridLimit, Phase, Price, Site, SitePoint, Weekday
-from nodes.domain.site import Meter as SiteMeter
-from nodes.domain.station import Card, CardDeletion, ConnectorPoint, Registration, Station
+from nodes.domain.sites.allotment import Allotment, Grant
+from nodes.domain.sites.site import CurveStep, GridLimit, Phase, Price, Site, SitePoint, Weekday
+from nodes.domain.sites.site import Meter as SiteMeter
+from nodes.domain.stations.station import Card, CardDeletion, ConnectorPoint, Registration, Station
 from nodes.errors import StoreError, StoreFull, StoreHeld
+from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.sites.queries import load as load_sites
+from nodes.stations.queries import load as load_stations
+from nodes.store.queries import find_answer, find_reservation, find_session, in_force, journal_after, price_at
 from tests.nodes.contracts.author import NOW, SPEC, Author, numbered_batch
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, VirtualStoreWorld, store_world
@@ -51,7 +57,7 @@ async def test_the_epoch_rises_at_every_opening(world: StoreWorld) -> None:
     epochs = []
     for _ in range(3):
         store = world.new()
-        epochs.append(store.open(NOW).epoch)
+        epochs.append(store.open(NOW, LOADERS).epoch)
         await store.close()
     assert epochs == [1, 2, 3]
 
@@ -60,7 +66,7 @@ async def test_the_epoch_rises_at_every_opening(world: StoreWorld) -> None:
 async def test_what_was_appended_comes_back(world: StoreWorld) -> None:
     """Recovery must give exactly what was in force: the point, its reservations, its session."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     await author.write(Reserve("ana", NOW + HOUR, NOW + 2 * HOUR), NOW, key="k1")
     canceled = await author.write(Reserve("rui", NOW + 3 * HOUR, NOW + 4 * HOUR), NOW)
@@ -78,7 +84,7 @@ async def test_what_was_appended_comes_back(world: StoreWorld) -> None:
     await store.close()
 
     again = world.new()
-    recovered = again.open(NOW)
+    recovered = again.open(NOW, LOADERS)
     point = recovered.points["server1.a"]
     assert recovered.ver == author.ver
     assert point.epoch == 2
@@ -92,7 +98,7 @@ async def test_what_was_appended_comes_back(world: StoreWorld) -> None:
 async def test_the_session_of_a_station_comes_back(world: StoreWorld) -> None:
     """The driver has started it by app, so the station's register at the beginning comes later."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     await author.write(PlugIn("ana"), NOW)
     begun = BeginTransaction("CP1", "t1", "ana", "TAG", NOW + 5, 1_204_300, is_permitted=True)
@@ -101,7 +107,7 @@ async def test_the_session_of_a_station_comes_back(world: StoreWorld) -> None:
     assert (session.meter_start_wh, session.meter_stop_wh) == (1_204_300, 1_204_300)
     await store.close()
     again = world.new()
-    (point,) = again.open(NOW).points.values()
+    (point,) = again.open(NOW, LOADERS).points.values()
     assert point.session == session
     await again.close()
 
@@ -110,13 +116,13 @@ async def test_the_session_of_a_station_comes_back(world: StoreWorld) -> None:
 async def test_a_former_price_is_found(world: StoreWorld) -> None:
     """Charges that a station reports late have the price of their beginning."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     await author.write(PlugIn("ana"), NOW + 5)
     await author.write(ChangePoint(price_per_kwh_minor=250), NOW + 10)
-    prices = [await store.find_price(author.point.id, at_ms) for at_ms in (NOW - 1, NOW, NOW + 9, NOW + 10)]
+    prices = [await store.read(price_at, author.point.id, at_ms) for at_ms in (NOW - 1, NOW, NOW + 9, NOW + 10)]
     assert prices == [None, (189, "EUR"), (189, "EUR"), (250, "EUR")]
-    assert await store.find_price("server1.other", NOW) is None
+    assert await store.read(price_at, "server1.other", NOW) is None
     await store.close()
 
 
@@ -124,7 +130,7 @@ async def test_a_former_price_is_found(world: StoreWorld) -> None:
 async def test_stations_and_cards_come_back(world: StoreWorld) -> None:
     """In their last state."""
     store = world.new()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     station = Station(id="CP1", connectors=(ConnectorPoint(1, "server1.p1"),), created_ms=NOW)
     card = Card(id_tag="TAG", driver_id="ana", created_ms=NOW)
     accepted = replace(station, registration=Registration.ACCEPTED)
@@ -135,15 +141,15 @@ async def test_stations_and_cards_come_back(world: StoreWorld) -> None:
     await store.append(batch)
     await store.close()
     again = world.new()
-    recovered = again.open(NOW)
-    assert (recovered.stations, recovered.cards) == ([accepted], [card])
+    recovered = again.open(NOW, LOADERS)
+    assert (recovered.loaded[load_stations].stations, recovered.loaded[load_stations].cards) == ([accepted], [card])
     await again.close()
 
 
 @played
 async def test_a_deleted_station_is_gone_and_a_deleted_card_keeps_its_driver(world: StoreWorld) -> None:
     store = world.new()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     first, second = (Station(id=name, created_ms=NOW, certificate_name=f"SN-{name}") for name in ("CP1", "CP2"))
     card = Card(id_tag="TAG", driver_id="ana", created_ms=NOW, concurrent=True)
     deleted = replace(card, is_deleted=True, deletions=(CardDeletion(NOW, "ana"),))
@@ -154,15 +160,15 @@ async def test_a_deleted_station_is_gone_and_a_deleted_card_keeps_its_driver(wor
         await store.append(batch)
     await store.close()
     again = world.new()
-    recovered = again.open(NOW)
-    assert (recovered.stations, recovered.cards) == ([second], [deleted])
+    recovered = again.open(NOW, LOADERS)
+    assert (recovered.loaded[load_stations].stations, recovered.loaded[load_stations].cards) == ([second], [deleted])
     await again.close()
 
 
 @played
 async def test_sites_and_allotments_are_recovered_unless_deleted(world: StoreWorld) -> None:
     store = world.new()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     plain = Site(id="server1.a", name="A", limit_w=1_000_000_000)
     site = Site(
         id="server1.b",
@@ -183,8 +189,8 @@ async def test_sites_and_allotments_are_recovered_unless_deleted(world: StoreWor
         await store.append(batch)
     await store.close()
     again = world.new()
-    recovered = again.open(NOW)
-    assert (recovered.sites, recovered.allotments) == ([site], [granted])
+    recovered = again.open(NOW, LOADERS)
+    assert (recovered.loaded[load_sites].sites, recovered.loaded[load_sites].allotments) == ([site], [granted])
     await again.close()
 
 
@@ -192,21 +198,21 @@ async def test_sites_and_allotments_are_recovered_unless_deleted(world: StoreWor
 async def test_what_is_over_is_found_and_not_recovered(world: StoreWorld) -> None:
     """Memory is bounded by what is in force; history stays on disk."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     reserved = await author.write(Reserve("ana", NOW, NOW + HOUR), NOW, key="k1")
     assert isinstance(reserved, Reservation)
     session = await author.write(StartReservation(reserved.id, max_energy_wh=40_000), NOW + 1_000)
     assert isinstance(session, Session)
     await author.write(Stop(session.id, 20_000), NOW + HOUR // 2)
-    assert await store.find_reservation(reserved.id) == reserved
-    assert await store.find_session(session.id) == session
-    assert await store.find_reservation("server1.a.r9-9") is None
-    assert await store.find_session("server1.a.s9-9") is None
+    assert await store.read(find_reservation, reserved.id) == reserved
+    assert await store.read(find_session, session.id) == session
+    assert await store.read(find_reservation, "server1.a.r9-9") is None
+    assert await store.read(find_session, "server1.a.s9-9") is None
     await store.close()
     again = world.new()
-    assert again.open(NOW).points["server1.a"].reservations == {}
-    assert await again.find_reservation(reserved.id) == reserved
+    assert again.open(NOW, LOADERS).points["server1.a"].reservations == {}
+    assert await again.read(find_reservation, reserved.id) == reserved
     await again.close()
 
 
@@ -214,8 +220,8 @@ async def test_what_is_over_is_found_and_not_recovered(world: StoreWorld) -> Non
 async def test_a_points_version_and_what_is_in_force_are_read_as_they_are_on_disk(world: StoreWorld) -> None:
     """Who decides on what was read must know whether it was overtaken."""
     store = world.new()
-    author = Author(store, store.open(NOW))
-    assert await store.find_in_force("server1.a") == (0, [])
+    author = Author(store, store.open(NOW, LOADERS))
+    assert await store.read(in_force, "server1.a") == (0, [])
     await author.write(CreatePoint(SPEC), NOW)
     later = await author.write(Reserve("ana", NOW + 2 * HOUR, NOW + 3 * HOUR), NOW)
     first = await author.write(Reserve("rui", NOW, NOW + HOUR), NOW)
@@ -223,7 +229,7 @@ async def test_a_points_version_and_what_is_in_force_are_read_as_they_are_on_dis
     assert isinstance(over, Reservation)
     await author.write(Cancel(over.id), NOW + 1)
     unwritten, _ = author.act(Reserve("ivo", NOW + 4 * HOUR, NOW + 5 * HOUR), NOW + 2)
-    assert unwritten and await store.find_in_force("server1.a") == (5, [first, later])
+    assert unwritten and await store.read(in_force, "server1.a") == (5, [first, later])
     await store.close()
 
 
@@ -231,7 +237,7 @@ async def test_a_points_version_and_what_is_in_force_are_read_as_they_are_on_dis
 async def test_a_whole_life_in_one_batch_is_stored_like_one_in_many(world: StoreWorld) -> None:
     """Group commit decides what shares a transaction; nothing may depend on it."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     batch = Batch()
     subject: object = None
     for command, at_ms in ((CreatePoint(SPEC), NOW), (Reserve("ana", NOW, NOW + HOUR), NOW)):
@@ -247,8 +253,8 @@ async def test_a_whole_life_in_one_batch_is_stored_like_one_in_many(world: Store
         batch.events += author.act(Meter(session.id, energy_wh), NOW + energy_wh * 500)[0]
     batch.events += author.act(Stop(session.id), NOW + HOUR // 2)[0]
     await store.append(batch)
-    assert await store.find_reservation(reservation.id) == reservation
-    assert await store.find_session(session.id) == session
+    assert await store.read(find_reservation, reservation.id) == reservation
+    assert await store.read(find_session, session.id) == session
     await store.close()
 
 
@@ -256,12 +262,12 @@ async def test_a_whole_life_in_one_batch_is_stored_like_one_in_many(world: Store
 async def test_an_early_start_moves_the_window_on_disk(world: StoreWorld) -> None:
     """P1 is read off the tables: the window in force begins when the vehicle plugged in."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     reserved = await author.write(Reserve("ana", NOW + 600_000, NOW + HOUR), NOW)
     assert isinstance(reserved, Reservation)
     await author.write(StartReservation(reserved.id), NOW + 60_000)
-    found = await store.find_reservation(reserved.id)
+    found = await store.read(find_reservation, reserved.id)
     assert found is not None
     assert (found.start_ms, found.status) == (NOW + 60_000, "ACTIVE")
     await store.close()
@@ -271,16 +277,16 @@ async def test_an_early_start_moves_the_window_on_disk(world: StoreWorld) -> Non
 async def test_an_answer_is_kept_with_its_batch(world: StoreWorld) -> None:
     """Key, fingerprint and answer stand in the same transaction as the effect."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     events, _ = author.act(CreatePoint(SPEC), NOW)
     kept = CachedResponse("k", "Create ü", Answer(201, '{"ü":1}'.encode(), (1, 1), "/v1/points/server1.a"), NOW)
     await store.append(Batch(events, [kept]))
-    assert await store.find_answer("k") == kept
-    assert await store.find_answer("K") is None
+    assert await store.read(find_answer, "k") == kept
+    assert await store.read(find_answer, "K") is None
     await store.append(Batch([], [CachedResponse("refused", "r", Answer(409, b"{}", (1, 1)), NOW)]))
     await store.close()
     again = world.new()
-    assert sorted(again.open(NOW).keys) == ["k", "refused"]
+    assert sorted(again.open(NOW, LOADERS).keys) == ["k", "refused"]
     await again.close()
 
 
@@ -288,10 +294,10 @@ async def test_an_answer_is_kept_with_its_batch(world: StoreWorld) -> None:
 async def test_a_key_used_again_after_it_expired_replaces_the_old_answer(world: StoreWorld) -> None:
     """The table has one row per key, whenever the old one is pruned."""
     store = world.new()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     for at_ms, status in ((NOW, 201), (NOW + 90_000_000, 409)):
         await store.append(Batch([], [CachedResponse("k", "f", Answer(status, b"x"), at_ms)]))
-    found = await store.find_answer("k")
+    found = await store.read(find_answer, "k")
     assert found is not None
     assert found.answer.status == 409
     await store.close()
@@ -301,14 +307,14 @@ async def test_a_key_used_again_after_it_expired_replaces_the_old_answer(world: 
 async def test_the_journal_is_read_in_order_from_any_place(world: StoreWorld) -> None:
     """Peers and watchers go on from the last event they saw."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     for hour in range(5):
         await author.write(Reserve("ana", NOW + hour * HOUR, NOW + (hour + 1) * HOUR), NOW)
-    told = await store.read_journal(0, 100)
+    told = await store.read(journal_after, 0, 100)
     assert [stamped.ver for stamped in told] == [1, 2, 3, 4, 5, 6]
-    assert [stamped.ver for stamped in await store.read_journal(2, 2)] == [3, 4]
-    assert await store.read_journal(6, 10) == []
+    assert [stamped.ver for stamped in await store.read(journal_after, 2, 2)] == [3, 4]
+    assert await store.read(journal_after, 6, 10) == []
     assert told[0].event.type == "point.created"
     await store.close()
 
@@ -317,7 +323,7 @@ async def test_the_journal_is_read_in_order_from_any_place(world: StoreWorld) ->
 async def test_an_append_whose_caller_gave_up_is_whole_or_not_there(world: StoreWorld) -> None:
     """Cancelling the wait does not stop the writer's thread; nothing may be half there."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     events, _ = author.act(Reserve("ana", NOW, NOW + HOUR), NOW)
     waiting = asyncio.create_task(store.append(Batch(events, [CachedResponse("k", "f", Answer(201, b""), NOW)])))
@@ -326,7 +332,7 @@ async def test_an_append_whose_caller_gave_up_is_whole_or_not_there(world: Store
     await asyncio.wait([waiting])
     await store.close()
     again = world.new()
-    recovered = again.open(NOW)
+    recovered = again.open(NOW, LOADERS)
     assert (recovered.ver, recovered.keys) in ((1, []), (2, ["k"]))
     assert len(recovered.points["server1.a"].reservations) == recovered.ver - 1
     await again.close()
@@ -336,7 +342,7 @@ async def test_an_append_whose_caller_gave_up_is_whole_or_not_there(world: Store
 async def test_what_was_just_appended_is_found(world: StoreWorld) -> None:
     """Whoever got the answer may ask at once."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     for hour in range(10):
         events, reserved = author.act(Reserve("ana", NOW + hour * HOUR, NOW + (hour + 1) * HOUR), NOW)
@@ -344,7 +350,9 @@ async def test_what_was_just_appended_is_found(world: StoreWorld) -> None:
         await store.append(Batch(events, [kept]))
         assert isinstance(reserved, Reservation)
         found, answer, told = await asyncio.gather(
-            store.find_reservation(reserved.id), store.find_answer(kept.key), store.read_journal(author.ver - 1, 10)
+            store.read(find_reservation, reserved.id),
+            store.read(find_answer, kept.key),
+            store.read(journal_after, author.ver - 1, 10),
         )
         assert found == reserved
         assert answer == kept
@@ -359,7 +367,7 @@ async def test_the_epoch_rises_though_nothing_else_happens(world: StoreWorld) ->
     for _ in range(2):
         await world.crash_while_writing(0)
     store = world.new()
-    assert store.open(NOW).epoch == 3
+    assert store.open(NOW, LOADERS).epoch == 3
     await store.close()
 
 
@@ -371,14 +379,14 @@ async def test_a_crash_leaves_whole_batches_and_all_that_were_acknowledged(world
     """P2: what was acknowledged is there; what was under way is there whole, or not at all."""
     acknowledged = await world.crash_while_writing(seed)
     store = world.new()
-    recovered = store.open(NOW)
+    recovered = store.open(NOW, LOADERS)
     batches = recovered.ver // 3
     assert acknowledged >= 1
     assert acknowledged <= batches <= acknowledged + 1
     assert recovered.ver == 3 * batches
     assert len(recovered.points) == 3 * batches
     assert sorted(recovered.keys) == sorted(f"k{number}" for number in range(1, batches + 1))
-    assert [stamped.ver for stamped in await store.read_journal(0, 10_000)] == list(range(1, recovered.ver + 1))
+    assert [stamped.ver for stamped in await store.read(journal_after, 0, 10_000)] == list(range(1, recovered.ver + 1))
     await store.close()
 
 
@@ -387,7 +395,7 @@ async def test_a_crash_leaves_whole_batches_and_all_that_were_acknowledged(world
 async def test_a_full_disk_takes_nothing_and_keeps_what_it_has(world: StoreWorld) -> None:
     """The node stops; when there is room, it finds everything that it acknowledged, and nothing else."""
     store = world.new()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.append(numbered_batch(1, 0))
     world.fill(store)
     written = 1
@@ -399,7 +407,7 @@ async def test_a_full_disk_takes_nothing_and_keeps_what_it_has(world: StoreWorld
     if isinstance(world, VirtualStoreWorld):
         world.disk.is_full = False
     again = world.new()
-    recovered = again.open(NOW)
+    recovered = again.open(NOW, LOADERS)
     assert (recovered.ver, len(recovered.keys)) == (3 * written, written)
     await again.close()
 
@@ -408,13 +416,13 @@ async def test_a_full_disk_takes_nothing_and_keeps_what_it_has(world: StoreWorld
 async def test_closing_finishes_what_is_under_way(world: StoreWorld) -> None:
     """Its acknowledgement may still go out; and the next to open the store finds it."""
     store = world.new()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     appending = asyncio.ensure_future(store.append(numbered_batch(1, 0)))
     await asyncio.sleep(0)
     await store.close()
     await appending
     again = world.new()
-    assert again.open(NOW).ver == 3
+    assert again.open(NOW, LOADERS).ver == 3
     await again.append(numbered_batch(2, 3))
     await again.close()
 
@@ -423,21 +431,21 @@ async def test_closing_finishes_what_is_under_way(world: StoreWorld) -> None:
 async def test_a_closed_store_takes_nothing_and_tells_nothing(world: StoreWorld) -> None:
     """A success would be a lie, a crash somebody else's problem: it is a ``StoreError``. Closing again is no mistake."""
     store = world.new()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.close()
     with pytest.raises(StoreError):
         await store.append(numbered_batch(1, 0))
     for reading in (
-        store.find_answer("k1"),
-        store.find_reservation("r"),
-        store.find_session("s"),
-        store.read_journal(0, 1),
+        store.read(find_answer, "k1"),
+        store.read(find_reservation, "r"),
+        store.read(find_session, "s"),
+        store.read(journal_after, 0, 1),
     ):
         with pytest.raises(StoreError):
             await reading
     await store.close()
     again = world.new()
-    recovered = again.open(NOW)
+    recovered = again.open(NOW, LOADERS)
     assert (recovered.ver, recovered.keys) == (0, [])
     await again.close()
 
@@ -447,12 +455,12 @@ async def test_a_closed_store_takes_nothing_and_tells_nothing(world: StoreWorld)
 async def test_a_store_that_is_open_is_not_opened_again(world: StoreWorld) -> None:
     """Two who write would both be right and both be wrong; the first goes on as if nothing had been."""
     first, second = world.new(), world.new()
-    first.open(NOW)
+    first.open(NOW, LOADERS)
     with pytest.raises(StoreHeld):
-        second.open(NOW)
+        second.open(NOW, LOADERS)
     await first.append(numbered_batch(1, 0))
     await first.close()
-    recovered = second.open(NOW)
+    recovered = second.open(NOW, LOADERS)
     assert (recovered.epoch, recovered.ver) == (2, 3)
     await second.close()
 
@@ -469,25 +477,25 @@ async def test_bills_come_back_by_their_filters(world: StoreWorld) -> None:
     again = replace(first, id="server1.b3", number=3, replaces=first.id, incl_minor=7)
     other = replace(first, id="server1.b4", number=4, point_id="server1.b", currency="EUR", issued_ms=NOW + 1)
     due, store, batch = DueBill("server1.a.s1-5", NOW, True), world.new(), Batch()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     for record in (first, credit, again, other, due):
         batch.register(record)
     await store.append(batch)
     await store.close()
 
     store = world.new()
-    recovered = store.open(NOW)
-    assert (recovered.bill_number, recovered.due_bills) == (4, [due])
+    recovered = store.open(NOW, LOADERS)
+    assert (recovered.loaded[load_billing].bill_number, recovered.loaded[load_billing].due_bills) == (4, [due])
     query = BillQuery(driver_id=first.driver_id, point_id="server1.a", site_id="server1.depot", limit=9)
-    assert await store.list_bills(query) == [(again, None), (credit, None), (first, again.id)]
-    assert await store.list_bills(replace(query, after=(NOW, 2))) == [(first, again.id)]
-    assert await store.list_bills(replace(query, is_current=True)) == [(again, None)]
-    assert await store.list_bills(BillQuery(from_ms=NOW + 1, limit=9)) == [(other, None)]
-    assert await store.sum_bills(BillQuery()) == [
+    assert await store.read(list_bills, query) == [(again, None), (credit, None), (first, again.id)]
+    assert await store.read(list_bills, replace(query, after=(NOW, 2))) == [(first, again.id)]
+    assert await store.read(list_bills, replace(query, is_current=True)) == [(again, None)]
+    assert await store.read(list_bills, BillQuery(from_ms=NOW + 1, limit=9)) == [(other, None)]
+    assert await store.read_long(sum_bills, BillQuery()) == [
         BillTotals("BRL", 2, 1, 5, 0, 7),
         BillTotals("EUR", 1, 0, 5, 0, 2**40),
     ]
-    before, figures = await store.read_figures([NOW - 1, NOW, NOW + 1])
+    before, figures = await store.read_long(read_figures, [NOW - 1, NOW, NOW + 1])
     assert (before.revenue, figures.charges, figures.energy_wh, figures.occupied_ms) == ([], 2, 10, 0)
     assert {each.currency: each.incl_minor for each in figures.revenue} == {"BRL": 7, "EUR": 2**40}
     await store.close()

@@ -5,8 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from nodes.domain._drivers import DEVICE_S, DriverNotice, DriverQuery, Invitation
 from nodes.domain.commands import CreatePoint, Reserve
+from nodes.domain.drivers import DEVICE_S, DriverNotice, DriverQuery, Invitation
+from nodes.drivers.queries import list_drivers
+from nodes.drivers.queries import load as load_drivers
+from nodes.node import LOADERS
 from nodes.ports import Batch
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.contracts.playing import played
@@ -24,13 +27,13 @@ def world(request: pytest.FixtureRequest, tmp_path: Path) -> StoreWorld:
 @played
 async def test_names_are_listed_once_and_what_has_expired_is_not_loaded(world: StoreWorld) -> None:
     store, later_ms = world.new(), NOW + DEVICE_S * 1000
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     for hour, name in enumerate(("rui", "Álvaro", "rui", "card:04A1"), 1):
         await author.write(Reserve(name, NOW + hour * HOUR, NOW + (hour + 1) * HOUR), NOW)
-    assert await store.list_drivers(DriverQuery(9), {"bia", "rui"}) == ["Álvaro", "bia", "rui"]
-    assert await store.list_drivers(DriverQuery(1, after="Álvaro"), {"bia"}) == ["bia"]
-    assert await store.list_drivers(DriverQuery(9, like="ALVARO"), {"alvaro jr"}) == ["Álvaro"]
+    assert await store.read_long(list_drivers, DriverQuery(9), {"bia", "rui"}) == ["Álvaro", "bia", "rui"]
+    assert await store.read_long(list_drivers, DriverQuery(1, after="Álvaro"), {"bia"}) == ["bia"]
+    assert await store.read_long(list_drivers, DriverQuery(9, like="ALVARO"), {"alvaro jr"}) == ["Álvaro"]
 
     unused = Invitation(
         id="a", role="driver", holder="rui", grants=None, created_ms=NOW, created_by=None,
@@ -44,6 +47,9 @@ async def test_names_are_listed_once_and_what_has_expired_is_not_loaded(world: S
     await store.append(batch)
     await store.close()
     store = world.new()
-    recovered = store.open(later_ms)
+    recovered = store.open(later_ms, LOADERS)
     await store.close()
-    assert (recovered.invitations, recovered.notices) == ({"b": used}, [block])
+    assert (recovered.loaded[load_drivers].invitations, recovered.loaded[load_drivers].notices) == (
+        {"b": used},
+        [block],
+    )

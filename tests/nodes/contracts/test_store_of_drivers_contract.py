@@ -9,8 +9,10 @@ import pytest
 from nodes.domain.commands import Cancel, CreatePoint, PlugIn, Reserve, Stop
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
+from nodes.node import LOADERS
 from nodes.ports import Batch, DriverBooking, Store
 from nodes.requests.request import BookingKind, ReadBookings
+from nodes.store.queries import list_bookings
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, store_world
@@ -29,7 +31,7 @@ def world(request: pytest.FixtureRequest, tmp_path: Path) -> StoreWorld:
 async def pages(store: Store, query: ReadBookings) -> list[list[str]]:
     """Return the ids on all pages."""
     found = []
-    while page := await store.list_bookings(query):
+    while page := await store.read(list_bookings, query):
         found.append([held.id for held in page])
         last = page[-1]
         made_ms = last.started_ms if isinstance(last, Session) else last.created_ms
@@ -45,7 +47,7 @@ def ids(held: list[DriverBooking]) -> list[str]:
 async def test_reservations_of_a_driver_come_in_pages_the_newest_first(world: StoreWorld) -> None:
     """On all points, also where several are of the same age; what was reserved first may begin last."""
     store = world.new()
-    recovered = store.open(NOW)
+    recovered = store.open(NOW, LOADERS)
     authors = [Author(store, recovered, point_id) for point_id in ("server1.a", "server1.b")]
     made: list[Reservation] = []
     for author in authors:
@@ -64,15 +66,15 @@ async def test_reservations_of_a_driver_come_in_pages_the_newest_first(world: St
         told = await pages(store, replace(MINE, driver_id=whose, limit=2))
         assert list(chain(*told)) == ids(list(newest))
         assert all(len(page) <= 2 for page in told)
-        assert await store.list_bookings(replace(MINE, driver_id=whose)) == newest
+        assert await store.read(list_bookings, replace(MINE, driver_id=whose)) == newest
     at_a = [held.id for held in made if held.point_id == "server1.a"]
     assert sorted(chain(*await pages(store, replace(MINE, driver_id=None, point_id="server1.a", limit=3)))) == at_a
-    both = await store.list_bookings(replace(MINE, point_id="server1.a"))
+    both = await store.read(list_bookings, replace(MINE, point_id="server1.a"))
     assert {held.driver_id for held in both} == {"ana"}
     assert set(ids(both)) < set(at_a)
     for nobody in ("an", "anaa", "ANA", "%", ""):
-        assert await store.list_bookings(replace(MINE, driver_id=nobody)) == []
-    assert await store.list_bookings(replace(MINE, limit=0)) == []
+        assert await store.read(list_bookings, replace(MINE, driver_id=nobody)) == []
+    assert await store.read(list_bookings, replace(MINE, limit=0)) == []
     await store.close()
 
 
@@ -80,7 +82,7 @@ async def test_reservations_of_a_driver_come_in_pages_the_newest_first(world: St
 async def test_what_is_in_force_is_told_from_what_is_over(world: StoreWorld) -> None:
     """Of reservations and of charges; together they are all."""
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(SPEC), NOW)
     kept = await author.write(Reserve("ana", NOW + 5 * HOUR, NOW + 6 * HOUR), NOW)
     given_back = await author.write(Reserve("ana", NOW + 7 * HOUR, NOW + 8 * HOUR), NOW + 1)
@@ -95,18 +97,20 @@ async def test_what_is_in_force_is_told_from_what_is_over(world: StoreWorld) -> 
 
     in_force = [second.reservation_id, kept.id]
     over = [first.reservation_id, given_back.id]
-    assert ids(await store.list_bookings(replace(MINE, is_active=True))) == in_force
-    assert ids(await store.list_bookings(replace(MINE, is_active=False))) == over
-    assert ids(await store.list_bookings(replace(MINE, is_active=True, limit=1, before=(NOW + 3, "z")))) == [kept.id]
+    assert ids(await store.read(list_bookings, replace(MINE, is_active=True))) == in_force
+    assert ids(await store.read(list_bookings, replace(MINE, is_active=False))) == over
+    assert ids(await store.read(list_bookings, replace(MINE, is_active=True, limit=1, before=(NOW + 3, "z")))) == [
+        kept.id
+    ]
     sessions = replace(MINE, kind=BookingKind.SESSIONS)
-    assert ids(await store.list_bookings(replace(sessions, is_active=True))) == [second.id]
-    assert ids(await store.list_bookings(replace(sessions, is_active=False))) == [first.id]
+    assert ids(await store.read(list_bookings, replace(sessions, is_active=True))) == [second.id]
+    assert ids(await store.read(list_bookings, replace(sessions, is_active=False))) == [first.id]
     assert await pages(store, replace(sessions, limit=1)) == [[second.id], [first.id]]
-    assert ids(await store.list_bookings(replace(sessions, driver_id=None, point_id="server1.a"))) == [
+    assert ids(await store.read(list_bookings, replace(sessions, driver_id=None, point_id="server1.a"))) == [
         second.id,
         first.id,
     ]
-    assert await store.list_bookings(replace(sessions, driver_id=None, point_id="server1")) == []
+    assert await store.read(list_bookings, replace(sessions, driver_id=None, point_id="server1")) == []
     await store.close()
 
 
@@ -114,7 +118,7 @@ async def test_what_is_in_force_is_told_from_what_is_over(world: StoreWorld) -> 
 async def test_trips_of_a_driver_are_those_that_this_node_decides_on(world: StoreWorld) -> None:
     """Under way and over, as they were last made durable."""
     store = world.new()
-    recovered = store.open(NOW)
+    recovered = store.open(NOW, LOADERS)
     author, expected = TripAuthor(recovered), []
     for number, life in enumerate((*UNDER_WAY.values(), *OVER.values()), 1):
         events, trip = author.life(number, life)
@@ -123,7 +127,7 @@ async def test_trips_of_a_driver_are_those_that_this_node_decides_on(world: Stor
     trips = replace(MINE, kind=BookingKind.TRIPS)
     whose = expected[0].driver_id
     newest = sorted((t for t in expected if t.driver_id == whose), key=lambda t: (t.created_ms, t.id), reverse=True)
-    assert await store.list_bookings(replace(trips, driver_id=whose)) == newest
+    assert await store.read(list_bookings, replace(trips, driver_id=whose)) == newest
     assert list(chain(*await pages(store, replace(trips, driver_id=whose, limit=2)))) == ids(list(newest))
-    assert await store.list_bookings(replace(trips, driver_id="nobody")) == []
+    assert await store.read(list_bookings, replace(trips, driver_id="nobody")) == []
     await store.close()

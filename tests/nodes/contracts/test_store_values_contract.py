@@ -8,8 +8,10 @@ import pytest
 from nodes.domain.commands import CreatePoint, ReportFault, Reserve
 from nodes.domain.point import Location
 from nodes.domain.reservation import Reservation
+from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.store.queries import find_answer, find_reservation, journal_after
 from tests.nodes.contracts.author import NOW, SPEC, Author, created
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, store_world
@@ -29,7 +31,7 @@ async def test_whatever_it_is_given_comes_back_to_the_last_bit(world: StoreWorld
     place = Location(-8.063000000000001, 1e-7, strange)
     spec = replace(SPEC, name=f"n{strange}", location=place, max_power_w=5_000_000, price_per_kwh_minor=100_000_000)
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
     await author.write(CreatePoint(spec), NOW)
     ana = await author.write(Reserve(f"a{strange}", NOW + HOUR, NOW + 2 * HOUR), NOW, key=f"k{strange}")
     await author.write(ReportFault(strange), NOW)
@@ -38,16 +40,16 @@ async def test_whatever_it_is_given_comes_back_to_the_last_bit(world: StoreWorld
         f"k{strange}", strange, Answer(201, strange.encode(), (2**40, 2**62), strange), 253_402_300_799_999
     )
     await store.append(Batch([], [kept]))
-    assert await store.find_reservation(ana.id) == ana
-    assert await store.find_answer(kept.key) == kept
-    told = [stamped.event for stamped in await store.read_journal(0, 9)]
+    assert await store.read(find_reservation, ana.id) == ana
+    assert await store.read(find_answer, kept.key) == kept
+    told = [stamped.event for stamped in await store.read(journal_after, 0, 9)]
     await store.close()
     again = world.new()
-    recovered = again.open(NOW)
+    recovered = again.open(NOW, LOADERS)
     point = recovered.points["server1.a"]
     assert (point.spec, point.fault, list(point.reservations.values())) == (spec, strange, [ana])
     assert recovered.keys == [kept.key]
-    assert [stamped.event for stamped in await again.read_journal(0, 9)] == told
+    assert [stamped.event for stamped in await again.read(journal_after, 0, 9)] == told
     await again.close()
 
 
@@ -57,14 +59,14 @@ async def test_ids_are_in_order_of_their_characters(world: StoreWorld) -> None:
     """Pages of several nodes are put together in that order; a database's language has another one."""
     slugs = ["a-1", "a1", "aa", "a-b", "1a", "b", "a", "a-", "z9", "é"]
     store = world.new()
-    recovered = store.open(NOW)
+    recovered = store.open(NOW, LOADERS)
     batch = Batch()
     for ver, slug in enumerate(slugs, 1):
         batch.events.append(created(ver, f"server1.{slug}", recovered.epoch))
     await store.append(batch)
     await store.close()
     again = world.new()
-    assert list(again.open(NOW).points) == sorted(f"server1.{slug}" for slug in slugs)
+    assert list(again.open(NOW, LOADERS).points) == sorted(f"server1.{slug}" for slug in slugs)
     await again.close()
 
 
@@ -72,8 +74,8 @@ async def test_ids_are_in_order_of_their_characters(world: StoreWorld) -> None:
 async def test_a_key_twice_in_one_batch_leaves_its_last_answer(world: StoreWorld) -> None:
     """A key that expired may be used again while its first answer still waits for the disk."""
     store = world.new()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     answers = [CachedResponse("k", "f", Answer(status, b"x"), NOW) for status in (201, 409)]
     await store.append(Batch([], answers))
-    assert await store.find_answer("k") == answers[1]
+    assert await store.read(find_answer, "k") == answers[1]
     await store.close()

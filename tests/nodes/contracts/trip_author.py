@@ -1,6 +1,6 @@
 """Who writes trips into stores: the events of their coordinator, the way the node does."""
 
-from nodes.domain.trip import (
+from nodes.domain.trips.trip import (
     CancelOutcome,
     HeldStop,
     Trip,
@@ -16,7 +16,7 @@ from nodes.domain.trip import (
     begin,
 )
 from nodes.ports import JournalEvent, Recovered
-from nodes.store._rows import snapshot
+from nodes.store.row_conversion import snapshot
 from tests.nodes.contracts.author import NOW
 
 HOUR = 3_600_000

@@ -9,13 +9,14 @@ from pathlib import Path
 
 from sqlalchemy import URL, make_url
 
+from nodes.node import LOADERS
 from nodes.store.sql_store import SqlStore
 from tests.nodes.contracts.author import NOW, numbered_batch
 
 
 async def write(place: Path | URL) -> None:
     store = SqlStore(place, "server1", answer_retention_s=86_400)
-    ver = store.open(NOW).ver
+    ver = store.open(NOW, LOADERS).ver
     while True:
         number = ver // 3 + 1
         await store.append(numbered_batch(number, ver))

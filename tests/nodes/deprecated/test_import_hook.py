@@ -10,7 +10,7 @@ from unittest import mock
 import pytest
 
 from nodes.actors import node_actor
-from nodes.domain import trip
+from nodes.domain.trips import trip
 
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated. .*:DeprecationWarning")
 

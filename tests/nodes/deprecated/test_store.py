@@ -6,7 +6,9 @@ import pytest
 from sqlmodel import SQLModel
 
 from nodes.domain.commands import BeginTransaction, Cancel, ChangePoint, CreatePoint, Reserve, Stop
+from nodes.node import LOADERS
 from nodes.ports import Batch
+from nodes.store.queries import find_reservation, find_session
 from tests.nodes.contracts.author import NOW, SPEC, Author
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import store_world
@@ -22,7 +24,7 @@ def world(request, tmp_path):
 @played
 async def test_events_without_their_records_change_the_tables(world):
     store = world.new()
-    author = Author(store, store.open(NOW))
+    author = Author(store, store.open(NOW, LOADERS))
 
     async def write(command, now_ms):
         events, subject = author.act(command, now_ms)
@@ -36,11 +38,11 @@ async def test_events_without_their_records_change_the_tables(world):
     await write(Cancel(canceled.id), NOW)
     session = await write(BeginTransaction("CP1", "t1", "ana", "TAG", NOW + 5, 1_000, is_permitted=True), NOW + 5)
     await write(Stop(session.id), NOW + 60_000)
-    assert await store.find_reservation(canceled.id) == canceled
-    assert await store.find_session(session.id) == session
+    assert await store.read(find_reservation, canceled.id) == canceled
+    assert await store.read(find_session, session.id) == session
     await store.close()
     again = world.new()
-    (point,) = again.open(NOW).points.values()
+    (point,) = again.open(NOW, LOADERS).points.values()
     assert (point.spec.name, point.seq, point.reservations) == ("Another", author.point.seq, {kept.id: kept})
     await again.close()
 

@@ -6,8 +6,8 @@ from pathlib import Path
 import pytest
 
 import nodes.web
-from nodes.domain import tariff
-from nodes.domain.tariff import minor_digits
+from nodes.domain import amounts
+from nodes.domain.amounts import minor_digits
 from nodes.points.draft import minor_units
 
 
@@ -20,6 +20,6 @@ def test_money_has_the_decimals_of_its_currency(code: str, digits: int) -> None:
 
 def test_the_page_counts_as_the_servers_do() -> None:
     """What an operator types on the page is what the servers store."""
-    script = (Path(nodes.web.__file__).parent / "static" / "js" / "currency.js").read_text()
-    none, three = (set(re.findall(r'"([A-Z]{3})"', line)) for line in re.findall(r"^const .*", script, re.MULTILINE))
-    assert (none, three) == (tariff._NO_MINOR_UNIT, tariff._THREE_DIGITS)
+    script = (Path(nodes.web.__file__).parent / "static" / "js" / "core" / "format.js").read_text()
+    none, three = (set(re.findall(r'"([A-Z]{3})"', line)) for line in re.findall(r"new Set\([^)]*", script))
+    assert (none, three) == (amounts._NO_MINOR_UNIT, amounts._THREE_DIGITS)

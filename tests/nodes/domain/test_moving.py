@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import pytest
 
-from nodes.domain.catalog import Catalog, TariffVersion, definition_of
 from nodes.domain.commands import (
     AbortStop,
     BeginTransaction,
@@ -19,7 +18,6 @@ from nodes.domain.commands import (
     ReserveNow,
 )
 from nodes.domain.point import PointStatus
-from nodes.domain.pricing import read_tariff
 from nodes.domain.refusals import (
     PointUnavailable,
     Refusal,
@@ -35,6 +33,8 @@ from nodes.domain.refusals import (
     WindowTooLong,
     WindowTooShort,
 )
+from nodes.domain.tariffs.catalog import Catalog, TariffVersion, definition_of
+from nodes.domain.tariffs.pricing import read_tariff
 from tests.nodes.domain.examples import MINUTE_MS, accepted, at, new_point, plugged_in, refused, reserved, spec
 from tests.nodes.domain.recorded_point import RecordedPoint, state_of
 
@@ -203,3 +203,10 @@ def test_only_running_charges_count_against_a_walk_in_and_nothing_against_a_card
     assert refused(third, PlugIn("ana"), at(0)) == TooManyReservations(1, 1)
     begun = accepted(third, BeginTransaction("CP1", "1", "ana", "ANA1", at(0), 0, is_permitted=True), at(0))
     assert [event.type for event in begun] == ["reservation.reserved", "session.started"]
+
+
+def test_the_limit_of_reserved_time_refuses_neither_a_first_walk_in_nor_a_move_that_changes_nothing() -> None:
+    one, other = points_of_one_node(2, max_reserved_s=3_600)
+    held = reserved(one, at(600), at(660), at(0))
+    assert accepted(one, MoveReservation(held.id, None, at(660)), at(0)) == []
+    assert accepted(other, PlugIn("ana", duration_s=7_200), at(0))[-1].type == "session.started"

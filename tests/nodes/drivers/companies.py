@@ -9,8 +9,8 @@ from typing import Any
 
 import aiohttp
 
-from nodes.auth._grants import operator_token
 from nodes.auth.algorithm import Algorithm
+from nodes.auth.grants import operator_token
 from nodes.auth.key_file import signing_key, write_key_file
 from nodes.auth.keys import new_key
 from nodes.auth.tokens import Grant, sign

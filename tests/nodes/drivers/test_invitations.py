@@ -7,17 +7,18 @@ from typing import Any
 
 import pytest
 import pytest_asyncio
-from typer.testing import CliRunner
 
-from nodes.auth._grants import Authority, Secret, new_grant, read_chain, sign_grant, token_with
+from nodes.auth.grants import Authority, Secret, new_grant, read_chain, sign_grant, token_with
 from nodes.auth.key_file import signing_key
 from nodes.auth.keys import Key, read_keys
 from nodes.auth.tokens import Grant, sign, unverified_claims
-from nodes.domain._drivers import DEVICE_S, LINK_S
-from nodes.drivers._blocks import driver_subject
-from nodes.drivers._notices import _Statement
+from nodes.domain.drivers import DEVICE_S, LINK_S
+from nodes.drivers.blocks import driver_subject
+from nodes.drivers.notices import _Statement
+from nodes.drivers.queries import load as load_drivers
 from nodes.requests.principal import Role
 from sim.cli import app
+from tests.cli_runner import CliRunner
 from tests.nodes.drivers.companies import NODES, OPEN, Companies, companies, cookie_of, kind_of, token_of, until
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
@@ -164,7 +165,7 @@ async def test_a_nodes_key_and_database_make_no_driver_or_operator(net: Companie
     async with net.session.get(f"{net.nodes['server1'].url}/v1/export/all", headers=net.operator().headers) as export:
         database = await export.text()
     assert (secret.id in database, secret.text in database) == (True, False)
-    chain = net.nodes["server1"].actor.recovered_invitations[secret.id].grants or ""
+    chain = net.nodes["server1"].actor.recovered(load_drivers).invitations[secret.id].grants or ""
     grant, guessed = read_chain(chain, keys, "recarga"), Secret()
     forged = [token_with(key, grant, chain, guessed), token_with(stolen_key(net, "server2"), grant, chain, secret)]
     changes: list[dict[str, Any]] = [{"sub": "ana"}, {"role": Role.OPERATOR}, {"jti": "new"}, {"exp": grant.exp + 1}]

@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from nodes.config import Limits
-from nodes.http_server._forwarded import parse_proxies
-from nodes.util.process import _allow_connections
+from nodes.http_server.forwarded import parse_proxies
+from nodes.util.process import allow_connections
 from nodes.util.tasks import end
-from nodes.web import _station_tunnel
+from nodes.web import station_tunnel
 from nodes.web.server import serve_web
 from tests.nodes.attacks.network import network
 from tests.nodes.web.network import Process
@@ -95,7 +95,7 @@ async def test_a_stations_earlier_connections_count(servers: Servers, limits, we
 @pytest.mark.long
 @WAYS
 async def test_a_station_that_is_accepted_later_stops_counting(servers: Servers, limits, web, monkeypatch) -> None:
-    monkeypatch.setattr(_station_tunnel, "_SETTLED_S", 0.0)
+    monkeypatch.setattr(station_tunnel, "_SETTLED_S", 0.0)
     await servers.start(limits, web)
     assert [await servers.station(f"CP{n}") for n in range(3)] == [101] * 3
     await servers.accept("CP0")
@@ -134,9 +134,9 @@ async def test_wrong_passwords_through_recarga_web_lock_out_their_address_only(s
 def test_too_few_open_files_are_reported(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
     monkeypatch.setattr(resource, "getrlimit", lambda _: (4_096, 4_096))
     monkeypatch.setattr(resource, "setrlimit", lambda *_: None)
-    _allow_connections(3_072)
+    allow_connections(3_072)
     assert not caplog.text
-    _allow_connections(3_072, files_each=2)
+    allow_connections(3_072, files_each=2)
     assert "may open 4,096 files, but 3,072 connections need 7,168: raise the limit" in caplog.text
 
 

@@ -12,10 +12,11 @@ from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits, NodeConfig
 from nodes.domain.calendar import Window
+from nodes.domain.cluster import NodeState
 from nodes.domain.commands import ChangePoint, CreatePoint, PlugIn, ReportFault, Reserve
 from nodes.domain.point import Connector, Location, PointSpec
 from nodes.points.index import Filters, Near, PointIndex
-from nodes.requests.request import NodeState, Request
+from nodes.requests.request import Request
 from tests.nodes.cluster.gossip.test_view import availability
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock
@@ -34,6 +35,7 @@ class Bench:
             NodeConfig("server1"),
             self.clock,
             GatedStore(),
+            loaders=(),
             on_durable=lambda _: None,
             on_time=lambda _: None,
             on_failed=lambda _: None,

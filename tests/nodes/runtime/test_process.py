@@ -211,6 +211,7 @@ def small_disk(tmp_path: Path) -> Iterator[Path]:
         yield folder
 
 
+@pytest.mark.long
 async def test_a_disk_that_fills_up_stops_the_node(small_disk: Path) -> None:
     """It stops answering 2xx, says why, and ends; what it had acknowledged is still there."""
     acknowledged: list[str] = []

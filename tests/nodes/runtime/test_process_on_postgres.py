@@ -43,6 +43,7 @@ def refused(url: str) -> str:
     return done.stderr
 
 
+@pytest.mark.long
 async def test_what_it_acknowledged_the_next_process_knows(new_database: Callable[[], str]) -> None:
     """Also after a kill -9; and a second one meanwhile is told who is there."""
     url = new_database()

@@ -21,8 +21,8 @@ from nodes.documents import DocumentError
 from nodes.errors import ConfigError, NotServing
 from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
-from nodes.store.postgres.url import _parameters
-from sim.worlds._postgres import replicated
+from nodes.store.postgres.url import parameters
+from sim.worlds.postgres import replicated
 from sim.worlds.process import free_port
 from tests import refusing
 from tests.nodes.contracts.playing import until
@@ -257,7 +257,7 @@ async def test_a_slow_start_keeps_its_lease_and_answers_probes(
         pass
     renewed = "select state_change from pg_stat_activity where application_name = 'recarga server1 starting'"
     async with AsyncExitStack() as stack, aiohttp.ClientSession(f"http://127.0.0.1:{port}") as http:
-        with psycopg.connect(**_parameters(url)) as other:  # type: ignore[arg-type]
+        with psycopg.connect(**parameters(url)) as other:  # type: ignore[arg-type]
             other.execute("lock table recarga_server1.reservation")
             slow = running_node(tmp_path, database=url, port=port, standby=True, limits=PATIENT)
             starting = asyncio.create_task(stack.enter_async_context(slow))

@@ -6,8 +6,10 @@ from pathlib import Path
 import pytest
 from sqlalchemy import make_url, text
 
-from nodes.domain._charges import ChargeQuery, ChargeStatus
-from nodes.domain.bill import Bill, BillQuery, Place
+from nodes.billing.queries import list_charges
+from nodes.domain.billing.bill import Bill, BillQuery, Place
+from nodes.domain.billing.charges import ChargeQuery, ChargeStatus
+from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.store.sql_store import SqlStore
 from tests.nodes.contracts.author import NOW
@@ -23,11 +25,11 @@ async def test_a_session_from_before_bills_is_listed_once(kind: str, tmp_path: P
         sessions = {row.id: row for row in connection.execute(text("select * from session"))}
     old = next(each for each in sessions.values() if each.status == "COMPLETED")
     store = SqlStore(place, "server1", answer_retention_s=60)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
 
     async def found(part: str) -> tuple[dict[str, ChargeStatus], int]:
         query = BillQuery(is_by_end=True, driver_contains=part, limit=100)
-        charges, totals = await store.list_charges(ChargeQuery(query, NOW))
+        charges, totals = await store.read_long(list_charges, ChargeQuery(query, NOW))
         assert len({each.id for each in charges}) == len(charges) == sum(each.charges for each in totals)
         return {each.id: each.status for each in charges}, sum(each.cost_minor for each in totals)
 

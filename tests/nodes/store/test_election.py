@@ -1,7 +1,7 @@
 """Processes that compete for a node's lock at real PostgreSQL servers, and URLs with several hosts."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
+from collections.abc import Callable
 
 import pytest
 from sqlalchemy import make_url
@@ -9,10 +9,11 @@ from sqlalchemy import make_url
 from bench.postgres import Postgres, Unavailable
 from nodes.config import Limits
 from nodes.errors import ConfigError, StoreError, StoreFailed, StoreTooNew
-from nodes.store.postgres._election import Election, LockSession
-from nodes.store.postgres.url import _each_host, _parameters, parse_database_url, without_password
+from nodes.node import LOADERS
+from nodes.store.postgres.election import LockSession
+from nodes.store.postgres.url import each_host, parameters, parse_database_url, without_password
 from nodes.store.sql_store import SqlStore
-from sim.worlds._postgres import replicated
+from sim.worlds.postgres import replicated
 from tests import refusing
 from tests.nodes.contracts.author import NOW, numbered_batch
 from tests.nodes.contracts.playing import until
@@ -20,23 +21,6 @@ from tests.nodes.store.postgres_stores import store_at
 
 IMPATIENT = Limits(takeover_silence_s=0.1, lease_s=0.05)
 Compete = Callable[..., "asyncio.Task[LockSession]"]
-
-
-@pytest.fixture
-async def compete() -> AsyncIterator[Compete]:
-    """Starts an election; its session is closed after the test."""
-    tasks: list[asyncio.Task[LockSession]] = []
-
-    def start(url: str, limits: Limits | None = None) -> asyncio.Task[LockSession]:
-        tasks.append(asyncio.create_task(Election(make_url(url), "server1", limits or Limits()).win()))
-        return tasks[-1]
-
-    yield start
-    for task in tasks:
-        task.cancel()
-    for outcome in await asyncio.gather(*tasks, return_exceptions=True):
-        if isinstance(outcome, LockSession):
-            await outcome.release()
 
 
 def store_of(session: LockSession) -> SqlStore:
@@ -62,7 +46,7 @@ async def still_waits(task: "asyncio.Task[LockSession]") -> bool:
 )
 def test_several_hosts_are_read_as_libpq_and_sqlalchemy_write_them(text: str, places: list[str]) -> None:
     url = parse_database_url(f"postgresql://{text}")
-    each = [_parameters(host) for host in _each_host(url)]
+    each = [parameters(host) for host in each_host(url)]
     assert [f"{one['host']} {one['port']}" for one in each] == places
     assert {(one["user"], one["password"], one["dbname"]) for one in each} == {("ana", "a,b:c", "db")}
     assert "a,b" not in without_password(url)
@@ -94,7 +78,7 @@ async def test_a_silent_holder_loses_all_its_sessions(
     first.is_serving = lambda: True
     await first.renew()
     old, late = store_of(first), store_of(first)
-    old.open(NOW)
+    old.open(NOW, LOADERS)
     second = await compete(url, IMPATIENT)
     assert second.follows_serving
     with pytest.raises(StoreError):
@@ -102,9 +86,9 @@ async def test_a_silent_holder_loses_all_its_sessions(
     with pytest.raises(StoreError):
         await old.append(numbered_batch(1, 0))
     with pytest.raises(StoreFailed, match="lost its lease"):
-        late.open(NOW)
+        late.open(NOW, LOADERS)
     new = store_of(second)
-    assert new.open(NOW).epoch == 2
+    assert new.open(NOW, LOADERS).epoch == 2
     await asyncio.gather(old.close(), new.close())
 
 
@@ -112,7 +96,7 @@ async def test_a_silent_holder_loses_all_its_sessions(
 async def test_a_process_without_the_option_is_waited_for(new_database: Callable[[], str], compete: Compete) -> None:
     url = new_database()
     plain = store_at(make_url(url))
-    plain.open(NOW)
+    plain.open(NOW, LOADERS)
     waiting = compete(url, IMPATIENT)
     assert await still_waits(waiting)
     await plain.append(numbered_batch(1, 0))
@@ -126,7 +110,7 @@ async def test_an_older_standby_ends_when_the_database_is_upgraded(
 ) -> None:
     url = new_database()
     store = store_of(await compete(url))
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     waiting = compete(url)
     postgres_server.sql("update recarga_server1.node set schema_version = 999", make_url(url).database or "")
     with pytest.raises(StoreTooNew, match=r"newer Recarga has upgraded it \(schema 999"):
@@ -146,7 +130,7 @@ async def test_the_promoted_server_is_found_while_the_old_primary_still_runs(com
             {"host": f"{new.directory},{old.directory}", "port": f"{new.port},{old.port}"}
         )
         plain = store_at(reversed_url)  # it finds the primary, too
-        plain.open(NOW)
+        plain.open(NOW, LOADERS)
         await plain.append(numbered_batch(1, 0))
         await plain.close()
 
@@ -161,7 +145,7 @@ async def test_the_promoted_server_is_found_while_the_old_primary_still_runs(com
         second = await waiting
         assert not second.follows_serving
         store = store_of(second)
-        assert store.open(NOW).ver == 3
+        assert store.open(NOW, LOADERS).ver == 3
         await store.close()
         assert not renewing.done()
         old.sql("select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'")

@@ -3,8 +3,8 @@
 from types import SimpleNamespace
 from typing import Any
 
-from nodes.domain._readings import Reading
-from nodes.domain.station import Card
+from nodes.domain.stations.readings import Reading
+from nodes.domain.stations.station import Card
 from nodes.ports import Batch
 from nodes.store.journal import Journal
 

@@ -12,9 +12,14 @@ from sqlalchemy import Engine, event
 
 from nodes.domain.commands import AbortStop, CommitStop, PrepareStop
 from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.node import LOADERS
 from nodes.ports import Batch
+from nodes.stations.queries import load as load_stations
+from nodes.store.queries import find_answer, find_session, journal_after
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sql_store import SqlStore
+from nodes.trips.queries import find_stops, find_trip
+from nodes.trips.queries import load as load_trips
 from tests.nodes.contracts.author import NOW, Author
 from tests.nodes.contracts.trip_author import HOUR, OVER, UNDER_WAY, TripAuthor
 
@@ -70,10 +75,10 @@ async def test_nothing_of_an_older_database_is_lost(old: Path) -> None:
     """Every row is as it was, and what was in force is recovered."""
     before = rows(old)
     store = store_in(old)
-    recovered = store.open(LATER)
-    found = await store.find_answer("k1")
-    told = await store.read_journal(0, 100)
-    ended = await store.find_session("server1.a.s1-6")
+    recovered = store.open(LATER, LOADERS)
+    found = await store.read(find_answer, "k1")
+    told = await store.read(journal_after, 0, 100)
+    ended = await store.read(find_session, "server1.a.s1-6")
     await store.close()
 
     (node,) = before["node"]
@@ -81,7 +86,7 @@ async def test_nothing_of_an_older_database_is_lost(old: Path) -> None:
     for name, after in rows(old).items():
         assert after == [dict.fromkeys(row) | kept for row, kept in zip(after, before[name], strict=True)], name
     first, second = recovered.points.values()
-    assert (recovered.epoch, recovered.ver, recovered.keys, recovered.trips) == (2, 13, ["k1", "k2"], [])
+    assert (recovered.epoch, recovered.ver, recovered.keys, recovered.loaded[load_trips]) == (2, 13, ["k1", "k2"], [])
     assert [entry.reservation_id for entry in first.calendar] == ["server1.a.r1-8", "server1.a.r1-2", "server1.a.r1-11"]
     assert first.session is not None and (first.session.id, first.session.energy_wh) == ("server1.a.s1-9", 1_000)
     assert (second.spec.name, second.maintenance, first.in_doubt) == ("Cais", True, {})
@@ -104,7 +109,7 @@ async def test_nothing_of_an_older_database_with_trips_is_lost(tmp_path: Path, s
     (node,) = before["node"]
     assert node["schema_version"] == schema
     store = store_in(folder)
-    recovered = store.open(opened_ms)
+    recovered = store.open(opened_ms, LOADERS)
     await store.close()
     node |= {"schema_version": SCHEMA_VERSION, "epoch": 2, "started_ms": opened_ms}
     for name in tables:
@@ -114,7 +119,7 @@ async def test_nothing_of_an_older_database_with_trips_is_lost(tmp_path: Path, s
         assert before[name], "an empty table shows nothing"
     assert {len(point.reservations) for point in recovered.points.values()} == {0, 2} if schema == 2 else {2}
     new = store_in(tmp_path / "new")
-    new.open(opened_ms)
+    new.open(opened_ms, LOADERS)
     await new.close()
     assert shape(folder) == shape(tmp_path / "new")
 
@@ -124,12 +129,14 @@ async def test_stations_and_cards_of_schema_4_stay_as_they_are(tmp_path: Path) -
         connection.executescript(Path(__file__).with_name("schema_4.sql").read_text(encoding="utf-8"))
     for folder in (tmp_path / "new", tmp_path):
         store = store_in(folder)
-        recovered = store.open(1_798_159_700_000)
+        recovered = store.open(1_798_159_700_000, LOADERS)
         await store.close()
-    (station,) = recovered.stations
+    (station,) = recovered.loaded[load_stations].stations
     assert (station.id, len(station.connectors), station.certificate_name) == ("CP1", 2, None)
     assert station.next_password_hash is not None
-    assert [(card.is_deleted, card.deletions, card.concurrent) for card in recovered.cards] == [(False, (), False)] * 4
+    assert [(card.is_deleted, card.deletions, card.concurrent) for card in recovered.loaded[load_stations].cards] == [
+        (False, (), False)
+    ] * 4
     session = recovered.points["server1.centro-01"].session
     assert session is not None and session.is_open
     assert (head(tmp_path), shape(tmp_path)) == ((SCHEMA_VERSION, 2), shape(tmp_path / "new"))
@@ -143,12 +150,12 @@ async def test_stations_and_cards_of_schema_5_stay_as_they_are(tmp_path: Path) -
     assert node["schema_version"] == 5
     for folder in (tmp_path / "new", tmp_path):
         store = store_in(folder)
-        recovered = store.open(node["started_ms"] + 60_000)
+        recovered = store.open(node["started_ms"] + 60_000, LOADERS)
         await store.close()
-    (station,) = recovered.stations
+    (station,) = recovered.loaded[load_stations].stations
     assert (station.id, len(station.connectors), station.lenient) == ("CP1", 2, False)
-    assert [card.id_tag for card in recovered.cards if card.is_deleted] == ["TAG2"]
-    assert [card.concurrent for card in recovered.cards] == [False] * 4
+    assert [card.id_tag for card in recovered.loaded[load_stations].cards if card.is_deleted] == ["TAG2"]
+    assert [card.concurrent for card in recovered.loaded[load_stations].cards] == [False] * 4
     assert_kept(before, tmp_path)
     assert (head(tmp_path), shape(tmp_path)) == ((SCHEMA_VERSION, 2), shape(tmp_path / "new"))
 
@@ -161,11 +168,11 @@ async def test_stations_and_charges_of_schema_6_stay_as_they_are(tmp_path: Path)
     assert node["schema_version"] == 6
     for folder in (tmp_path / "new", tmp_path):
         store = store_in(folder)
-        recovered = store.open(node["started_ms"] + 60_000)
+        recovered = store.open(node["started_ms"] + 60_000, LOADERS)
         await store.close()
-    (station,) = recovered.stations
+    (station,) = recovered.loaded[load_stations].stations
     assert (station.id, station.lenient, station.unassigned) == ("CP1", True, ())
-    assert [card.id_tag for card in recovered.cards if card.concurrent] == ["FREEVEND"]
+    assert [card.id_tag for card in recovered.loaded[load_stations].cards if card.concurrent] == ["FREEVEND"]
     session = recovered.points["server1.centro-01"].session
     assert session is not None and (session.energy_wh, session.is_open) == (2_000, True)
     assert_kept(before, tmp_path)
@@ -184,7 +191,7 @@ async def test_an_older_database_has_then_the_shape_of_a_new_one(old: Path, tmp_
     """Else the next migration would have two kinds of schema 2 to start from."""
     for folder in (old, tmp_path / "new"):
         store = store_in(folder)
-        store.open(LATER)
+        store.open(LATER, LOADERS)
         await store.close()
     assert shape(old) == shape(tmp_path / "new")
     assert head(old) == (SCHEMA_VERSION, 2)
@@ -198,7 +205,7 @@ async def test_a_database_without_the_indexes_of_drivers_gets_them(tmp_path: Pat
             connection.execute(f"DROP INDEX {table}_driver")
     for folder in (tmp_path / "new", tmp_path):
         store = store_in(folder)
-        store.open(LATER)
+        store.open(LATER, LOADERS)
         await store.close()
     assert shape(tmp_path) == shape(tmp_path / "new")
 
@@ -206,7 +213,7 @@ async def test_a_database_without_the_indexes_of_drivers_gets_them(tmp_path: Pat
 async def test_an_older_database_then_works_for_trips(old: Path) -> None:
     """Prepared stops on its points, and trips of its own, also over the next restart."""
     store = store_in(old)
-    recovered = store.open(LATER)
+    recovered = store.open(LATER, LOADERS)
     author, trips = Author(store, recovered), TripAuthor(recovered)
     trip_id, stops = "server2.trip.t1-1", []
     for at in range(3):
@@ -223,16 +230,16 @@ async def test_an_older_database_then_works_for_trips(old: Path) -> None:
     await store.close()
 
     again = store_in(old)
-    recovered = again.open(LATER)
-    assert (recovered.epoch, recovered.trips) == (3, [under_way])
+    recovered = again.open(LATER, LOADERS)
+    assert (recovered.epoch, recovered.loaded[load_trips]) == (3, [under_way])
     assert recovered.points["server1.a"].in_doubt == {(trip_id, 2): stops[2].id}
-    assert await again.find_stops(trip_id) == stops
+    assert await again.read(find_stops, trip_id) == stops
     assert [stop.status for stop in stops] == [
         ReservationStatus.RESERVED,
         ReservationStatus.REJECTED,
         ReservationStatus.PENDING,
     ]
-    assert await again.find_trip(over.id) == over
+    assert await again.read(find_trip, over.id) == over
     await again.close()
 
 
@@ -267,7 +274,7 @@ async def check_whole(folder: Path) -> int:
     assert (schema, epoch) in {(1, 1), (SCHEMA_VERSION, 2)}
     assert ("trip" in before["tables"]) is (schema == SCHEMA_VERSION)
     store = store_in(folder)
-    recovered = store.open(LATER)
+    recovered = store.open(LATER, LOADERS)
     await store.close()
     after = shape(folder)
     assert (before == after) is (schema == SCHEMA_VERSION)
@@ -282,7 +289,7 @@ async def test_a_node_killed_while_it_migrates_leaves_all_or_nothing(old: Path, 
     """Whatever statement was the last: half a migration would be neither the one nor the other program's database."""
     store = store_in(old)
     with copies_at_every_statement(old, tmp_path) as copies:
-        store.open(LATER)
+        store.open(LATER, LOADERS)
     last = copied(old, tmp_path / "migrated")
     await store.close()
     schemas = [await check_whole(folder) for folder in [*copies, last]]
@@ -291,10 +298,11 @@ async def test_a_node_killed_while_it_migrates_leaves_all_or_nothing(old: Path, 
     assert schemas[-1] == SCHEMA_VERSION
 
 
+@pytest.mark.long
 async def test_a_power_loss_while_it_migrates_leaves_all_or_nothing(old: Path, tmp_path: Path) -> None:
     """The log of the one transaction, cut anywhere."""
     store = store_in(old)
-    store.open(LATER)
+    store.open(LATER, LOADERS)
     whole = copied(old, tmp_path / "whole")
     await store.close()
     log = (whole / "server1.db-wal").read_bytes()

@@ -19,10 +19,11 @@ from alembic.operations import Operations
 from sqlalchemy import BigInteger, Column, make_url
 
 from nodes.errors import StoreError
+from nodes.node import LOADERS
 from nodes.store import database, migrations, schema_version
-from nodes.store._rows import _stored_fields
 from nodes.store.migrations._types import STRING
 from nodes.store.models import Row
+from nodes.store.row_conversion import _stored_fields
 from nodes.store.schema_version import MIGRATIONS, SCHEMA_VERSION
 from nodes.store.sql_store import SqlStore
 from tests.nodes.store.older_databases import (
@@ -63,7 +64,7 @@ def new(shared_place: Place) -> dict[str, list[Any]]:
 
 async def start(place: Place) -> None:
     store = SqlStore(place, "server1", answer_retention_s=86_400)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.close()
 
 
@@ -115,7 +116,7 @@ from nodes.store.sql_store import SqlStore
 
 def start(place):
     store = SqlStore(make_url(place) if "://" in place else Path(place), "server1", answer_retention_s=60)
-    store.open(0)
+    store.open(0, ())
     return store
 """
 _KILLED = f"""{_PROGRAM}

@@ -10,11 +10,12 @@ from sqlmodel import Session, create_engine, func, select
 from nodes.domain.commands import CreatePoint, Reserve
 from nodes.domain.reservation import ReservationStatus
 from nodes.errors import StoreError
+from nodes.node import LOADERS
 from nodes.ports import Batch
-from nodes.store._rows import _stored_fields
 from nodes.store.database import SqliteDatabase
 from nodes.store.models import PointRow, ReservationRow, Row
 from nodes.store.postgres.text import PlainText
+from nodes.store.row_conversion import _stored_fields
 from tests.nodes.contracts.author import NOW, SPEC, Author
 
 COLUMNS = [column for table in Row.metadata.tables.values() for column in table.c]
@@ -47,7 +48,7 @@ def test_times_and_energies_have_64_bits() -> None:
 
 def test_a_nodes_database_is_read_through_the_models(tmp_path: Path) -> None:
     database = SqliteDatabase(tmp_path, "server1", answer_retention_s=60)
-    author = Author(None, database.open(NOW))
+    author = Author(None, database.open(NOW, LOADERS))
     events, _ = author.act(CreatePoint(SPEC), NOW)
     for hour, driver in enumerate(("ana", "bia", "ana"), 1):
         start_ms = NOW + hour * 3_600_000
@@ -66,11 +67,11 @@ def test_a_nodes_database_is_read_through_the_models(tmp_path: Path) -> None:
 
 def test_a_database_that_lacks_a_table_is_refused_at_the_start(tmp_path: Path) -> None:
     database = SqliteDatabase(tmp_path, "server1", answer_retention_s=60)
-    database.open(NOW)
+    database.open(NOW, LOADERS)
     database.close()
     later = Table("voucher", Row.metadata, Column("id", String, primary_key=True))
     try:
         with pytest.raises(StoreError, match="no such table: voucher"):
-            database.open(NOW)
+            database.open(NOW, LOADERS)
     finally:
         Row.metadata.remove(later)

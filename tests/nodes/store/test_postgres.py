@@ -6,7 +6,7 @@ import pytest
 from sqlalchemy import URL, make_url
 
 from bench.postgres import Postgres
-from nodes.domain.station import Card, Station
+from nodes.domain.stations.station import Card, Station
 from nodes.errors import (
     StoreCorrupt,
     StoreError,
@@ -16,9 +16,12 @@ from nodes.errors import (
     StoreReadOnly,
     StoreTooNew,
 )
+from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.stations.queries import load as load_stations
 from nodes.store.postgres.schema import PostgresSchema
+from nodes.store.queries import find_answer, journal_after
 from tests.nodes.contracts.author import NOW, numbered_batch
 from tests.nodes.contracts.playing import until
 from tests.nodes.store.postgres_stores import store_at
@@ -34,7 +37,7 @@ def url(new_database: Callable[[], str]) -> URL:
 async def filled(url: URL) -> None:
     """Make a database with a few points, closed in order."""
     store = store_at(url)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     for number in range(1, 5):
         await store.append(numbered_batch(number, 3 * (number - 1)))
     await store.close()
@@ -47,23 +50,23 @@ def sql(server: Postgres, url: URL, statements: str) -> str:
 async def test_a_second_opening_is_refused_and_says_who_holds_it(url: URL) -> None:
     """Two processes on one database would both be right and both be wrong."""
     first = store_at(url, holder="pid 4711, node server1 at http://127.0.0.1:9000")
-    first.open(NOW)
+    first.open(NOW, LOADERS)
     with pytest.raises(StoreHeld, match=r"pid 4711, node server1 at http://127\.0\.0\.1:9000 \(from the same machine"):
-        store_at(url).open(NOW)
+        store_at(url).open(NOW, LOADERS)
     await first.append(numbered_batch(1, 0))
     await first.close()
     again = store_at(url)
-    assert again.open(NOW).ver == 3
+    assert again.open(NOW, LOADERS).ver == 3
     await again.close()
 
 
 async def test_nodes_share_a_database_and_nothing_else(postgres_server: Postgres, url: URL) -> None:
     """Each has a schema of its own, and a lock of its own."""
     first, second = store_at(url), store_at(url, "server2")
-    first.open(NOW)
+    first.open(NOW, LOADERS)
     await first.append(numbered_batch(1, 0))
-    assert second.open(NOW).ver == 0
-    assert await second.read_journal(0, 9) == []
+    assert second.open(NOW, LOADERS).ver == 0
+    assert await second.read(journal_after, 0, 9) == []
     await first.close()
     await second.close()
     assert postgres_server.sql(
@@ -77,18 +80,18 @@ async def test_who_loses_its_session_hears_of_it_at_once_and_writes_nothing_more
     """Its lock is gone with it, and another process may have the database already."""
     lost: list[StoreError] = []
     first = store_at(url)
-    first.open(NOW)
+    first.open(NOW, LOADERS)
     first.watch(lost.append)
     await first.append(numbered_batch(1, 0))
     assert lost == []
     _end_sessions(postgres_server, url)
     await until(lambda: lost)
     second = store_at(url)
-    assert second.open(NOW).epoch == 2
+    assert second.open(NOW, LOADERS).epoch == 2
     with pytest.raises(StoreError):
         await first.append(numbered_batch(2, 3))
     await first.close()
-    assert len(await second.read_journal(0, 99)) == 3
+    assert len(await second.read(journal_after, 0, 99)) == 3
     await second.close()
     assert len(lost) == 1
 
@@ -96,12 +99,12 @@ async def test_who_loses_its_session_hears_of_it_at_once_and_writes_nothing_more
 async def test_an_older_life_gets_nothing_in_though_the_lock_failed(url: URL, monkeypatch: pytest.MonkeyPatch) -> None:
     """As behind a pooler that gives every transaction another session: the epoch is a fence of its own."""
     first, second, lost = store_at(url), store_at(url), []
-    first.open(NOW)
+    first.open(NOW, LOADERS)
     await first.append(numbered_batch(1, 0))
     medium = second._database.medium
     assert isinstance(medium, PostgresSchema)
     monkeypatch.setattr(medium, "_key", 1)
-    assert second.open(NOW).epoch == 2
+    assert second.open(NOW, LOADERS).epoch == 2
     for batch in (numbered_batch(2, 3), Batch([], [CachedResponse("only", "f", Answer(201, b""), NOW)])):
         with pytest.raises(StoreHeld, match="at a higher epoch"):
             await first.append(batch)
@@ -110,19 +113,19 @@ async def test_an_older_life_gets_nothing_in_though_the_lock_failed(url: URL, mo
     await until(lambda: lost)
     assert "at epoch 2" in str(lost[0])
     await first.close()
-    assert len(await second.read_journal(0, 99)) == 3
-    assert await second.find_answer("only") is None
+    assert len(await second.read(journal_after, 0, 99)) == 3
+    assert await second.read(find_answer, "only") is None
     await second.close()
 
 
 async def test_a_read_finds_the_server_again_after_its_session_ended(postgres_server: Postgres, url: URL) -> None:
     """Reads have a session of their own, which may be replaced: it holds no lock."""
     store = store_at(url)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.append(numbered_batch(1, 0))
-    assert await store.find_answer("k1") is not None
+    assert await store.read(find_answer, "k1") is not None
     _end_sessions(postgres_server, url, "and query not like '%write_batch%'")
-    assert await store.find_answer("k1") is not None
+    assert await store.read(find_answer, "k1") is not None
     await store.append(numbered_batch(2, 3))
     await store.close()
 
@@ -140,18 +143,18 @@ async def test_a_database_that_would_not_keep_what_it_is_given_is_refused(
     """Found when the node starts, not at the first reservation, or after the first power loss."""
     postgres_server.sql(f"alter database {url.database} set {setting}")
     with pytest.raises(kind, match=words):
-        store_at(url).open(NOW)
+        store_at(url).open(NOW, LOADERS)
     name = setting.partition(" ")[0]
     postgres_server.sql(f"alter database {url.database} reset {name}")
     store = store_at(url)
-    assert store.open(NOW).epoch == 1
+    assert store.open(NOW, LOADERS).epoch == 1
     await store.close()
 
 
 async def test_what_was_found_at_the_start_stays(url: URL) -> None:
     """Who turns durability off under a node that runs would make a liar of it."""
     store = store_at(url)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     medium = store._database.medium
     assert isinstance(medium, PostgresSchema)
     row = medium._own().execute("select setting, source from pg_settings where name = 'synchronous_commit'").fetchone()
@@ -164,7 +167,7 @@ async def test_time_limits_for_peoples_queries_do_not_apply(postgres_server: Pos
     for name in ("statement_timeout", "lock_timeout"):
         postgres_server.sql(f"alter database {url.database} set {name} = 10000")
     store = store_at(url)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     medium = store._database.medium
     assert isinstance(medium, PostgresSchema)
     query = "select name from pg_settings where name like '%\\_timeout' and source = 'database'"
@@ -178,7 +181,7 @@ async def test_a_database_of_another_encoding_is_refused(postgres_server: Postgr
     """It would take some names and not others."""
     url = make_url(postgres_server.new_database("latin", "encoding 'LATIN1' template template0 locale 'C'"))
     with pytest.raises(StoreForeign, match="LATIN1"):
-        store_at(url).open(NOW)
+        store_at(url).open(NOW, LOADERS)
     postgres_server.sql("drop database latin with (force)")
 
 
@@ -198,7 +201,7 @@ async def test_a_database_whose_rows_make_no_sense_is_refused(
     await filled(url)
     sql(postgres_server, url, statement)
     with pytest.raises(StoreCorrupt):
-        store_at(url).open(NOW)
+        store_at(url).open(NOW, LOADERS)
 
 
 async def test_other_tables_in_its_schema_are_refused_and_elsewhere_ignored(
@@ -208,11 +211,11 @@ async def test_other_tables_in_its_schema_are_refused_and_elsewhere_ignored(
     database = url.database or ""
     postgres_server.sql("create table customers (name text); create schema recarga_server1", database)
     store = store_at(url)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.close()
     postgres_server.sql("create schema recarga_server2; create table recarga_server2.customers (name text)", database)
     with pytest.raises(StoreForeign, match="customers"):
-        store_at(url, "server2").open(NOW)
+        store_at(url, "server2").open(NOW, LOADERS)
 
 
 async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: URL) -> None:
@@ -220,10 +223,14 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
     await filled(url)
     postgres_server.sql("alter schema recarga_server1 rename to recarga_server2", url.database or "")
     with pytest.raises(StoreForeign, match="belongs to node server1"):
-        store_at(url, "server2").open(NOW)
+        store_at(url, "server2").open(NOW, LOADERS)
 
 
-AS_SCHEMA_10 = """
+AS_SCHEMA_11 = """
+    alter table session drop lag_ms, drop is_lag_steady;
+    alter table allotment drop traits;
+    update node set schema_version = 11;"""
+AS_SCHEMA_10 = f"""{AS_SCHEMA_11}
     drop index reservation_in_force, session_ended, session_point;
     drop table retention, archived_readings, erasure;
     update node set schema_version = 10;"""
@@ -284,10 +291,10 @@ async def test_stations_and_cards_of_older_schemas_stay_as_they_are(
         insert into card (id, driver_id, status, is_app, created_ms) values ('TAG', 'ana', 'ACCEPTED', false, 1)"""
     sql(postgres_server, url, with_rows)
     store = store_at(url)
-    recovered = store.open(NOW)
+    recovered = store.open(NOW, LOADERS)
     await store.close()
-    assert recovered.stations == [Station(id="CP1", created_ms=1)]
-    assert recovered.cards == [Card(id_tag="TAG", driver_id="ana", created_ms=1)]
+    assert recovered.loaded[load_stations].stations == [Station(id="CP1", created_ms=1)]
+    assert recovered.loaded[load_stations].cards == [Card(id_tag="TAG", driver_id="ana", created_ms=1)]
 
 
 async def test_a_newer_schema_is_refused_and_left_alone(postgres_server: Postgres, url: URL) -> None:
@@ -295,7 +302,7 @@ async def test_a_newer_schema_is_refused_and_left_alone(postgres_server: Postgre
     await filled(url)
     sql(postgres_server, url, "update node set schema_version = 99")
     with pytest.raises(StoreTooNew, match="99"):
-        store_at(url).open(NOW)
+        store_at(url).open(NOW, LOADERS)
     assert sql(postgres_server, url, "select epoch, schema_version from node") == "1|99"
 
 
@@ -307,10 +314,10 @@ async def test_a_role_needs_no_more_than_a_schema_of_its_own(postgres_server: Po
     )
     as_driver = url.set(username="driver", password=SECRET, host="127.0.0.1", query={})
     with pytest.raises(StoreReadOnly, match="permission denied"):
-        store_at(as_driver).open(NOW)
+        store_at(as_driver).open(NOW, LOADERS)
     postgres_server.sql("create schema recarga_server1 authorization driver", database)
     store = store_at(as_driver)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.append(numbered_batch(1, 0))
     await store.close()
     postgres_server.sql(f"drop database {database} with (force)")
@@ -333,7 +340,7 @@ async def test_what_cannot_be_reached_is_said_without_the_password(
     """Errors go into logs, and logs go anywhere."""
     there = url.set(username="bench", password=SECRET, host="127.0.0.1", query={}).set(**changed)  # type: ignore[arg-type]
     with pytest.raises(StoreFailed, match=words) as refused:
-        store_at(there).open(NOW)
+        store_at(there).open(NOW, LOADERS)
     assert SECRET not in str(refused.value)
     assert "postgresql://bench@" in refused.value.path
 
@@ -343,17 +350,17 @@ async def test_a_text_that_postgresql_cannot_hold_is_kept_all_the_same(url: URL)
     strange = "\x00a\x1a0\x1a1\\u0000"
     kept = CachedResponse(f"k{strange}", strange, Answer(201, strange.encode(), None, strange), NOW)
     store = store_at(url)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.append(Batch([], [kept]))
-    assert await store.find_answer(kept.key) == kept
+    assert await store.read(find_answer, kept.key) == kept
     await store.close()
     again = store_at(url)
-    assert again.open(NOW).keys == [kept.key]
+    assert again.open(NOW, LOADERS).keys == [kept.key]
     await again.close()
 
 
 async def test_a_backup_is_restored_with_the_servers_own_tools(postgres_server: Postgres, url: URL) -> None:
-    """As docs/deploy.md says: a dump of the schema, and the epoch rises."""
+    """As docs/guides/use_postgresql.md says: a dump of the schema, and the epoch rises."""
     await filled(url)
     dump = _as_bench(postgres_server, "pg_dump", "-n", "recarga_server1", url.database or "")
     sql(postgres_server, url, "drop schema recarga_server1 cascade")
@@ -362,7 +369,7 @@ async def test_a_backup_is_restored_with_the_servers_own_tools(postgres_server: 
     file.chmod(0o644)
     _as_bench(postgres_server, "psql", "-q", "-v", "ON_ERROR_STOP=1", "-f", str(file), url.database or "")
     store = store_at(url)
-    recovered = store.open(NOW)
+    recovered = store.open(NOW, LOADERS)
     assert (recovered.epoch, recovered.ver, len(recovered.points)) == (2, 12, 12)
     await store.append(numbered_batch(5, 12))
     await store.close()

@@ -17,7 +17,9 @@ from nodes.errors import (
     StoreFailed,
     StoreFull,
 )
+from nodes.node import LOADERS
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.store.queries import find_answer, journal_after
 from nodes.store.sql_store import SqlStore
 from tests.nodes.contracts.author import NOW, numbered_batch
 from tests.nodes.contracts.playing import until
@@ -40,7 +42,7 @@ async def test_a_server_without_fsync_is_refused(own_server: Postgres) -> None:
     own_server.stop()
     own_server.start(fsync="off")
     with pytest.raises(StoreFailed, match="fsync is off"):
-        store_at(url).open(NOW)
+        store_at(url).open(NOW, LOADERS)
     own_server.stop()
     own_server.start()
 
@@ -53,7 +55,7 @@ async def test_a_server_that_dies_stops_the_store_and_has_all_that_was_acknowled
     for crash in range(3):
         lost: list[StoreError] = []
         store = store_at(url)
-        recovered = store.open(NOW)
+        recovered = store.open(NOW, LOADERS)
         assert acknowledged <= recovered.ver // 3 <= acknowledged + 1
         assert recovered.ver % 3 == 0
         assert len(recovered.points) == recovered.ver
@@ -62,13 +64,13 @@ async def test_a_server_that_dies_stops_the_store_and_has_all_that_was_acknowled
         acknowledged = await _append_until_killed(own_server, store, recovered.ver, 10 * (crash + 1))
         await until(lambda lost=lost: lost)
         with pytest.raises(StoreError):
-            await store.find_answer("k1")
+            await store.read(find_answer, "k1")
         with pytest.raises(StoreError):
             await store.append(numbered_batch(1, 0))
         await store.close()
         own_server.start()
     store = store_at(url)
-    assert store.open(NOW).epoch == 4
+    assert store.open(NOW, LOADERS).epoch == 4
     await store.close()
 
 
@@ -77,7 +79,7 @@ async def test_a_server_that_hangs_is_waited_for_like_a_disk(own_server: Postgre
     url = make_url(own_server.new_database("hang"))
     lost: list[StoreError] = []
     store = store_at(url)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     store.watch(lost.append)
     own_server.signal(signal.SIGSTOP)
     try:
@@ -87,7 +89,7 @@ async def test_a_server_that_hangs_is_waited_for_like_a_disk(own_server: Postgre
     finally:
         own_server.signal(signal.SIGCONT)
     await appending
-    assert (lost, len(await store.read_journal(0, 9))) == ([], 3)
+    assert (lost, len(await store.read(journal_after, 0, 9))) == ([], 3)
     await store.close()
 
 
@@ -105,7 +107,7 @@ async def test_a_commit_without_the_synchronous_standby_is_not_acknowledged(own_
     url = make_url(own_server.new_database("standby"))
     own_server.sql("alter database standby set client_min_messages = error")
     first, second, third = store_at(url), store_at(url), store_at(url)
-    first.open(NOW)
+    first.open(NOW, LOADERS)
     await first.append(numbered_batch(1, 0))
     wait_for("nobody")
     try:
@@ -114,7 +116,7 @@ async def test_a_commit_without_the_synchronous_standby_is_not_acknowledged(own_
         with pytest.raises(StoreFailed, match="synchronous standby"):
             await appending
         await first.close()
-        opening = asyncio.ensure_future(asyncio.to_thread(second.open, NOW))
+        opening = asyncio.ensure_future(asyncio.to_thread(second.open, NOW, LOADERS))
         while not opening.done():
             with suppress(TimeoutError):
                 async with asyncio.timeout(1):
@@ -123,7 +125,7 @@ async def test_a_commit_without_the_synchronous_standby_is_not_acknowledged(own_
             await opening
     finally:
         wait_for("")
-    assert third.open(NOW).ver == 6
+    assert third.open(NOW, LOADERS).ver == 6
     await third.close()
 
 
@@ -145,7 +147,7 @@ async def test_a_full_disk_fails_the_append_and_keeps_what_was_durable(own_serve
     own_server.sql(f"create tablespace small location '{small_disk / 'space'}'")
     url = make_url(own_server.new_database("small", "tablespace small"))
     store = store_at(url)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     written = 0
     with pytest.raises(StoreFull, match="disk is full"):
         for number in range(1, 2_000):
@@ -160,7 +162,7 @@ async def test_a_full_disk_fails_the_append_and_keeps_what_was_durable(own_serve
     assert written > 10
     subprocess.run(["mount", "-o", "remount,size=80m", str(small_disk)], check=True)
     again = store_at(url)
-    recovered = again.open(NOW)
+    recovered = again.open(NOW, LOADERS)
     assert (recovered.ver, len(recovered.keys)) == (3 * written, 21 * written)
     await again.close()
 

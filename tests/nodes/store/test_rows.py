@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from typing import Annotated, Any
 
 from nodes.domain.fields import FLAT, IN_MEMORY, Layout
-from nodes.store._rows import row_format, row_reader, snapshot
+from nodes.store.row_conversion import row_format, row_reader, snapshot
 
 
 class Colour(StrEnum):

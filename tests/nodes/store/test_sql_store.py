@@ -25,8 +25,10 @@ from nodes.errors import (
     StoreReadOnly,
     StoreTooNew,
 )
+from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.store.queries import find_answer, find_reservation
 from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite.file import SqliteFile
 from tests.nodes.contracts.author import applied, created
@@ -43,7 +45,7 @@ def store_in(folder: Path, node_id: str = "server1") -> SqlStore:
 async def filled(folder: Path) -> Path:
     """Make a database with a few points, closed in order."""
     store = store_in(folder)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.append(Batch([created(n, f"server1.p{n}") for n in range(1, 200)]))
     await store.close()
     return folder / "server1.db"
@@ -52,7 +54,7 @@ async def filled(folder: Path) -> Path:
 async def test_commits_are_synced(tmp_path: Path) -> None:
     """P2 rests on these two settings."""
     store = store_in(tmp_path)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     medium = store._database.medium
     assert isinstance(medium, SqliteFile)
     connection = medium._connection
@@ -66,13 +68,13 @@ async def test_commits_are_synced(tmp_path: Path) -> None:
 async def test_a_second_opening_is_refused_and_says_who_holds_it(tmp_path: Path) -> None:
     """Two processes on one database would both be right and both be wrong."""
     first = store_in(tmp_path)
-    first.open(NOW)
+    first.open(NOW, LOADERS)
     with pytest.raises(StoreHeld) as held:
-        store_in(tmp_path).open(NOW)
+        store_in(tmp_path).open(NOW, LOADERS)
     assert f"pid {os.getpid()}" in held.value.holder
     await first.close()
     again = store_in(tmp_path)
-    again.open(NOW)
+    again.open(NOW, LOADERS)
     await again.close()
 
 
@@ -80,17 +82,17 @@ async def test_another_process_is_named_and_its_death_frees_the_database(tmp_pat
     """After a kill -9 nobody should have to remove a stale lock by hand."""
     code = (
         "import sys,time;from pathlib import Path;from nodes.store.sql_store import SqlStore;"
-        f"SqlStore(Path({str(tmp_path)!r}),'server1',answer_retention_s=1).open(1);print('open',flush=True);time.sleep(60)"
+        f"SqlStore(Path({str(tmp_path)!r}),'server1',answer_retention_s=1).open(1,());print('open',flush=True);time.sleep(60)"
     )
     with subprocess.Popen([sys.executable, "-c", code], stdout=subprocess.PIPE) as other:
         assert other.stdout is not None
         assert other.stdout.readline().strip() == b"open"
         with pytest.raises(StoreHeld, match=f"pid {other.pid}"):
-            store_in(tmp_path).open(NOW)
+            store_in(tmp_path).open(NOW, LOADERS)
         other.kill()
         other.wait()
     store = store_in(tmp_path)
-    assert store.open(NOW).epoch == 2
+    assert store.open(NOW, LOADERS).epoch == 2
     await store.close()
 
 
@@ -99,7 +101,7 @@ async def test_a_file_that_is_no_database_is_refused(tmp_path: Path) -> None:
     path = tmp_path / "server1.db"
     path.write_bytes(b"this is a text, and quite a long one at that\n" * 100)
     with pytest.raises(StoreCorrupt):
-        store_in(tmp_path).open(NOW)
+        store_in(tmp_path).open(NOW, LOADERS)
     assert path.read_bytes().startswith(b"this is a text")
 
 
@@ -111,7 +113,7 @@ async def test_a_damaged_database_is_refused(tmp_path: Path) -> None:
         content[at : at + 2000] = os.urandom(2000)
     path.write_bytes(content)
     with pytest.raises(StoreCorrupt):
-        store_in(tmp_path).open(NOW)
+        store_in(tmp_path).open(NOW, LOADERS)
 
 
 async def test_a_truncated_database_is_refused(tmp_path: Path) -> None:
@@ -119,7 +121,7 @@ async def test_a_truncated_database_is_refused(tmp_path: Path) -> None:
     path = await filled(tmp_path)
     path.write_bytes(path.read_bytes()[: 4096 * 4 + 100])
     with pytest.raises(StoreCorrupt):
-        store_in(tmp_path).open(NOW)
+        store_in(tmp_path).open(NOW, LOADERS)
 
 
 @pytest.mark.parametrize(
@@ -138,7 +140,7 @@ async def test_a_database_whose_rows_make_no_sense_is_refused(tmp_path: Path, st
         connection.execute(statement)
     connection.close()
     with pytest.raises(StoreCorrupt):
-        store_in(tmp_path).open(NOW)
+        store_in(tmp_path).open(NOW, LOADERS)
 
 
 async def test_another_programs_database_is_refused(tmp_path: Path) -> None:
@@ -147,7 +149,7 @@ async def test_another_programs_database_is_refused(tmp_path: Path) -> None:
         connection.execute("CREATE TABLE customers (name TEXT)")
     connection.close()
     with pytest.raises(StoreForeign, match="customers"):
-        store_in(tmp_path).open(NOW)
+        store_in(tmp_path).open(NOW, LOADERS)
 
 
 async def test_another_nodes_database_is_refused(tmp_path: Path) -> None:
@@ -155,7 +157,7 @@ async def test_another_nodes_database_is_refused(tmp_path: Path) -> None:
     path = await filled(tmp_path)
     path.rename(tmp_path / "server2.db")
     with pytest.raises(StoreForeign, match="server1"):
-        store_in(tmp_path, "server2").open(NOW)
+        store_in(tmp_path, "server2").open(NOW, LOADERS)
 
 
 async def test_a_newer_schema_is_refused_and_left_alone(tmp_path: Path) -> None:
@@ -165,7 +167,7 @@ async def test_a_newer_schema_is_refused_and_left_alone(tmp_path: Path) -> None:
         connection.execute("UPDATE node SET schema_version = 99")
     connection.close()
     with pytest.raises(StoreTooNew, match="99"):
-        store_in(tmp_path).open(NOW)
+        store_in(tmp_path).open(NOW, LOADERS)
     with sqlite3.connect(path) as connection:
         assert connection.execute("SELECT epoch FROM node").fetchone() == (1,)
     connection.close()
@@ -178,10 +180,10 @@ async def test_a_refused_opening_leaves_nothing_locked(tmp_path: Path) -> None:
     path.write_bytes(b"x" * 5000)
     for _ in range(2):
         with pytest.raises(StoreCorrupt):
-            store_in(tmp_path).open(NOW)
+            store_in(tmp_path).open(NOW, LOADERS)
     path.write_bytes(good)
     store = store_in(tmp_path)
-    assert len(store.open(NOW).points) == 199
+    assert len(store.open(NOW, LOADERS).points) == 199
     await store.close()
 
 
@@ -195,7 +197,7 @@ def small_disk(tmp_path: Path) -> Iterator[Path]:
 async def test_a_full_disk_fails_the_append_and_keeps_what_was_durable(small_disk: Path) -> None:
     """Nothing that was acknowledged may be lost by running out of space."""
     store = store_in(small_disk)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     written = 0
     with pytest.raises(StoreFull, match="disk is full"):
         for number in range(10_000):
@@ -207,7 +209,7 @@ async def test_a_full_disk_fails_the_append_and_keeps_what_was_durable(small_dis
     copied = small_disk.parent / "copy"
     shutil.copytree(small_disk, copied)
     again = store_in(copied)
-    assert len(again.open(NOW).points) == written
+    assert len(again.open(NOW, LOADERS).points) == written
     await again.close()
 
 
@@ -215,30 +217,30 @@ async def test_a_full_disk_at_the_start_is_said_and_nothing_starts(small_disk: P
     """A clear message, no partial start."""
     (small_disk / "ballast").write_bytes(b"x" * 1_000_000)
     with pytest.raises(StoreError, match="disk is full"):
-        store_in(small_disk).open(NOW)
+        store_in(small_disk).open(NOW, LOADERS)
 
 
 async def test_a_read_only_file_system_is_said(small_disk: Path) -> None:
     """Found when the node starts, not at the first reservation."""
     store = store_in(small_disk)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.close()
     subprocess.run(["mount", "-o", "remount,ro", str(small_disk)], check=True)
     with pytest.raises(StoreReadOnly):
-        store_in(small_disk).open(NOW)
+        store_in(small_disk).open(NOW, LOADERS)
 
 
 async def test_a_folder_that_cannot_be_made_is_said(tmp_path: Path) -> None:
     """The path's parent is a file."""
     (tmp_path / "file").write_text("")
     with pytest.raises(StoreReadOnly):
-        store_in(tmp_path / "file" / "data").open(NOW)
+        store_in(tmp_path / "file" / "data").open(NOW, LOADERS)
 
 
 async def test_expired_answers_are_pruned_while_new_ones_come(tmp_path: Path) -> None:
     """P10 on disk: the table follows the rate of a day, not of a year."""
     store = store_in(tmp_path)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     day_ms = 86_400_000
     for day in range(5):
         answers = [CachedResponse(f"{day}-{n}", "f", Answer(201, b""), NOW + day * day_ms + n) for n in range(50)]
@@ -254,33 +256,33 @@ async def test_expired_answers_are_pruned_while_new_ones_come(tmp_path: Path) ->
 async def test_keys_are_recovered_only_while_they_stand(tmp_path: Path) -> None:
     """What has expired need not be known."""
     store = store_in(tmp_path)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.append(Batch([], [CachedResponse("old", "f", Answer(201, b""), NOW)]))
     await store.append(Batch([], [CachedResponse("new", "f", Answer(201, b""), NOW + 50_000_000)]))
     await store.close()
     again = store_in(tmp_path)
-    assert again.open(NOW + 100_000_000).keys == ["new"]
+    assert again.open(NOW + 100_000_000, LOADERS).keys == ["new"]
     await again.close()
 
 
 async def test_the_writer_keeps_the_log_short(tmp_path: Path) -> None:
     """Although commits never pause, so that no checkpoint beside them reaches the log's end. They write 37 MB."""
     store = store_in(tmp_path)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     for first in range(1, 12_000, 20):
         await store.append(Batch([created(ver, f"server1.p{ver}") for ver in range(first, first + 20)]))
     log_bytes = (tmp_path / "server1.db-wal").stat().st_size
     await store.close()
     assert log_bytes < 8_000_000
     again = store_in(tmp_path)
-    assert len(again.open(NOW).points) == 12_000
+    assert len(again.open(NOW, LOADERS).points) == 12_000
     await again.close()
 
 
 async def test_signals_to_all_processes_do_not_end_the_writer(tmp_path: Path) -> None:
     """Ctrl-C reaches it, too, and the node still has requests to finish."""
     store = store_in(tmp_path)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     await store.append(Batch([created(1, "server1.a")]))
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         os.kill(store._process._process.pid, number)
@@ -292,7 +294,7 @@ async def test_signals_to_all_processes_do_not_end_the_writer(tmp_path: Path) ->
 async def test_the_death_of_the_writer_fails_the_store(tmp_path: Path, is_writing: bool) -> None:
     """A node that can't write must stop, so that it is started again."""
     store, lost = store_in(tmp_path), asyncio.get_running_loop().create_future()
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     store.watch(lost.set_result)
     await store.append(Batch([created(1, "server1.a")]))
     process = store._process._process
@@ -309,22 +311,22 @@ async def test_the_death_of_the_writer_fails_the_store(tmp_path: Path, is_writin
         await store.append(Batch([created(2, "server1.b")]))
     await store.close()
     again = store_in(tmp_path)
-    assert list(again.open(NOW).points) == ["server1.a"]
+    assert list(again.open(NOW, LOADERS).points) == ["server1.a"]
     await again.close()
 
 
 async def test_batches_with_different_kinds_of_change_are_written(tmp_path: Path) -> None:
     store = store_in(tmp_path)
-    store.open(NOW)
+    store.open(NOW, LOADERS)
     reserved = ReservationReserved("server1.a.r1-1", "ana", NOW, NOW + 60_000, 189, "BRL", NOW)
     released = ReservationReleased("server1.a.r1-1", ReservationStatus.CANCELED, NOW, "driver")
     point = Point("server1.a", SPEC, 1)
     await store.append(Batch([applied(point, reserved, 1, NOW)[0]], []))
     await store.append(Batch([applied(point, released, 2, NOW)[0]], [ANSWERED]))
     await store.append(Batch())
-    found = await store.find_reservation("server1.a.r1-1")
+    found = await store.read(find_reservation, "server1.a.r1-1")
     assert found is not None and found.status is ReservationStatus.CANCELED
-    assert await store.find_answer("key") == ANSWERED
+    assert await store.read(find_answer, "key") == ANSWERED
     await store.close()
 
 

@@ -13,6 +13,8 @@ from sqlalchemy import URL, Engine, event, make_url
 
 from bench.history_database import write_history
 from nodes.errors import StoreCorrupt
+from nodes.node import LOADERS
+from nodes.store.queries import find_readings
 from nodes.store.sql_store import SqlStore
 from nodes.store.sqlite import file, writer_program
 from tests.nodes.contracts.playing import until
@@ -66,7 +68,7 @@ async def first_seconds(folder: Path, url: URL | None, session_id: str) -> list[
         connection.exec_driver_sql(f"insert into bill_due values ('{session_id}', 0, false)")
     with queries() as found:
         async with running_node(folder, database=url) as client:
-            await until(lambda: not client.node.billing.issuer.due)
+            await until(lambda: session_id not in client.node.billing.issuer.due)
             await client.send("PUT", "/v1/stations/CP1", {"registration": "ACCEPTED"})
             async with client.session.ws_connect(f"{client.url}/ocpp/CP1", protocols=["ocpp1.6"]) as station:
                 stop = {"transactionId": 7, "meterStop": 1, "timestamp": "2026-11-02T07:00:00Z"}
@@ -84,7 +86,7 @@ async def test_on_sqlite_a_start_reads_history_only_by_index(tmp_path: Path) -> 
     """Without statistics, SQLite's plans don't depend on the number of rows."""
     write_older(tmp_path, 10)
     store = SqlStore(tmp_path, "server1", answer_retention_s=60)
-    store.open(0)  # the upgrade may read everything
+    store.open(0, LOADERS)  # the upgrade may read everything
     await store.close()
     found = await first_seconds(tmp_path, None, "server1.praia-01.s4-3")
     with closing(sqlite3.connect(tmp_path / "server1.db")) as database:
@@ -122,16 +124,16 @@ async def test_damage_in_a_large_file_fails_the_read_that_meets_it_and_every_sta
     sound = path.read_bytes()
     path.write_bytes(sound[: (page - 1) * 4096] + bytes(4096) + sound[page * 4096 :])
     store = SqlStore(tmp_path, "server1", answer_retention_s=60)
-    store.open(0)
+    store.open(0, LOADERS)
     with pytest.raises(StoreCorrupt, match="recarga check"):
-        await store.find_readings("server1.p0.s1-3")
+        await store.read(find_readings, "server1.p0.s1-3")
     await store.close()
     for _ in range(2):
         with pytest.raises(StoreCorrupt, match="recarga check"):
-            SqlStore(tmp_path, "server1", answer_retention_s=60).open(0)
+            SqlStore(tmp_path, "server1", answer_retention_s=60).open(0, LOADERS)
     path.write_bytes(sound)
     store = SqlStore(tmp_path, "server1", answer_retention_s=60)
-    store.open(0)
+    store.open(0, LOADERS)
     await store.close()
     assert not (tmp_path / "server1.damaged").exists()
 

@@ -3,8 +3,10 @@
 import asyncio
 from dataclasses import replace
 
-from nodes.domain.trip import Trip
+from nodes.domain.trips.trip import Trip
 from nodes.requests.request import BookingKind, ReadBookings
+from nodes.store.queries import list_bookings
+from nodes.trips.queries import find_trip
 from tests.nodes.trips.trip_world import TripWorld, body, kind, played
 
 
@@ -16,12 +18,12 @@ async def test_a_coordinator_lists_its_trips(world: TripWorld) -> None:
     node = world.hosts[0].node
     assert node is not None
     query = ReadBookings(BookingKind.TRIPS, 10, "ana")
-    newest, oldest = await node.store.list_bookings(query)
+    newest, oldest = await node.store.read(list_bookings, query)
     assert isinstance(newest, Trip)
     assert [newest.id, oldest.id] == [second, first]
     rest = replace(query, before=(newest.created_ms, newest.id))
-    assert await node.store.list_bookings(rest) == [oldest]
-    assert await node.store.list_bookings(replace(query, driver_id="bob")) == []
+    assert await node.store.read(list_bookings, rest) == [oldest]
+    assert await node.store.read(list_bookings, replace(query, driver_id="bob")) == []
 
 
 @played("virtual.limits.answers_recent=1")
@@ -50,5 +52,5 @@ async def test_a_node_that_stops_begins_no_cancelling(world: TripWorld) -> None:
     await node.trips.stop()
     answer = await world.cancel(trip_id)
     assert (answer.status, kind(answer)) == (503, "draining")
-    stored = await node.store.find_trip(trip_id)
+    stored = await node.store.read(find_trip, trip_id)
     assert stored is not None and not stored.cancel_asked

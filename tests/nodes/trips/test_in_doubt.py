@@ -7,12 +7,12 @@ import orjson
 
 from nodes.domain.commands import AbortStop, Cancel, Command, CommitStop, PrepareStop
 from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.trips.trip import Known
 from nodes.errors import PeerUnreachable
 from nodes.requests.request import ReadDecision, ReadStop, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import UNKNOWN_NODE, error_answer, problem
 from nodes.trips.coordinator import DecisionDelivery
-from nodes.trips.participant import Known
 from nodes.trips.timing import TripTiming
 from sim.scenario.faults import Partition
 from tests.nodes.trips.trip_world import HOUR_MS, TripWorld, body, kind, played

@@ -6,7 +6,7 @@ import orjson
 import pytest
 
 from nodes.domain.refusals import WindowInPast
-from nodes.domain.trip import HeldStop, TripBegun, WantedStop, begin
+from nodes.domain.trips.trip import HeldStop, TripBegun, WantedStop, begin
 from nodes.errors import NodeBusy
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer

@@ -1,6 +1,6 @@
 """Pauses double up to a limit."""
 
-from nodes.util._backoff import backoff
+from nodes.util.backoff import backoff
 
 
 def test_pauses_double_up_to_the_longest() -> None:

@@ -20,6 +20,7 @@ from nodes.ports import Buggify, JournalEvent, never
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.util.fault_points import FAULT_POINTS
+from sim.worlds.virtual import store as virtual_store
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
@@ -55,6 +56,7 @@ class Bench:
             NodeConfig("server1", limits=limits or Limits()),
             self.clock,
             self.store,
+            loaders=(),
             on_durable=self.durable.extend,
             on_time=lambda _: None,
             on_failed=lambda _: None,
@@ -73,7 +75,7 @@ def test_the_places_in_the_list_are_those_in_the_code() -> None:
     """A place that nobody asks for would look explored and is not; one that is not listed cannot be switched on."""
     marked = [
         node.args[0].value
-        for path in Path(nodes.__file__).parent.rglob("*.py")
+        for path in (*Path(nodes.__file__).parent.rglob("*.py"), Path(virtual_store.__file__))
         for node in ast.walk(ast.parse(path.read_text()))
         if isinstance(node, ast.Call)
         and ast.unparse(node.func).rpartition(".")[2].lstrip("_") in ("buggify", "misbehaves")

@@ -11,7 +11,7 @@ pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
 READ = """async ([kind, texts, currency]) => {
     const script = document.querySelector("script[type=module]").src;
-    const amounts = await import(new URL("amounts.js", script));
+    const amounts = await import(new URL("core/amounts.js", script));
     return texts.map((text) => amounts[kind](text, currency)).map(({ value, flaw }) => flaw === undefined ? value : "no");
 }"""
 
@@ -159,7 +159,7 @@ def test_an_invalid_meter_reading_is_not_sent(network: Network, user: BrowserUse
 
 MONEY = """async (currencies) => {
     const script = document.querySelector("script[type=module]").src;
-    const { money } = await import(new URL("format.js", script));
+    const { money } = await import(new URL("core/format.js", script));
     return currencies.map((currency) => money(189, currency));
 }"""
 

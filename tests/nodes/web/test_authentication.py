@@ -183,14 +183,19 @@ def test_a_tab_notices_that_another_tab_has_changed_the_user(protected: Protecte
     first.wait_for_selector("tbody tr")
     second = second_page(first, protected.web.url)
     second.wait_for_selector(".who >> text=ops")
-    press_and_confirm(second.locator(".who"))
-    sign_in(second, protected.token("rita"))
-    second.wait_for_selector(".who >> text=rita")
+
+    def change_user(name: str) -> None:
+        """The first tab is hidden meanwhile, as in a real browser: a poll without a user would open its sign-in dialog."""
+        first.evaluate("void Object.defineProperty(document, 'hidden', { value: true, configurable: true })")
+        press_and_confirm(second.locator(".who"))
+        sign_in(second, protected.token(name))
+        second.wait_for_selector(f".who >> text={name}")
+        first.evaluate("delete document.hidden")
+
+    change_user("rita")
     press_and_confirm(first.get_by_role("switch", name="Farol in service"))
     first.wait_for_selector(".who >> text=rita")
-    press_and_confirm(second.locator(".who"))
-    sign_in(second, protected.token("sara"))
-    second.wait_for_selector(".who >> text=sara")
+    change_user("sara")
     first.evaluate("dispatchEvent(new Event('focus'))")  # headless pages are never looked away from
     first.wait_for_selector(".who >> text=sara")
 

@@ -15,7 +15,7 @@ from tests.nodes.web.network import Network, Process, ask, node
 from tests.nodes.web.websocket_broker import WebSocketBroker
 
 POINT = "server2.farol"
-STATUS = f"document.querySelector('.row[href=\"#/point/{POINT}\"] .sign')?.dataset.status"
+STATUS = f"document.querySelector('.row[href=\"#/point/{POINT}\"] .sign')?.dataset.look"
 """A point's status in the list."""
 
 

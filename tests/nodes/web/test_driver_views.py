@@ -13,7 +13,8 @@ pytestmark = [pytest.mark.system, pytest.mark.timeout(900)]
 
 EXPLAIN = """async () => {
     const script = document.querySelector("script[type=module]").src;
-    const [{ explain }, { Problem }] = await Promise.all(["problems.js", "api.js"].map((name) => import(new URL(name, script))));
+    await (await import(new URL("core/i18n.js", script))).loadTexts("first_visit");
+    const [{ explain }, { Problem }] = await Promise.all(["core/problems.js", "core/api.js"].map((name) => import(new URL(name, script))));
     const text = (slug, members) => explain(new Problem(422, { type: `urn:recarga:problem:${slug}`, detail: "from the server", ...members }, null));
     return [text("point-invalid"), text("invalid-request", { errors: [{ field: "max_power_w", message: "from the server" }] }), text("of-tomorrow")];
 }"""
@@ -281,7 +282,7 @@ def test_a_session_shows_its_meter_readings_live(network: Network, user: Browser
 
 TIMES = """async ([texts, zone]) => {
     const script = document.querySelector("script[type=module]").src;
-    const { timesOf } = await import(new URL("zones.js", script));
+    const { timesOf } = await import(new URL("core/zones.js", script));
     return texts.map((text) => timesOf(text, zone).map((ms) => new Date(ms).toISOString().slice(0, 16)));
 }"""
 """Returns the UTC times of local times."""

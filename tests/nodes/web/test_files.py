@@ -1,6 +1,7 @@
-"""The web client's files: translations, size, caching, and security headers."""
+"""The web client's files: folders, size, caching, and security headers."""
 
 import gzip
+import posixpath
 import re
 import time
 from pathlib import Path
@@ -8,8 +9,6 @@ from pathlib import Path
 import pytest
 
 import nodes.web
-from nodes.cluster.membership.reason import ReasonCode
-from nodes.responses.problems import PROBLEMS
 from nodes.web.files import site
 from nodes.web.modules import join_modules, split_modules
 from tests.nodes.web.browser_user import BrowserUser
@@ -18,11 +17,6 @@ from tests.nodes.web.network import Network, ask
 STATIC = Path(nodes.web.__file__).parent / "static"
 BYTES_MAX = 100_000
 """What a first visit loads at the most, as it goes over the wire."""
-_REASON_VALUES = {
-    ReasonCode.TOLD: {"by"},
-    ReasonCode.UNANSWERED: {"probes", "indirect"},
-    ReasonCode.OLD_HISTORY: {"detail"},
-}
 SCRIPTS = {
     name.removeprefix("js/"): asset.body.decode()
     for name, asset in site().files.items()
@@ -30,45 +24,25 @@ SCRIPTS = {
 }
 
 
-def words(language: str) -> dict[str, str]:
-    """The words of a language, by key: of the files named after it, and of its half of those that have both."""
-    whole = [text for name, text in SCRIPTS.items() if re.fullmatch(rf"(\w+_)?{language}\.js", name)]
-    halves = [text.split('"pt-BR": {') for text in SCRIPTS.values() if "addTexts(" in text and '"pt-BR": {' in text]
-    source = "".join(whole + [half[language == "pt"] for half in halves])
-    own = dict(re.findall(r'^ +"?([\w.-]+)"?: "(.*)",$', source, re.MULTILINE))
-    return own | {f"problem.{kind.slug}": getattr(kind, language) for kind in PROBLEMS}
+def imported_by(name: str, pattern: str = r'"(\.[\w./]+\.js)"', source: str | None = None) -> set[str]:
+    paths = re.findall(pattern, source or (STATIC / "js" / name).read_text())
+    return {posixpath.normpath(f"{name}/../{path}") for path in paths if "vendor" not in path}
 
 
-def test_translations_have_the_same_keys_and_placeholders() -> None:
-    english, portuguese = words("en"), words("pt")
-    assert len(english) > 200
-    assert english.keys() == portuguese.keys()
-    values = re.compile(r"\{\w+\}")
-    for key, text in english.items():
-        assert sorted(values.findall(text)) == sorted(values.findall(portuguese[key])), key
+@pytest.mark.parametrize(("folder", "on_demand"), [("core", set()), ("operator", set()), ("driver", {"operator"})])
+def test_a_folder_imports_only_itself_and_core(folder: str, on_demand: set[str]) -> None:
+    """A driver's page loads an operator's buttons by ``import()``, when an operator looks at it."""
+    names = [name for name in SCRIPTS if name.startswith(f"{folder}/")]
+    assert names
+    for name in names:
+        at_once = imported_by(name, r'(?:from|import) "(\.[\w./]+\.js)"')
+        assert {path.split("/")[0] for path in at_once} <= {"core", folder}, name
+        assert {path.split("/")[0] for path in imported_by(name)} <= {"core", folder, *on_demand}, name
 
 
-def test_every_key_in_the_scripts_has_a_text() -> None:
-    """Keys that are built at run time are covered by the browser tests."""
-    english = words("en")
-    asked = {key for text in SCRIPTS.values() for key in re.findall(r'\bt\("([^"]+)"', text)}
-    assert len(asked) > 100
-    assert {key for key in asked if key not in english and f"{key}.other" not in english} == set()
-
-
-def test_a_first_visit_has_its_own_texts_and_none_of_the_operators_code() -> None:
+def test_a_first_visit_has_none_of_the_operators_code() -> None:
     joined = site().files["js/joined.js"].body.decode()
-    asked = set(re.findall(r'\bt\("([\w.]+)"', joined))
-    assert {key for key in asked if not re.search(rf'\n +"?{key}(\.other)?"?: ', joined)} == set()
-    assert not re.search(r"const \$(operator_\w+|page_parts|chart|map_streets) = ", joined)
-
-
-@pytest.mark.parametrize("language", ["en", "pt"])
-def test_reasons_for_a_nodes_state_have_the_right_placeholders(language: str) -> None:
-    own = words(language)
-    for code in ReasonCode:
-        places = set(re.findall(r"\{(\w+)\}", own[f"reason.{code}"]))
-        assert places == _REASON_VALUES.get(code, set())
+    assert not re.search(r"const \$(operator\S+|core\$page_parts|core\$map\$streets) = ", joined)
 
 
 def test_scripts_create_no_html_and_use_no_other_server() -> None:
@@ -77,15 +51,16 @@ def test_scripts_create_no_html_and_use_no_other_server() -> None:
         assert not re.search(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|\beval\(|new Function", text), (
             name
         )
-        assert name == "outside_links.js" or not re.search(r"https?://(?!www\.w3\.org/2000/svg)", text), name
+        assert name == "core/outside_links.js" or not re.search(r"https?://(?!www\.w3\.org/2000/svg)", text), name
         assert "sessionStorage" not in text, name
-    assert [name for name, text in SCRIPTS.items() if "localStorage" in text] == ["settings.js"]
+    assert [name for name, text in SCRIPTS.items() if "localStorage" in text] == ["core/settings.js"]
 
 
 def test_the_size_of_a_first_visit_is_limited() -> None:
     here = site()
     files = re.findall(rf'="{here.version}/([^"]+)"', here.page.body.decode())
     assert len(files) <= 4
+    files.append("texts/pt.first_visit.json")
     assert len(here.page.packed) + sum(len(here.files[name].packed) for name in files) < BYTES_MAX
     assert all(gzip.decompress(asset.packed) == asset.body for asset in here.files.values())
 
@@ -96,10 +71,16 @@ def test_all_scripts_and_styles_are_joined_or_loaded_later() -> None:
     loaded, waiting = set(), ["joined.js"]
     while waiting:
         loaded.add(name := waiting.pop())
-        waiting += set(re.findall(r'"\./(\w+\.js)"', files[f"js/{name}"])) - loaded
-    assert {"receipt_view.js", "tariffs_view.js", "bill_dialogs.js"} <= loaded
+        waiting += imported_by(name, source=files[f"js/{name}"]) - loaded
+    assert {
+        "driver/billing/receipt_view.js",
+        "operator/tariffs/tariffs_page.js",
+        "operator/billing/bill_dialogs.js",
+    } <= loaded
     for name in SCRIPTS.keys() - {"main.js"}:
-        assert (f"const ${name.removesuffix('.js')} = " in files["js/joined.js"]) != (name in loaded), name
+        assert (f"const ${name.removesuffix('.js').replace('/', '$')} = " in files["js/joined.js"]) != (
+            name in loaded
+        ), name
     for path in STATIC.glob("*.css"):
         is_loaded_later = any(f'addStyles("{path.name}")' in files[f"js/{name}"] for name in loaded)
         assert (path.read_text() in files["joined.css"]) != is_loaded_later, path.name
@@ -117,6 +98,17 @@ def test_modules_that_are_loaded_later_share_the_joined_ones() -> None:
         "b": 'import { $a } from "./all.js"; const { one: first } = $a;\nimport { two } from "./c.js";\n',
         "c": modules["c"],
     }
+
+
+def test_paths_are_relative_to_the_module_that_has_them() -> None:
+    modules = {
+        "main": 'import { load } from "./core/a.js";\n',
+        "core/a": 'export const load = () => [import("./map/a.js"), import("../../vendor/b.js")];\n',
+        "core/map/a": 'import { load } from "../a.js";\n',
+    }
+    split = split_modules(modules, "main", "all")
+    assert '[import("./core/map/a.js"), import("./../vendor/b.js")]' in split["all"]
+    assert split["core/map/a"] == 'import { $core$a } from "../../all.js"; const { load } = $core$a;\n'
 
 
 def test_joined_modules_lack_only_the_comments_on_lines_of_their_own() -> None:

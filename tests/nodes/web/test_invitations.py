@@ -67,6 +67,12 @@ def test_a_driver_is_invited_blocked_signed_out_and_erased(started: tuple[Proces
     assert page.url == f"{url}#/operator"
     page.goto(f"{url}#/operator/drivers")
     invite(page, NAME)
+    page.get_by_role("button", name="Invite a driver").click()
+    page.locator("#invited-name").fill(NAME)
+    page.keyboard.press("Enter")
+    page.get_by_text("The link opens that account").wait_for()
+    page.keyboard.press("Enter")  # which means no
+    page.get_by_role("button", name="Cancel").click()
     link = invite(page, "marcia <b>sa</b>", f"Use {NAME}")
 
     user.open(link, "", waits_for=".invite .primary").close()  # a messenger's preview

@@ -7,10 +7,10 @@ from tests.nodes.web.network import Network
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
-LOADED = "performance.getEntriesByType('resource').map(({ name }) => name.split('/').pop())"
+LOADED = "performance.getEntriesByType('resource').map(({ name }) => name.split('/js/').pop())"
 PARTS = """async () => {
     const load = (name) => import(new URL(name, document.querySelector("script[type=module]").src));
-    const [parts, { chart }] = await Promise.all([load("page_parts.js"), load("chart.js")]);
+    const [parts, { chart }] = await Promise.all([load("core/page_parts.js"), load("operator/chart.js")]);
     const columns = [{ label: "Name", cell: (name) => name }, { label: "Size", cell: (name) => name.length }];
     const table = parts.dataTable({ label: "T", columns, key: String, href: (name) => parts.address("servers", name) });
     const show = ({ q }) => table.show(["<b>a/b</b>", "Márcia"].filter((name) => name.includes(q)));
@@ -29,7 +29,7 @@ def test_a_page_is_loaded_when_it_is_opened_and_has_an_address(network: Network,
     page.goto(f"{network.client_1.url}/#/operator/servers")
     page.get_by_text("All 2 servers are running.").wait_for()
     page.locator(".node", has_text="server2").get_by_text("Up to date").wait_for()
-    assert [name for name in page.evaluate(LOADED) if name.endswith("_page.js")] == ["servers_page.js"]
+    assert [name for name in page.evaluate(LOADED) if name.endswith("_page.js")] == ["operator/servers_page.js"]
     navigation = page.get_by_role("navigation", name="Operator's pages")
     navigation.get_by_role("link", name="Tariffs").click()
     page.wait_for_selector("h1:focus >> text=Tariffs and groups")

@@ -105,6 +105,7 @@ def test_a_proxy_may_publish_the_server_below_a_path(network: Network, user: Bro
         page.wait_for_selector("h1 >> text=Largo um")
         asked = page.evaluate("performance.getEntriesByType('resource').map(({name}) => new URL(name).pathname)")
         assert {path.split("/")[1] for path in asked} == {"charging"}
+        ask(f"{network.server1.url}/openapi.json")  # a slow machine takes longer to build it than the proxy waits
         for path in ("docs", "docs/start.js", "openapi.json"):
             assert ask(f"{web.url}/charging/{path}").status == 200
         body = {"point_id": "server1.largo", "driver_id": "bia", "duration_s": 600}

@@ -33,7 +33,12 @@ def assert_accessible(page: Any) -> None:
 def test_an_operator_sets_up_changes_limits_and_deletes_a_site(url: str, user: BrowserUser) -> None:
     other = {"name": "Zone " * 30, "limit_w": 11_000, "points": ["largo"]}
     assert ask(f"{url}/v1/sites/patio-b-1-b", "PUT", other).status == 200  # it has the id that NAME would get
-    page = user.open(url, "/ui/#/operator/points", width=320, expects=lambda text: "422" in text or "404" in text)
+    page = user.open(
+        url,
+        "/ui/#/operator/points",
+        width=320,
+        expects=lambda text: any(status in text for status in ("404", "412", "422")),
+    )
     dialog, site_url = page.get_by_role("dialog"), f"{url}/v1/sites/patio-b-1-b-2"
     page.get_by_role("button", name="New site").click()
     dialog.get_by_label("Name", exact=True).fill(NAME)
@@ -77,7 +82,22 @@ def test_an_operator_sets_up_changes_limits_and_deletes_a_site(url: str, user: B
     dialog.wait_for(state="detached")
     assert (before["points"][1]["circuit"], before["points"][1]["phases"]) == ("left", ["L2"])
     before["circuits"][0]["name"] = before["points"][1]["circuit"] = "right"
-    assert ask(site_url).json == before | {"scheduler": "equal_share"}
+    saved = ask(site_url).json
+    assert saved == before | {"scheduler": "equal_share", "version": saved["version"]}
+
+    # A colleague lowers the fuse while the form is open: it stays lower, whether or not the form changes it.
+    for typed, lowered, is_saved in (("32", 30, True), ("40", 29, False)):
+        page.get_by_role("button", name="Change", exact=True).click()
+        dialog.get_by_label("How power is shared").select_option("fair")
+        if not is_saved:
+            dialog.get_by_label("Fuse in A").first.fill(typed)
+        assert ask(site_url, "PUT", ask(site_url).json | {"limit_a": lowered}).status == 200
+        dialog.get_by_role("button", name="Save").click()
+        if not is_saved:
+            dialog.get_by_text("Somebody has changed this in the meantime").wait_for()
+            dialog.get_by_role("button", name="Cancel").click()
+        dialog.wait_for(state="detached")
+        assert (ask(site_url).json["limit_a"], ask(site_url).json["scheduler"]) == (lowered, "fair")
 
     page.get_by_role("button", name="Temporary limit").click()
     dialog.get_by_label("Limit in kW").fill("12,5")
@@ -118,6 +138,12 @@ def test_a_driver_sees_their_share_and_states_needs_and_the_operator_sees_a_refu
         page.get_by_text("Porto has accepted no limit, so it counts with its full 22 kW").wait_for()
         page.locator(".shares li", has_text="Farol").get_by_text("5.5 kW of 22 kW granted").wait_for()
         page.get_by_role("img", name="at most 5.5 kW granted").wait_for()
+        assert_accessible(page)
+        page.get_by_role("button", name="Check the stations").click()
+        page.get_by_role("dialog").locator(".findings", has_text="Porto").get_by_text("None accepted.").wait_for()
+        assert_accessible(page)
+        page.goto(f"{url}/ui/#/operator/stations/GOOD")
+        page.locator(".station-card").get_by_text("TxDefaultProfile and TxProfile, Absolute, in A").wait_for()
         assert_accessible(page)
 
     page = user.open(url, "/ui/#/point/server1.largo", driver="Eva")

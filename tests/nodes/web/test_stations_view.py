@@ -9,7 +9,7 @@ import pytest
 from websockets.sync.client import connect
 
 from tests.nodes.charging_station import charge_without_a_point, charging_station
-from tests.nodes.ocpp.stations import ago
+from tests.nodes.stations.stations import ago
 from tests.nodes.web.browser_user import BrowserUser, press_and_confirm, wait_until
 from tests.nodes.web.network import Network, ask
 from tests.nodes.web.network import point as point_entry

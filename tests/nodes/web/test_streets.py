@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from nodes.errors import ConfigError
-from nodes.web._tiles import Tiles, parse_tiles
+from nodes.web.tiles import Tiles, parse_tiles
 from tests.nodes.web.browser_user import BrowserUser, wait_until, wait_until_stable
 from tests.nodes.web.network import Network, Process, ask, node, point
 

@@ -9,8 +9,8 @@ import pytest
 from websockets.sync.client import connect
 
 from tests.nodes.charging_station import charge_without_a_point
-from tests.nodes.ocpp.stations import ago
-from tests.nodes.ocpp.test_signed_values import BOTH, KEY
+from tests.nodes.stations.stations import ago
+from tests.nodes.stations.test_signed_values import BOTH, KEY
 from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import Process, ask, node, point
 from tests.nodes.web.test_sites_view import assert_accessible
@@ -27,7 +27,7 @@ CITY = {
     "taxes": {f"ICMS {MARKUP}": 18},
     "tax_included": True,
 }
-LINE = "R$2.50/kWh (18:00–21:00), otherwise R$1.899/kWh · R$0.50/min idle after 10 min · R$2.00 per charge"  # noqa: RUF001
+LINE = "R$ 2.50/kWh (18:00-21:00), else R$ 1.899/kWh; R$ 0.50/min idle after 10 min; R$ 2.00 per session"
 
 
 @pytest.fixture(scope="module")
@@ -66,7 +66,7 @@ def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refu
     session = done(f"{url}/v1/points/server1.cais/start", "POST", {"driver_id": "Ana", "duration_s": 3600})
     session_url, reading = f"{url}/v1/sessions/{session['id']}", {"driver_id": "Ana", "energy_wh": 150}
     page.get_by_role("link", name="Charging", exact=True).click()
-    page.locator(".charge", has_text="R$200.00/kWh · R$0.50/min").get_by_text("R$2.00", exact=True).wait_for()
+    page.locator(".charge", has_text="R$ 200.00/kWh; R$ 0.50/min").get_by_text("R$2.00", exact=True).wait_for()
     while done(f"{session_url}/meter", "POST", reading)["energy_wh"] < 150:
         pass
     done(f"{session_url}/meter", "POST", reading | {"state": "idle"})
@@ -86,12 +86,14 @@ def test_a_driver_finds_a_price_and_a_receipt_in_three_taps_and_an_operator_refu
     page.get_by_label("Amount in BRL").fill("1,25")
     page.get_by_label("Reason").fill(MARKUP)
     page.keyboard.press("Enter")
+    page.get_by_role("button", name="Issue receipt").click()
     page.get_by_text(f"Reason (operator): {MARKUP}").wait_for()
     assert page.inner_text(".total td") == "R$30.75"
     page.get_by_role("button", name="Correct").click()
     page.get_by_label("Energy in kWh").fill("0,01")
     page.get_by_label("Reason").fill("Meter")
     page.keyboard.press("Enter")
+    page.get_by_role("button", name="Issue receipt").click()
     page.locator(".total", has_text="R$2.75").wait_for()
     page.locator(".note", has_text="Replaces").get_by_role("link").click()
     page.get_by_text("This receipt has been cancelled").wait_for()
@@ -191,6 +193,11 @@ def test_a_receipt_has_the_signed_values_and_stray_energy_is_billed(server: Proc
         page.get_by_role("link", name="Baixar").click()
     assert "OCMF|" in Path(download.value.path()).read_text()
 
+    bill_id = page.url.rpartition("#/receipt/")[2]
+    corrected = done(f"{url}/v1/bills/{bill_id}/corrections", "POST", {"energy_wh": 9_000, "reason": "x"})["bill"]
+    page.goto(f"{url}/ui/#/receipt/{corrected['id']}")
+    page.locator(".signed .note.bad", has_text="mas foram cobrados 9").wait_for()
+
     done(f"{url}/v1/stations/STRAY", "PUT", {"registration": "ACCEPTED"})
     charge_without_a_point(url, "STRAY")
     page.goto(f"{url}/ui/#/operator/stations/STRAY")
@@ -200,4 +207,5 @@ def test_a_receipt_has_the_signed_values_and_stray_energy_is_billed(server: Proc
     dialog.get_by_label("Ponto").select_option(label="Ilha")
     dialog.get_by_label("Motivo").fill("Conector sem ponto")
     page.keyboard.press("Enter")
+    page.get_by_role("button", name="Emitir recibo").click()
     page.locator(".total", has_text="12,29").wait_for()  # 6.5 kWh at 1.89

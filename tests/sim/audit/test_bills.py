@@ -9,13 +9,13 @@ import orjson
 import pytest
 
 from sim.audit import Verdict, audit
-from sim.audit._p9_bills import check_bills
 from sim.audit.audit_input import read_audit_input
+from sim.audit.p9_bills import check_bills
 from sim.audit.verdicts import Findings
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
-from sim.worlds.virtual._billing_operator import BillingOperator
+from sim.worlds.virtual.billing_operator import BillingOperator
 
 pytestmark = pytest.mark.long
 

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from nodes.domain import pricing
-from sim.audit._calculator import Calculator, Slice, Usage
+from nodes.domain.tariffs import pricing
+from sim.audit.calculator import Calculator, Slice, Usage
 
 MINUTE = 60_000
 ZONE = "Europe/Berlin"

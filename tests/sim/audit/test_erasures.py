@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from nodes.domain._erasure import Erasure, name_digest
 from nodes.domain.fields import MS_MAX
+from nodes.domain.history.erasure import Erasure, name_digest
+from nodes.history.personal_data import find_person, next_rewrite
 from nodes.ports import Batch
-from nodes.store._batch import REWRITTEN
-from nodes.store._personal_data import find_person, next_rewrite
+from nodes.store.batch import REWRITTEN
 from nodes.store.sqlite.file import FLEETING, open_engine
 from sim.audit import audit
 from sim.runs.run_folder import RunFolder

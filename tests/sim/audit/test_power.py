@@ -5,8 +5,8 @@ from datetime import UTC, datetime
 import orjson
 import pytest
 
-from sim.audit._sites import read_sites
 from sim.audit.p13_power import check_site
+from sim.audit.sites import read_sites
 from sim.audit.verdicts import Findings, Verdict
 from sim.audit.violation_story import violation_story
 from sim.errors import AuditError
@@ -161,3 +161,31 @@ def test_a_run_without_the_file_has_no_sites_and_a_damaged_line_is_named(tmp_pat
     (tmp_path / "power.jsonl").write_text('{"type": "site", "site": "a", "definition": null}\nnonsense\n')
     with pytest.raises(AuditError, match=r"power\.jsonl:2: "):
         read_sites(tmp_path, MONDAY_MS)
+
+
+@pytest.mark.parametrize(("since_s", "expected"), [(600, ["handed-on"]), (800, [])])
+def test_no_car_is_raised_beside_an_excess_that_a_meter_has_shown_for_long(judge, since_s, expected):
+    lines = ALWAYS, charge("a", since_s, 1_100, 11_000, "disobeys"), charge("b", 1_000, 1_100, 5_500)
+    assert broken(judge(*lines)) == expected
+
+
+@pytest.mark.parametrize(
+    ("from_s", "power_w", "station", "expected"),
+    [
+        (0, 5_520, {"own_limit_a": 8}, []),
+        (0, 11_000, {"own_limit_a": 8}, ["limit-removed"]),
+        (200, 11_000, {"takes_profiles": True}, []),
+        (400, 11_000, {"takes_profiles": True}, ["not-limited"]),
+        (400, 11_000, {"takes_profiles": False}, []),
+    ],
+)
+def test_a_station_keeps_its_own_limit_until_it_gets_the_sites(judge, from_s, power_w, station, expected):
+    assert broken(judge(ALWAYS, charge("a", from_s, 500, power_w, "unmanaged", **station))) == expected
+
+
+@pytest.mark.parametrize(
+    ("until_s", "limit_w", "expected"), [(901, 11_000, ["standstill"]), (899, 11_000, []), (901, 7_000, [])]
+)
+def test_a_site_with_room_does_not_stand_still_without_an_alert(judge, until_s, limit_w, expected):
+    line = {"type": "standstill", "point": "n.a", "from_s": 0, "until_s": until_s}
+    assert broken(judge(line, limit_w=limit_w)) == expected

@@ -19,7 +19,7 @@ from sim.errors import AuditError
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
-from sim.worlds.virtual._received import ReceivedLog
+from sim.worlds.virtual.received import ReceivedLog
 
 _SMALL = [
     "time.duration_s=2400",

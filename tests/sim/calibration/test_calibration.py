@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from sim.calibration._fit import fit_costs, misfit, scaled_to
+from sim.calibration.fit import fit_costs, misfit, scaled_to
 from sim.scenario.cpu import read_profile
 from tests.sim.cli.commands import recarga
 

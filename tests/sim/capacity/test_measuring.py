@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from sim.capacity._measuring import measure_step
-from sim.capacity._model import Busy, Step
-from sim.capacity._plan import limits_of
+from sim.capacity.measuring import measure_step
+from sim.capacity.model import Busy, Step
+from sim.capacity.plan import limits_of
 from sim.measure.columns import Outcome, Way
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import RunBegin

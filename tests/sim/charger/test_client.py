@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from typer.testing import CliRunner
 
 from nodes.util.clocks import LiveClock
 from sim.charger.client import Client
 from sim.charger.station import Model, Station
 from sim.charger.v16 import Dialect16
 from sim.cli import app
+from tests.cli_runner import CliRunner
 from tests.sim.charger.library_central import central_system
 
 pytestmark = pytest.mark.system

@@ -205,5 +205,10 @@ def test_a_reading_is_invalid_json_at_the_first_attempt(dialect):
 
 
 def test_the_manual_describes_every_quirk():
-    table = Path("docs/simulated_charger.md").read_text(encoding="utf-8").partition("| quirk |")[2].partition("\n\n")[0]
+    table = (
+        Path("docs/guides/simulate_a_charger.md")
+        .read_text(encoding="utf-8")
+        .partition("| quirk |")[2]
+        .partition("\n\n")[0]
+    )
     assert [quirk for quirk in Quirk if f"`{quirk}`" not in table] == []

@@ -13,10 +13,10 @@ from threading import Timer
 from typing import Any
 
 import pytest
-from typer.testing import CliRunner
 
 from sim.cli import app
 from sim.worlds.process import free_port, reserve_port
+from tests.cli_runner import CliRunner
 
 PATIENCE_S = 240.0
 """After this a process counts as hanging; a busy machine stays far below."""

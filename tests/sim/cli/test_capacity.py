@@ -14,7 +14,7 @@ import pytest
 import recarga as package
 from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import Algorithm, new_key
-from nodes.domain import tariff
+from nodes.domain import amounts
 from sim.runs.run_folder import RunRecord
 from sim.worlds.process import free_port
 from tests.sim.cli.commands import command, free_ports, recarga, wait_until
@@ -58,7 +58,7 @@ def test_the_page_fits_a_phone(hot: Path) -> None:
 
 def test_a_broken_promise_is_no_capacity(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def too_much(energy_wh: int, price_per_kwh_minor: int) -> int:
-        return tariff.cost_minor(energy_wh, price_per_kwh_minor) + 1
+        return amounts.cost_minor(energy_wh, price_per_kwh_minor) + 1
 
     monkeypatch.setattr("nodes.domain.charging_rules.cost_minor", too_much)
     said = recarga("capacity", *SMALL, "--out", tmp_path / "out")
@@ -70,6 +70,7 @@ def test_a_broken_promise_is_no_capacity(tmp_path: Path, monkeypatch: pytest.Mon
     assert (tmp_path / "out" / "step-01" / "report.html").exists()
 
 
+@pytest.mark.long
 def test_a_program_gets_a_lower_bound_and_what_was_left_out() -> None:
     with pytest.warns(UserWarning) as caught:  # noqa: PT030 - several, compared below
         found = package.capacity("rush_hour", set={"virtual.cpu": "none"}, step_s=1, start_rate=5, max_rate=20)
@@ -135,8 +136,8 @@ def test_a_step_with_a_lost_worker_proves_nothing(tmp_path: Path, monkeypatch: p
 def test_a_search_that_runs_out_of_time_names_the_range_that_is_left(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("sim.capacity._search._is_hurried", lambda _: True)
-    monkeypatch.setattr("sim.capacity._search._NARROWING_UNTIL_S", 0)
+    monkeypatch.setattr("sim.capacity.search._is_hurried", lambda _: True)
+    monkeypatch.setattr("sim.capacity.search._NARROWING_UNTIL_S", 0)
     few = ("--set", "slo=[offered < 80]")
     result = recarga("capacity", *SMALL, *few, "--out", tmp_path / "out", "--json").events[-1]
     assert [(step["vehicles_per_s"], step["held"]) for step in result["steps"]] == [(10, True), (40, False)]

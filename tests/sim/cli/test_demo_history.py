@@ -4,7 +4,7 @@ import sqlite3
 from contextlib import closing
 from pathlib import Path
 
-from sim.cli._demo_history import write_history
+from sim.cli.demo_history import write_history
 from sim.cli.up import _city, _stations
 
 NOW_MS = 1_793_620_800_000

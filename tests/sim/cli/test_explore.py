@@ -134,6 +134,7 @@ def test_planted_all_is_a_table_for_programs(tiny: Path, monkeypatch: pytest.Mon
     assert said.out.endswith("1 of 1 planted bugs found\n")
 
 
+@pytest.mark.long
 def test_ctrl_c_ends_the_workers(tiny: Path, tmp_path: Path) -> None:
     """Exit code 1, one line, no process left; what was played is summed up, and the seeds that failed are named."""
     with (

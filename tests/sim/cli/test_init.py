@@ -34,13 +34,6 @@ def test_editors_find_the_schema_beside_the_scenario(folder: Path) -> None:
     assert json.loads(schema.read_text())["title"] == "Recarga scenario"
 
 
-def test_the_scenario_runs_and_answers_its_question() -> None:
-    recarga("init")
-    said = recarga("run", "my_site.yaml", "--mode", "model", "--out", "run")
-    assert said.code == 99
-    assert "served_share >= 90 %" in said.out
-
-
 @pytest.mark.parametrize(
     ("given", "file", "name"),
     [

@@ -15,3 +15,7 @@ def test_the_overview_has_the_first_paragraph_of_each_commands_help(name):
     command = getattr(import_module(module), attribute)
     whole = command.info.help if isinstance(command, typer.Typer) else command.__doc__
     assert " ".join(whole.split("\n\n")[0].split()) == summary
+
+
+def test_every_command_is_in_one_group():
+    assert sorted(name for names in cli._GROUPS.values() for name in names.split()) == sorted(cli._COMMANDS)

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.nodes.domain.pricing.tariffs import cdr_of, element
+from tests.nodes.domain.tariffs.pricing.tariffs import cdr_of, element
 from tests.sim.cli.commands import recarga
 
 NIGHT = """\
@@ -85,3 +85,15 @@ def test_bad_input_is_refused(words, message):
     said = price(words)
     assert (said.code, said.out) == (2, "")
     assert message in said.err
+
+
+def test_a_tariff_printed_as_ocpi_has_an_owner():
+    for more, owner in (("", ("ZZ", "REC")), (" --party BR-ABC", ("BR", "ABC"))):
+        printed = json.loads(price(f"night.yaml --ocpi 2.2.1{more}").out)
+        assert (printed["country_code"], printed["party_id"], printed["id"]) == (*owner, "night")
+    assert "--party: expected" in price("night.yaml --ocpi 2.2.1 --party Brazil").err
+
+
+def test_a_gap_gets_a_warning():
+    Path("gap.yaml").write_text('currency: EUR\ntimes: [{from: "06:00", until: "22:00", energy: 1}]\n')
+    assert "energy has no price, and is free, from 00:00" in price("gap.yaml").err

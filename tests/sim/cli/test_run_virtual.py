@@ -107,6 +107,7 @@ def test_a_mistake_in_the_code_is_told_as_one(quick: Path, monkeypatch: pytest.M
 
 
 @pytest.mark.system
+@pytest.mark.long
 def test_ctrl_c_ends_it_in_one_line(tmp_path: Path) -> None:
     """Exit code 1; the databases are closed and whole, and what there is proves nothing."""
     (tmp_path / "long.yaml").write_text(LONG)

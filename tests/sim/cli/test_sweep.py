@@ -11,7 +11,7 @@ import pytest
 from tests.sim.cli.commands import PATIENCE_S, Said, command, recarga, running, wait_until
 from tests.sim.experiments.made import QUICK, scenario_file
 
-BUSY = QUICK.replace("duration_s: 600", "duration_s: 14400").replace("rate_per_h: 60", "rate_per_h: 200")
+BUSY = QUICK.replace("duration_s: 600", "duration_s: 3600").replace("rate_per_h: 60", "rate_per_h: 200")
 """About a second of CPU per replication."""
 ARGUMENTS = ("--replications", "2", "--workers", "2", "--out", "out", "--json")
 RATES = ("--set", "fleet.rate_per_h=60,120")

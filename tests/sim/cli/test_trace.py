@@ -6,9 +6,10 @@ from pathlib import Path
 
 import orjson
 import pytest
-from typer.testing import CliRunner, Result
+from typer.testing import Result
 
 from sim.cli import app
+from tests.cli_runner import CliRunner
 from tests.sim.cli.traces import slices_of
 from tests.sim.measure.made_run import MadeRun
 

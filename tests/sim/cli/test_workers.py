@@ -51,7 +51,7 @@ def wishes(history: list[Json]) -> list[tuple[object, ...]]:
 def workers_under_load(run: Command, folder: Path) -> list[int]:
     history = folder / "out" / "history.jsonl"
     wait_until(lambda: history.exists() and history.stat().st_size > 20_000)
-    return sorted(pid for pid in run.children() if "sim.runs._worker" in " ".join(words_of(pid)))
+    return sorted(pid for pid in run.children() if "sim.runs.fleet_part" in " ".join(words_of(pid)))
 
 
 @pytest.mark.long
@@ -123,7 +123,7 @@ def test_a_cluster_plays_a_run_and_explores_like_this_machine(folder: Path) -> N
 @pytest.mark.long
 def test_an_exploration_ends_when_the_cluster_is_gone(folder: Path) -> None:
     from sim.errors import ExploreError
-    from sim.explore._cluster import cluster_workers
+    from sim.explore.cluster import cluster_workers
     from sim.explore.exploration import Plan, explore_seeds
     from sim.explore.workers import Interpreter
     from sim.scenario.load import load_scenario

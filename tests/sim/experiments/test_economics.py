@@ -9,14 +9,14 @@ import pytest
 
 import recarga
 from nodes.documents import DocumentError
-from sim.experiments._payback import payback_answer, payback_columns, payback_of
 from sim.experiments.model import AxisRow, CellRow, Interval, Payback, RunRow
 from sim.experiments.page import read_sweep
+from sim.experiments.payback import payback_answer, payback_columns, payback_of
 from sim.experiments.summary import interval_of
 from sim.fleet.fleet import Fleet
-from sim.measure._economics import sites_economics
-from sim.report._economics import lines
+from sim.measure.economics import sites_economics
 from sim.report.build import report_of
+from sim.report.economics import lines
 from sim.report.html import render
 from sim.report.model import Report
 from sim.report.run_files import read_run_files

@@ -7,7 +7,6 @@ import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import BrokenExecutor
 from contextlib import closing
-from multiprocessing.connection import Connection
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +15,7 @@ import pytest
 from nodes.documents import DocumentError
 from sim.experiments.engines import LocalEngine
 from sim.experiments.replication import Task
+from sim.processes.child import Channel
 
 pytestmark = pytest.mark.long
 
@@ -41,12 +41,12 @@ def task_that_calls(function: Callable[..., object], *arguments: object) -> Task
 def stop_within_the_result(pid: int | None, number: int) -> None:
     """Make this worker write only the beginning of its result, and then send a signal; by default to itself."""
 
-    def send(connection: Connection, _: object) -> None:
-        os.write(connection.fileno(), (100_000).to_bytes(4, "big") + b"the beginning")
+    def send(channel: Channel, _: object) -> None:
+        channel.socket.sendall((100_000).to_bytes(8) + b"the beginning")
         os.kill(pid or os.getpid(), number)
         signal.pause()
 
-    Connection.send = Connection.send_bytes = send  # type: ignore[assignment, method-assign]
+    Channel.send = send  # type: ignore[assignment, method-assign]
 
 
 def note_pid(path: Path) -> None:

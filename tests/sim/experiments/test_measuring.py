@@ -6,8 +6,8 @@ import pytest
 
 from sim.experiments.grid import Axis, cells_of
 from sim.experiments.measuring import SLICES, VehicleRecord, measure, read_records, usual_warm_up, vehicles_present
+from sim.experiments.one_replication import play
 from sim.experiments.replication import Task, task_of
-from sim.experiments.worker import play
 from sim.report.build import build_report
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun

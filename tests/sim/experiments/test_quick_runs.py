@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from sim.experiments._quick_run import play_quickly
+from sim.experiments.one_replication import _played, play
+from sim.experiments.quick_run import play_quickly
 from sim.experiments.replication import Result, Task
-from sim.experiments.worker import _played, play
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario, scenario_from_data
 

@@ -104,12 +104,11 @@ def test_no_worker_outlives_its_pool() -> None:
 
 
 def test_a_worker_whose_parent_is_gone_ends_by_itself() -> None:
-    """Its stdin is closed then."""
+    """Its channel is closed then."""
     worker = Worker(Interpreter())
     try:
-        assert worker._process.stdin is not None
-        worker._process.stdin.close()
-        assert worker._process.wait(60) == 0
+        worker._child.channel.close()
+        assert worker._child.process.wait(60) == 0
     finally:
         worker.end()
 

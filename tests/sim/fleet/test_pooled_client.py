@@ -5,8 +5,8 @@ from dataclasses import fields
 
 from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
-from sim.fleet._pooled_client import PooledClient
 from sim.fleet.client import FleetClient, Identity
+from sim.fleet.pooled_client import PooledClient
 from tests.sim.fleet.examples import scenario
 from tests.sim.fleet.scripted_city import ScriptedCity
 

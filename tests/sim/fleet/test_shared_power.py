@@ -9,14 +9,14 @@ import pytest
 from simpy import Environment
 
 from nodes.documents import DocumentError
-from sim._power_log import PowerLog, read_power_log
 from sim.audit import audit
 from sim.battery import Battery, linear_taper, typical_curve
 from sim.experiments.replication import _file_hashes
-from sim.fleet._intake import Intake, ended_at
-from sim.fleet._shared_power import SharedPower
 from sim.fleet.fleet import Fleet
+from sim.fleet.intake import Intake, ended_at
+from sim.fleet.shared_power import SharedPower
 from sim.history import read_history
+from sim.power_log import PowerLog, read_power_log
 from sim.report.build import build_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
@@ -92,7 +92,7 @@ def test_a_battery_that_takes_less_frees_power(tmp_path):
 
 
 def test_nothing_is_decided_while_all_get_what_they_take(tmp_path, monkeypatch):
-    monkeypatch.delattr("nodes.power._decision.Decider.decide_now")
+    monkeypatch.delattr("nodes.sites.decision.Decider.decide_now")
     site = site_of(tmp_path, {"limit_w": 20_000})
     assert energies(share(site, [(0, 9 * HOUR, 10_000), (7, 9 * HOUR, 30_000), (2 * HOUR, 9 * HOUR, 5_000)])) == [
         10_000, 30_000, 5_000,

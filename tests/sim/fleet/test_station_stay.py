@@ -8,7 +8,7 @@ import pytest
 
 from nodes.documents import DocumentError
 from sim.battery import Battery, typical_curve
-from sim.fleet._station_stay import _cut
+from sim.fleet.station_stay import _cut
 from sim.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder

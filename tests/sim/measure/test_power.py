@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from sim._power_log import PowerLog
-from sim.measure._power import SitePower, over_sites, sites_power
+from sim.measure.power import SitePower, over_sites, sites_power
+from sim.power_log import PowerLog
 from sim.scenario.load import scenario_from_data
 
 HOUR = 3_600

@@ -3,8 +3,8 @@
 from pathlib import Path
 
 from sim.fleet.client import SingleUseIdentities
-from sim.measure._waiting import Waiting
 from sim.measure.recording import read_recording
+from sim.measure.waiting import Waiting
 from tests.sim.measure.made_run import MadeRun
 
 

@@ -64,11 +64,11 @@ def replacement(original: Callable[..., Any], energy_wh: int) -> int:
     ("address", "message"),
     [
         ("nodes.gone:cost_minor", "nodes.gone:cost_minor does not exist; adapt"),
-        ("nodes.domain.tariff:gone", "nodes.domain.tariff:gone does not exist; adapt"),
+        ("nodes.domain.amounts:gone", "nodes.domain.amounts:gone does not exist; adapt"),
         ("nodes.domain.calendar:Gone.add", "nodes.domain.calendar:Gone.add does not exist; adapt"),
-        ("nodes.domain.tariff:MS_PER_HOUR", "nodes.domain.tariff:MS_PER_HOUR is not a function"),
+        ("nodes.domain.amounts:MS_PER_HOUR", "nodes.domain.amounts:MS_PER_HOUR is not a function"),
         (
-            "nodes.domain.tariff:cost_minor",
+            "nodes.domain.amounts:cost_minor",
             r"takes \(energy_wh, price_per_kwh_minor\) and its replacement \(energy_wh\)",
         ),
     ],

@@ -1,4 +1,4 @@
-"""``docs/report.md`` and the descriptions in ``docs/report.schema.json`` against the report."""
+"""``docs/reference/report.md`` and the descriptions in ``docs/report.schema.json`` against the report."""
 
 from pathlib import Path
 
@@ -7,7 +7,7 @@ import orjson
 from sim.measure.columns import Outcome
 from tests.sim.report.conftest import Reported
 
-PAGE = Path(__file__).parents[3] / "docs" / "report.md"
+PAGE = Path(__file__).parents[3] / "docs/reference/report.md"
 RECORDS = ("Run", "PointFigures", "NodeFigures", "Fault", "ClassOutcomes", "GeneratorHealth", "Timeline", "Occupancy")
 
 
@@ -22,7 +22,7 @@ def test_every_member_of_the_report_is_documented(reported: Reported) -> None:
     for name in ("generator", "timeline", "occupancy"):
         members |= set(report[name])
     members -= {"name"}
-    schema = orjson.loads(PAGE.with_name("report.schema.json").read_bytes())
+    schema = orjson.loads((PAGE.parents[1] / "report.schema.json").read_bytes())
     for record in (schema, *(schema["$defs"][name] for name in (*RECORDS, "Demand"))):
         # a member that refers to a record has that record's description
         members -= {name for name, member in record["properties"].items() if {"description", "$ref"} & set(member)}

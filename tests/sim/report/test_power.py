@@ -19,8 +19,8 @@ from sim.experiments.figures import format_interval
 from sim.experiments.limits_answer import axis_title, limits_answer
 from sim.experiments.measuring import MEASURES
 from sim.experiments.model import AxisRow, CellRow, Interval, RunRow
+from sim.experiments.one_replication import play
 from sim.experiments.replication import Task
-from sim.experiments.worker import play
 from sim.report.build import build_report
 from sim.report.files import read_report, write_report
 from sim.report.model import Report

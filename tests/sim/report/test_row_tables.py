@@ -20,7 +20,7 @@ from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario, scenario_from_data
 from tests.sim.measure.made_run import MadeRun
 
-DOCUMENTED = Path(__file__).parents[3] / "docs" / "tables.md"
+DOCUMENTED = Path(__file__).parents[3] / "docs/reference/tables.md"
 SCENARIO = {
     "name": "mixed",
     "time": {"start": "2026-03-07T09:00:00-03:00", "duration_s": 3600, "drain_s": 3600},

@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from sim.history import read_history
-from sim.measure._exchanges import lines_between
-from sim.report._diagram import Diagram
+from sim.measure.exchanges import lines_between
 from sim.report.audited import audit_and_report
 from sim.report.build import build_report
+from sim.report.diagram import Diagram
 from sim.report.html import render
 from sim.report.model import Report
 from sim.runs.run_folder import RunFolder

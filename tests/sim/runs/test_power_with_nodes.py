@@ -2,8 +2,8 @@
 
 import pytest
 
-from sim._power_log import read_power_log
 from sim.audit import audit
+from sim.power_log import read_power_log
 from sim.report.build import build_report
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder

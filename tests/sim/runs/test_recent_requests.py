@@ -3,8 +3,8 @@
 import pytest
 
 from sim.cli.progress import ProgressDisplay
-from sim.runs._recent_requests import RecentRequests
 from sim.runs.progress import Progress
+from sim.runs.recent_requests import RecentRequests
 
 MS = 1_000_000
 

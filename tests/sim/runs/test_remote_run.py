@@ -19,7 +19,7 @@ from nodes.documents import DocumentError
 from nodes.requests.principal import Role
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
-from sim.capacity import CapacityPlan, _live_steps
+from sim.capacity import CapacityPlan, live_steps
 from sim.fleet.fleet import Fleet
 from sim.report.build import build_report
 from sim.runs.remote_run import RemoteRun, read_token
@@ -187,10 +187,10 @@ async def test_a_failed_export_is_named_and_the_other_node_is_released(
 async def test_a_search_on_a_large_database_says_before_any_load_that_it_takes_long(
     network: LocalWorld, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_live_steps, "_MANY_EVENTS", 6)
+    monkeypatch.setattr(live_steps, "_MANY_EVENTS", 6)
     said: list[str] = []
     plan = CapacityPlan(scenario=Path("short_visits"), mode="remote", targets=list(network.urls.values()))
-    _live_steps.LivePlayer(plan, load_scenario(plan.scenario).scenario, said.extend)
+    live_steps.LivePlayer(plan, load_scenario(plan.scenario).scenario, said.extend)
     assert "each step exports and audits all 6 events" in "".join(said)
 
 

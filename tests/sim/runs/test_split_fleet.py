@@ -8,14 +8,15 @@ import pytest
 
 from nodes.documents import DocumentError
 from sim.audit import Verdict, audit
+from sim.errors import WorkerError
 from sim.fleet.fleet import Fleet
 from sim.history import select_history
+from sim.processes.child import Child
 from sim.runs import workers as workers_module
-from sim.runs._split_fleet import SplitFleet
-from sim.runs._worker import Assignment
-from sim.runs._worker_links import ProcessLink, WorkerError
+from sim.runs.fleet_part import Assignment
 from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
+from sim.runs.split_fleet import SplitFleet
 from sim.runs.workers import Worker, preparation_s
 from sim.scenario.load import load_scenario
 from sim.worlds.credentials import Credentials
@@ -25,13 +26,14 @@ AHEAD_NS = 7_200 * 10**9
 WAY_BACK_S = 0.2
 
 
-class FarLink(ProcessLink):
+class FarLink(Child):
     """A worker whose clock is two hours ahead, and whose readings of it take long to come back, but not to get there."""
 
-    def call(self, name: str, arguments: tuple[Any, ...], timeout_s: float) -> Any:
+    def call(self, request: tuple[Any, ...], timeout_s: float | None = None) -> Any:
+        name = request[0]
         if name == "start":
-            arguments = (arguments[0] - AHEAD_NS,)
-        result = super().call(name, arguments, timeout_s)
+            request = (name, request[1] - AHEAD_NS)
+        result = super().call(request, timeout_s)
         if name != "clock":
             return result
         time.sleep(WAY_BACK_S)
@@ -44,7 +46,10 @@ async def test_a_clock_that_cannot_be_measured_well_causes_no_violation(tmp_path
     monkeypatch.setattr(workers_module, "_CLOCK_READINGS", 2)
     (tmp_path / "split.yaml").write_text(SCENARIO)
     loaded = load_scenario(tmp_path / "split.yaml", ["fleet.vehicles=300"])
-    folder, workers = RunFolder(tmp_path / "run"), [Worker(1, ProcessLink()), Worker(2, FarLink())]
+    folder, workers = (
+        RunFolder(tmp_path / "run"),
+        [Worker(1, Child(workers_module._MODULE)), Worker(2, FarLink(workers_module._MODULE))],
+    )
     try:
         for worker in workers:
             worker.greet()

@@ -13,7 +13,6 @@ from typing import Any
 import aiohttp
 import pytest
 from ocpp import exceptions, v16
-from typer.testing import CliRunner
 
 from nodes.auth.key_file import write_key_file
 from nodes.auth.keys import Algorithm, new_key
@@ -24,11 +23,11 @@ from sim.charger.client import ConnectError
 from sim.cli import app
 from sim.errors import LaboratoryError
 from sim.fleet.fleet import Fleet
-from sim.report._stations import storm_words
 from sim.report.audited import audit_and_report
 from sim.report.model import Report
-from sim.runs._ocpp_run import OcppRun
+from sim.report.stations import storm_words
 from sim.runs.local_run import LocalRun
+from sim.runs.ocpp_run import OcppRun
 from sim.runs.remote_run import RemoteRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
@@ -38,6 +37,7 @@ from sim.scenario.overridden import overriding
 from sim.worlds.credentials import Credentials, token_issuer
 from sim.worlds.local import LocalWorld
 from sim.worlds.process import free_port
+from tests.cli_runner import CliRunner
 from tests.sim.runs.central_system import central_system, now
 
 SCENARIO = Path(__file__).parents[3] / "scenarios" / "station_load.yaml"

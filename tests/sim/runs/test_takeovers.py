@@ -18,7 +18,7 @@ from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_local
-from sim.worlds._postgres import Unavailable, find_postgres
+from sim.worlds.postgres import Unavailable, find_postgres
 from sim.worlds.process import ChildError, find_server
 
 LIVE = Path("takeovers_live")
@@ -104,8 +104,8 @@ def test_ctrl_c_during_a_freeze_and_a_failover_leaves_the_data_and_no_process(tm
 
 
 def test_a_missing_program_is_named_before_anything_starts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("sim.worlds._standbys.find_postgres", lambda: tmp_path)
-    monkeypatch.setattr("sim.worlds._standbys.find_server", lambda _: None)
+    monkeypatch.setattr("sim.worlds.standbys.find_postgres", lambda: tmp_path)
+    monkeypatch.setattr("sim.worlds.standbys.find_server", lambda _: None)
     with pytest.raises(ChildError, match=r"apt install postgresql haproxy\); haproxy is not installed"):
         LocalRun(load_scenario(LIVE, ["fleet.rate_per_h=60"]), RunFolder(tmp_path / "run"), "test", lambda _: None)
 

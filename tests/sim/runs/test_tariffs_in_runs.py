@@ -10,10 +10,10 @@ from typing import Any, Literal
 import pytest
 
 import recarga
-from sim.experiments._quick_run import play_quickly
 from sim.experiments.measuring import REVENUE, measure, read_records
-from sim.measure._revenue import sales_of
+from sim.experiments.quick_run import play_quickly
 from sim.measure.databases import NodeDatabase
+from sim.measure.revenue import sales_of
 from sim.report.build import report_of
 from sim.report.files import read_report
 from sim.report.row_tables import _sessions

@@ -58,7 +58,7 @@ def test_the_committed_page_is_up_to_date() -> None:
     """``make schemas`` updates it."""
     command = [sys.executable, "-P", "-m", "sim.scenario.reference_page"]
     made = subprocess.run(command, capture_output=True, text=True, check=True, cwd=ROOT)
-    assert made.stdout == (ROOT / "docs" / "scenario_reference.md").read_text()
+    assert made.stdout == (ROOT / "docs/reference/scenario_keys.md").read_text()
 
 
 @pytest.mark.parametrize(

@@ -87,7 +87,7 @@ def test_every_shipped_scenario_has_a_summary() -> None:
         assert summary_of(path).endswith((".", "=FILE"))
 
 
-def test_the_wheel_has_the_scenarios_and_the_migrations(tmp_path: Path) -> None:
+def test_the_wheel_has_the_scenarios_the_migrations_and_the_texts(tmp_path: Path) -> None:
     """An installed package finds them, and takes none from the current folder."""
     subprocess.run([sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", tmp_path], cwd=ROOT, check=True)
     (wheel,) = tmp_path.glob("*.whl")
@@ -97,6 +97,7 @@ def test_the_wheel_has_the_scenarios_and_the_migrations(tmp_path: Path) -> None:
             [*(f"{name}.yaml" for name in shipped_scenarios()), SCHEMA_FILE]
         )
         assert {f"{module.replace('.', '/')}.py" for module in MIGRATIONS.values()} <= set(archive.namelist())
+        assert {"nodes/web/static/texts/en.json", "nodes/web/static/texts/pt.json"} <= set(archive.namelist())
         archive.extractall(tmp_path / "installed")
     program = "from sim.scenario.shipped import shipped_folder; print(shipped_folder())"
     environment = {"PYTHONPATH": str(tmp_path / "installed")}

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from sim.fleet.target import NoAnswerError, NotSentError
-from sim.worlds import _http_client
-from sim.worlds._http_client import HttpClient, Response
+from sim.worlds import http_client
+from sim.worlds.http_client import HttpClient, Response
 from tests import refusing
 from tests.nodes.cluster.peers.strange_owner import Behaviour, StrangeOwner, answers, drop, hang, says, strange_owner
 from tests.sim.cli.commands import recarga
@@ -87,7 +87,7 @@ async def test_a_request_has_the_path_of_the_url_and_nothing_of_it_can_begin_ano
     ids=["reset", "cut", "cut chunks", "no HTTP", "too large"],
 )
 async def test_without_a_whole_response_the_outcome_is_unknown(behave: Behaviour, monkeypatch) -> None:
-    monkeypatch.setattr(_http_client, "_RESPONSE_BYTES_MAX", 1_000)
+    monkeypatch.setattr(http_client, "_RESPONSE_BYTES_MAX", 1_000)
     async with talking(behave, limit=1) as (client, owner):
         with pytest.raises(NoAnswerError, match="disconnected"):
             await get(client)
@@ -136,7 +136,7 @@ async def test_a_server_with_tls_needs_a_certificate_of_a_known_authority(tmp_pa
     assert (await asyncio.to_thread(recarga, "dev-ca", tmp_path / "tls", "server1")).code == 0
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     context.load_cert_chain(tmp_path / "tls/server1/cert.pem", tmp_path / "tls/server1/key.pem")
-    monkeypatch.setattr(_http_client, "_tls_context", _http_client._tls_context.__wrapped__)
+    monkeypatch.setattr(http_client, "_tls_context", http_client._tls_context.__wrapped__)
     async with await asyncio.start_server(StrangeOwner(says(WHOLE)).serve, "127.0.0.1", 0, ssl=context) as server:
         client = HttpClient(f"https://localhost:{server.sockets[0].getsockname()[1]}", 1, ())
         with pytest.raises(NotSentError, match="certificate verify failed"):

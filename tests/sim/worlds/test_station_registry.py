@@ -10,8 +10,8 @@ from aiohttp.test_utils import RawTestServer
 from sim.engine.randomness import Randomness
 from sim.fleet.city import build_city
 from sim.scenario.load import load_scenario
-from sim.worlds._station_registry import StationRegistry
 from sim.worlds.remote import RemoteError
+from sim.worlds.station_registry import StationRegistry
 
 SCENARIO = Path(__file__).parents[3] / "scenarios" / "station_load.yaml"
 

@@ -1,30 +1,30 @@
 // Entry point: routes the URL's fragment to a view, and starts the stores and the event stream.
 
-import { pause } from "./backoff.js";
-import { followBookings } from "./bookings.js";
-import { bookingsView } from "./bookings_view.js";
-import { followBroker } from "./broker.js";
-import { onConnection } from "./connection.js";
-import { setChildren } from "./dom.js";
-import { followEvents, retryNow } from "./event_stream.js";
-import { t } from "./i18n.js";
-import { authenticate, identity, isOperator, onIdentity } from "./identity.js";
-import { lazyView } from "./lazy_view.js";
-import { mapPage } from "./map_page.js";
-import { markReported, resumeRequests } from "./outbox.js";
+import { pause } from "./core/backoff.js";
+import { followBroker } from "./core/broker.js";
+import { onConnection } from "./core/connection.js";
+import { setChildren } from "./core/dom.js";
+import { followEvents, retryNow } from "./core/event_stream.js";
+import { loadTexts, t } from "./core/i18n.js";
+import { authenticate, identity, isOperator, onIdentity } from "./core/identity.js";
+import { lazyView } from "./core/lazy_view.js";
+import { markReported, resumeRequests } from "./core/outbox.js";
+import { followPoints, refreshPoints } from "./core/point_store.js";
+import { explainFailure } from "./core/problems.js";
+import { toast } from "./core/toast.js";
+import { followBookings } from "./driver/bookings.js";
+import { bookingsView } from "./driver/bookings_view.js";
+import { mapPage } from "./driver/points/map_page.js";
 import { pageLayout } from "./page_layout.js";
-import { followPoints, refreshPoints } from "./point_store.js";
-import { explainFailure } from "./problems.js";
-import { toast } from "./toast.js";
 
 const VIEW_REPORTS_MS = 3_000; // time for the request's own view to show the result
 
 /** Views that a first visit doesn't load: the link that is marked for each, and its module. */
 const LAZY_VIEWS = {
-  receipt: { link: "mine", load: async () => (await import("./receipt_view.js")).receiptView },
-  charges: { link: "mine", load: async () => (await import("./my_charges_page.js")).view },
-  invite: { link: "", load: async () => (await import("./invite_page.js")).view },
-  operator: { link: "operator", load: async () => (await import("./operator_frame.js")).view },
+  receipt: { link: "mine", load: async () => (await import("./driver/billing/receipt_view.js")).receiptView },
+  charges: { link: "mine", load: async () => (await import("./driver/billing/my_charges_page.js")).view },
+  invite: { link: "", load: async () => (await import("./driver/invite_page.js")).view },
+  operator: { link: "operator", load: async () => (await import("./operator/frame.js")).view },
 };
 
 const app = document.getElementById("app");
@@ -44,7 +44,10 @@ function decoded(part) {
   }
 }
 
-/** Parse the fragment into a view and its argument: `#/point/server1.centro-01` -> ["point", "server1.centro-01"]. */
+/**
+ * Parse the fragment into a view and its argument: `#/point/server1.centro-01` -> ["point", "server1.centro-01"].
+ * @returns {[string, any]}
+ */
 function route() {
   const [path, search = ""] = location.hash.replace(/^#\/?/, "").split(/\?(.*)/);
   const [view, ...parts] = path.split("/").map(decoded);
@@ -66,14 +69,18 @@ function restoreScroll(view) {
   const isNew = history.state === null;
   if (isNew) history.replaceState({}, "");
   const tops = (isNew && view === "point" ? null : scrolled.get(shownRoute)) ?? [0, 0, 0];
-  scrollers().forEach((element, at) => (element.scrollTop = tops[at]));
+  for (const [at, element] of scrollers().entries()) element.scrollTop = tops[at];
 }
 
 /** End the present view and remember how far it was scrolled. */
 function leave() {
   endView();
   endView = () => {};
-  if (shownRoute !== null) scrolled.set(shownRoute, scrollers().map(({ scrollTop }) => scrollTop));
+  if (shownRoute !== null)
+    scrolled.set(
+      shownRoute,
+      scrollers().map(({ scrollTop }) => scrollTop),
+    );
   shownRoute = null;
 }
 
@@ -104,6 +111,7 @@ function build() {
   show();
 }
 
+await loadTexts("first_visit");
 addEventListener("hashchange", show);
 build();
 followPoints();
@@ -121,7 +129,11 @@ async function reportResult(entry) {
   await pause(VIEW_REPORTS_MS).done;
   if (!markReported(entry)) return;
   if (entry.state === "done") toast(t("outbox.left_done"));
-  else toast(entry.state === "refused" ? t("outbox.left_refused", { why: explainFailure(entry) }) : t("outbox.abandoned"), "bad");
+  else
+    toast(
+      entry.state === "refused" ? t("outbox.left_refused", { why: explainFailure(entry) }) : t("outbox.abandoned"),
+      "bad",
+    );
 }
 
 let isAuthenticated = false;

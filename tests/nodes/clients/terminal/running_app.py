@@ -14,7 +14,8 @@ from nodes.clients.output import Localizer
 from nodes.clients.terminal.app import ClientApp
 from nodes.clients.terminal.booking_screen import BookingScreen
 from nodes.clients.terminal.forms import FormScreen
-from nodes.clients.terminal.panes import KeyedTable, OperatorPane
+from nodes.clients.terminal.keyed_table import KeyedTable
+from nodes.clients.terminal.panes import OperatorPane
 from nodes.clients.terminal.points_pane import PointsPane
 
 WAIT_S = 90

@@ -3,7 +3,7 @@
 import pytest
 from rich.text import Text
 
-from nodes.clients.terminal.panes import fit_columns, shorten
+from nodes.clients.terminal.keyed_table import fit_columns, shorten
 
 
 @pytest.mark.parametrize(

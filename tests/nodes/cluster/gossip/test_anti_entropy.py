@@ -10,11 +10,12 @@ from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits
+from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
 from nodes.errors import PeerUnreachable
 from nodes.node_events import Observers
 from nodes.ports import Message
-from nodes.requests.request import NodeState, ReadJournal, ReadSnapshot, Request
+from nodes.requests.request import ReadJournal, ReadSnapshot, Request
 from nodes.responses.answer import Answer, Witness
 from nodes.responses.problems import FORKED, JOURNAL_TRIMMED, problem
 from tests.nodes.cluster.gossip.test_view import NOW, OWN, availability, birth, death, event, met

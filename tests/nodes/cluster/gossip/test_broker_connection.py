@@ -16,8 +16,8 @@ import uvloop
 from aiomqtt import MqttError
 from websockets.asyncio.server import ServerConnection, serve
 
-from nodes.cluster.gossip import _paho
-from nodes.cluster.gossip._broker_connection import BrokerConnection, LoginRefused
+from nodes.cluster.gossip import paho
+from nodes.cluster.gossip.broker_connection import BrokerConnection, LoginRefused
 from nodes.config import Limits
 from nodes.ports import Message
 from tests.nodes.brokers import new_broker
@@ -136,7 +136,7 @@ async def test_a_malformed_or_unrequested_packet_ends_the_connection(packet: byt
 
 async def test_a_broker_that_only_sends_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
     """Acknowledgements would pile up."""
-    monkeypatch.setattr(_paho, "_UNSENT_MAX", 200)
+    monkeypatch.setattr(paho, "_UNSENT_MAX", 200)
     async with opened() as (connection, broker, _):
         connection._paho._sock_send = lambda _: (_ for _ in ()).throw(BlockingIOError)
         await broker.send(publish(b"a", b"") * 1_000)

@@ -11,8 +11,8 @@ import pytest
 
 from nodes.clients.objects import KnownNode
 from nodes.clients.output import Localizer
-from nodes.cluster.gossip import _broker_refusals, mqtt
-from nodes.cluster.gossip._broker_refusals import RefusalTracker
+from nodes.cluster.gossip import broker_refusals, mqtt
+from nodes.cluster.gossip.broker_refusals import RefusalTracker
 from nodes.cluster.gossip.embedded_broker import EmbeddedBroker
 from nodes.config import Limits
 from nodes.ports import Message
@@ -50,7 +50,7 @@ async def shown(client: Client) -> tuple[Any, list[str]]:
 
 
 def warnings(caplog: pytest.LogCaptureFixture) -> list[str]:
-    own = [each for each in caplog.records if each.name == _broker_refusals.__name__]
+    own = [each for each in caplog.records if each.name == broker_refusals.__name__]
     return [each.getMessage() for each in own if each.levelno >= logging.WARNING]
 
 
@@ -71,7 +71,7 @@ async def test_a_refused_login(broker: Any, tmp_path: Path, caplog: pytest.LogCa
         await until(lambda: client.node.point_index.connected)
         assert await shown(client) == (FINE, [])
     refused, over = warnings(caplog)
-    assert (_broker_refusals.__name__, logging.ERROR, refused) in caplog.record_tuples
+    assert (broker_refusals.__name__, logging.ERROR, refused) in caplog.record_tuples
     assert "refuses the login (not authorized): check the user and password" in refused
     assert over.endswith("the connection works now")
     assert "s3cret" not in caplog.text
@@ -103,7 +103,7 @@ async def test_an_access_list_of_mosquitto_that_forbids_everything(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Mosquitto acknowledges the subscriptions and messages all the same."""
-    monkeypatch.setattr(_broker_refusals, "_ECHO_S", 0.1)
+    monkeypatch.setattr(broker_refusals, "_ECHO_S", 0.1)
     mosquitto, acl, config = new_broker("mosquitto", tmp_path), tmp_path / "acl", tmp_path / "mosquitto.conf"
     acl.write_text("topic read nothing\n")
     config.write_text(f"{config.read_text()}acl_file {acl}\n")

@@ -15,9 +15,9 @@ from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.view import View
 from nodes.config import NodeConfig
+from nodes.domain.cluster import NodeState
 from nodes.points.index import Filters, PointIndex
 from nodes.ports import Message
-from nodes.requests.request import NodeState
 from tests.nodes.cluster.event_stream_reading import read
 from tests.nodes.cluster.gossip.test_view import NOW, OWN, availability, birth, death, event, hear, view
 from tests.nodes.gated_store import GatedStore
@@ -211,7 +211,13 @@ def test_a_digest_may_arrive_before_the_birth_and_an_older_one_is_ignored() -> N
 async def test_points_can_be_listed_after_any_message() -> None:
     """One invalid message must not turn everybody's ``GET /v1/points`` into a 500."""
     node_actor = NodeActor(
-        NodeConfig("server1"), ManualClock(NOW), GatedStore(), on_durable=print, on_time=print, on_failed=print
+        NodeConfig("server1"),
+        ManualClock(NOW),
+        GatedStore(),
+        loaders=(),
+        on_durable=print,
+        on_time=print,
+        on_failed=print,
     )
     for place, values in (
         ("data.terms", [{"x": 10**30}]),

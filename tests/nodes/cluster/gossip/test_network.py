@@ -14,8 +14,8 @@ import pytest
 
 from nodes.config import Limits
 from tests.nodes.brokers import TestBroker, new_broker
-from tests.nodes.ocpp.stations import connected
 from tests.nodes.running import Client, running_node
+from tests.nodes.stations.stations import connected
 
 pytestmark = pytest.mark.long_for("mosquitto")
 

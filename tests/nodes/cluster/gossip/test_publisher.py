@@ -58,6 +58,7 @@ def gossiper_with(
         NodeConfig("server1"),
         clock,
         GatedStore(),
+        loaders=(),
         on_durable=lambda events: publisher.on_durable(events),  # noqa: PLW0108 - it doesn't exist yet
         on_time=print,
         on_failed=print,

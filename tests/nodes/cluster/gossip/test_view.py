@@ -11,8 +11,8 @@ from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits
+from nodes.domain.cluster import NodeState
 from nodes.ports import Message
-from nodes.requests.request import NodeState
 
 NOW = 1_800_000_000_000
 OWN = (3, 100)

@@ -5,7 +5,8 @@ from dataclasses import replace
 from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.members import Members, Now
 from nodes.config import Limits
-from nodes.requests.request import Claim, NodeState
+from nodes.domain.cluster import NodeState
+from nodes.requests.request import Claim
 
 LIMITS = Limits()
 

@@ -4,8 +4,8 @@ import pytest
 
 from nodes.cluster.membership.members import suspicion_s
 from nodes.cluster.membership.reason import Reason, ReasonCode
+from nodes.domain.cluster import NodeState
 from nodes.errors import StaleEpoch
-from nodes.requests.request import NodeState
 from tests.nodes.cluster.membership.nodes_meeting import LIMITS, Believer, claim, restarted
 
 

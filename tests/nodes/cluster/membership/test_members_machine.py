@@ -4,8 +4,8 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
+from nodes.domain.cluster import NodeState
 from nodes.errors import StaleEpoch
-from nodes.requests.request import NodeState
 from tests.nodes.cluster.membership.nodes_meeting import Believer, restarted
 
 NODES = list("abcd")

@@ -6,7 +6,8 @@ import pytest
 
 from nodes.cluster.membership.prober import Prober
 from nodes.config import Limits
-from nodes.requests.request import PING_PAYLOAD, NodeState, Ping, PingPayload, Request
+from nodes.domain.cluster import NodeState
+from nodes.requests.request import PING_PAYLOAD, Ping, PingPayload, Request
 from nodes.responses.answer import Answer
 from tests.nodes.cluster.membership.nodes_meeting import Believer, claim
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks

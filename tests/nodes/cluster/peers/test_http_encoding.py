@@ -19,6 +19,7 @@ from nodes.domain.commands import (
     Command,
     CreatePoint,
     DropSession,
+    NoteClock,
     ReportChargeState,
     ReportStationState,
     ReportTransaction,
@@ -82,6 +83,7 @@ async def test_every_kind_of_request_is_covered() -> None:
         BeginTransaction,
         ReportTransaction,
         DropSession,
+        NoteClock,
         ReportChargeState,
         ReportStationState,
     }
@@ -147,7 +149,6 @@ async def test_a_version_survives_changes_of_its_etag(witness: tuple[int, int]) 
         {"Retry-After": "-1"},
         {"Retry-After": "²"},
         {"Retry-After": "9" * 5_000},
-        {"Retry-After": "Mon, 02 Nov 2026 09:00:00 GMT"},
         {"Location": "/caf\u00e9"},
         {"ETag": "yesterday"},
         {"Recarga-Epoch": "-1"},

@@ -14,6 +14,8 @@ import pytest
 from simpy import Environment
 
 from nodes.errors import StoreFull
+from nodes.node import LOADERS
+from nodes.store.queries import find_answer, journal_after
 from sim.engine.loop import VirtualLoop
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual.disk import VirtualDisk
@@ -31,7 +33,7 @@ def with_disk(folder: Path, body: Body, seed: int = 1) -> VirtualDisk:
 
     async def main() -> None:
         store = VirtualStore(disk)
-        store.open(NOW)
+        store.open(NOW, LOADERS)
         await body(disk, store)
         await store.close()
         disk.close()
@@ -45,7 +47,7 @@ def found_again(folder: Path) -> int:
     found = []
 
     async def look(_: VirtualDisk, store: VirtualStore) -> None:
-        found.append(len(await store.read_journal(0, 1_000)) // 3)
+        found.append(len(await store.read(journal_after, 0, 1_000)) // 3)
 
     with_disk(folder, look)
     return found[0]
@@ -63,7 +65,7 @@ def test_commits_and_reads_take_longer_on_a_slow_disk(tmp_path: Path) -> None:
             await store.append(numbered_batch(number + 1, 3 * number))
             assert loop.time() - begun_s == pytest.approx(0.01 * slowness)
             begun_s = loop.time()
-            await store.find_answer("k1")
+            await store.read(find_answer, "k1")
             assert loop.time() - begun_s == pytest.approx(0.002 * slowness)
         assert told == pytest.approx([0.01, 0.5])
 
@@ -76,11 +78,11 @@ def test_a_commit_is_not_visible_before_it_is_durable(tmp_path: Path) -> None:
     async def body(_: VirtualDisk, store: VirtualStore) -> None:
         appending = asyncio.ensure_future(store.append(numbered_batch(1, 0)))
         await asyncio.sleep(0.005)
-        assert await store.find_answer("k1") is None
-        assert await store.read_journal(0, 10) == []
+        assert await store.read(find_answer, "k1") is None
+        assert await store.read(journal_after, 0, 10) == []
         assert not appending.done()
         await appending
-        assert await store.find_answer("k1") is not None
+        assert await store.read(find_answer, "k1") is not None
 
     with_disk(tmp_path, body)
 
@@ -154,10 +156,10 @@ def test_on_a_full_disk_commits_and_starts_fail(tmp_path: Path) -> None:
         await store.close()
         for _ in range(2):
             with pytest.raises(StoreFull):
-                VirtualStore(disk).open(NOW)
+                VirtualStore(disk).open(NOW, LOADERS)
         disk.is_full = False
         again = VirtualStore(disk)
-        recovered = again.open(NOW)
+        recovered = again.open(NOW, LOADERS)
         assert (recovered.epoch, recovered.ver) == (2, 3)
         dying = asyncio.ensure_future(again.append(numbered_batch(2, 3)))
         await asyncio.sleep(0.005)
@@ -179,7 +181,7 @@ def test_a_commit_completes_although_its_caller_was_cancelled(tmp_path: Path) ->
         await asyncio.sleep(0.001)
         appending.cancel()
         await asyncio.sleep(1)
-        assert await store.find_answer("k1") is not None
+        assert await store.read(find_answer, "k1") is not None
 
     with_disk(tmp_path, body)
     assert found_again(tmp_path) == 1
@@ -198,7 +200,7 @@ def test_a_copy_during_a_commit_is_like_a_disk_after_a_crash(tmp_path: Path) -> 
             await asyncio.sleep(0.001)
             fates.append(disk.copy_to(there, Random(attempt)))
             await writing
-            assert len(await store.read_journal(0, 1_000)) == 6
+            assert len(await store.read(journal_after, 0, 1_000)) == 6
 
         with_disk(here, body)
         assert found_again(there) == (2 if fates[-1] == "unacknowledged" else 1)

@@ -8,7 +8,7 @@ import orjson
 import pytest
 
 from nodes.api.routes.nodes import remove_node
-from nodes.requests.request import NodeState
+from nodes.domain.cluster import NodeState
 from sim.scenario.faults import BrokerCrash, Crash, Fault, GossipForge, OneWay, Partition, Pause
 from tests.sim.worlds.virtual.small_world import SmallWorld
 

@@ -17,6 +17,7 @@ from nodes.node import Node
 from nodes.requests.request import PlanTrip, Request, StopWish
 from nodes.responses.answer import Answer
 from nodes.trips.answers import slug_of
+from nodes.trips.queries import find_stops
 from sim.fleet.target import NoAnswerError
 from sim.scenario.faults import Crash, DiskSlow, GossipForge, Move, Pause
 from sim.worlds.virtual.broker import KEEPALIVE_S
@@ -159,7 +160,7 @@ async def test_other_nodes_reject_what_the_old_process_forwards(small: SmallWorl
     for late in (wish(small, 1, A), Request(stop_id.rpartition(".")[0], CommitStop(stop_id, trip_id))):
         answer = await moving.past.catch_errors(moving.past.handle(late))
         assert (answer.status, slug_of(answer)) == (503, "superseded")
-    stops = await running(small.world.hosts[B]).store.find_stops(trip_id)
+    stops = await running(small.world.hosts[B]).store.read(find_stops, trip_id)
     assert [stop.status for stop in stops] == [ReservationStatus.REJECTED]
     assert version(running(small.world.hosts[A]), point_of(small, A))[1] == 1, "the point's creation, and nothing since"
     await until(lambda: moving.past.fencing.refusal is not None)

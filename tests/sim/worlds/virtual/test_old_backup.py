@@ -7,9 +7,10 @@ import orjson
 import pytest
 
 from nodes.cluster.membership.reason import Reason, ReasonCode
+from nodes.domain.cluster import NodeState
 from nodes.domain.commands import Reserve
 from nodes.node import Node
-from nodes.requests.request import NodeState, ReadPoint, Request
+from nodes.requests.request import ReadPoint, Request
 from nodes.responses.answer import Answer
 from nodes.trips.answers import slug_of
 from sim.scenario.faults import DiskSlow, GossipForge, GossipLoss, Restore

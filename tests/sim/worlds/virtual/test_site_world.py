@@ -5,10 +5,10 @@ from pathlib import Path
 import orjson
 import pytest
 
-from sim._power_log import read_power_log
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
 from sim.faults.swarm import swarm
+from sim.power_log import read_power_log
 from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun

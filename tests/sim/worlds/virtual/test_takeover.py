@@ -84,7 +84,7 @@ def test_a_woken_process_that_trusts_its_lease_is_noticed(tmp_path: Path, monkey
         mend = pair.begin("freeze")
         waiting = asyncio.ensure_future(pair.world.target.ask(NODE, Request(pair.point, ReadPoint()), 30_000))
         await until(lambda: pair.epoch == 2)
-        monkeypatch.setattr("nodes.cluster._lease.Lease.is_valid", True)
+        monkeypatch.setattr("nodes.cluster.lease.Lease.is_valid", True)
         await mend()
         await asyncio.gather(waiting, return_exceptions=True)
         assert f"answered ReadPoint of {pair.point} with 200" in pair.acts

@@ -7,9 +7,11 @@ from random import Random
 import pytest
 
 from nodes.domain.point import Location, PointSpec, Terms
-from nodes.domain.station import Card
+from nodes.domain.stations.station import Card
+from nodes.node import LOADERS
 from nodes.ports import Batch
 from nodes.responses.answer import Answer, CachedResponse
+from nodes.stations.queries import load as load_stations
 from nodes.store.database import SqliteDatabase
 from nodes.store.sqlite.file import FLEETING
 from sim.worlds.virtual.disk import tear
@@ -58,11 +60,11 @@ def torn(kind: type[SqliteDatabase], folder: Path, seed: int, body: bytes = b"{}
     of points and answers found afterwards.
     """
     database = kind(folder, "server1", answer_retention_s=86_400, settings=FLEETING)
-    database.open(NOW_MS)
+    database.open(NOW_MS, LOADERS)
     database.append(batch_of(1, 1, body))
     fate = tear(database, batch_of(2, 3, body), Random(seed))
     again = SqliteDatabase(folder, "server1", answer_retention_s=86_400, settings=FLEETING)
-    recovered = again.open(NOW_MS)
+    recovered = again.open(NOW_MS, LOADERS)
     again.close()
     assert recovered.ver == len(recovered.points)
     assert recovered.epoch == 2
@@ -81,6 +83,6 @@ def test_a_batch_that_changes_no_page_leaves_nothing_to_tear(tmp_path: Path) -> 
     batch.register(Card(id_tag="TAG1", driver_id="ana", created_ms=NOW_MS))
     for seed in range(10):
         database = SqliteDatabase(tmp_path, "server1", answer_retention_s=86_400, settings=FLEETING)
-        assert len(database.open(NOW_MS).cards) == (seed > 0)
+        assert len(database.open(NOW_MS, LOADERS).loaded[load_stations].cards) == (seed > 0)
         database.append(batch)
         tear(database, batch, Random(seed))

@@ -1,0 +1,99 @@
+"""How long each request and message holds a node's event loop, with the largest legal input, on a node at its limits."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import sys
+import tempfile
+import time
+import uuid
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from bench.result import Options, Result
+from bench.servers import running
+from bench.stalls import full_node, largest_inputs
+from bench.stalls.watched_node import shared_number
+from sim.worlds.process import free_port
+
+AIM_MS = 50
+_SHOWN_MS = 15
+_SETTLE_S = 0.05
+"""For the work that follows a response, such as gossip and a site's next plan."""
+_EVENTS_BYTES = 50_000
+"""What is read of an event stream, which has no end."""
+
+
+class _Client:
+    """See ``largest_inputs.Client``."""
+
+    def __init__(self, port: int, broker_port: int, share: float, longest_s: memoryview[float]) -> None:
+        self.port, self.broker_port, self.share = port, broker_port, share
+        self.stalls_ms: dict[str, float] = {}
+        self._longest_s = longest_s
+
+    def send(self, method: str, path: str, body: Any = None, status: int | None = None) -> Any:
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=300)
+        try:
+            headers = {
+                "Content-Type": "application/json",
+                "Idempotency-Key": uuid.uuid4().hex,
+                "Recarga-Timeout-Ms": "60000",
+            }
+            connection.request(method, path, None if body is None else json.dumps(body, separators=(",", ":")), headers)
+            response = connection.getresponse()
+            data = response.read(_EVENTS_BYTES if path.startswith("/v1/events") else None)
+        finally:
+            connection.close()
+        assert response.status < 300 or response.status == status, (method, path, response.status, data[:500])
+        return json.loads(data) if response.getheader("Content-Type") == "application/json" else data
+
+    def ask(self, label: str, method: str, path: str, body: Any = None, *, status: int | None = None) -> Any:
+        return self.measure(label, lambda: self.send(method, path, body, status))
+
+    def measure(self, label: str, work: Callable[[], Any]) -> Any:
+        self._longest_s[0] = 0
+        result = work()
+        time.sleep(_SETTLE_S * self.share)
+        self.send("GET", "/healthz")
+        self.stalls_ms[label] = 1000 * self._longest_s[0]
+        return result
+
+    def wait_until_idle(self) -> None:
+        """Wait for the end of what follows a start, such as publishing all points."""
+        for _ in range(60):
+            self.measure("idle", lambda: time.sleep(self.share))
+            if self.stalls_ms.pop("idle") < _SHOWN_MS:
+                return
+
+
+def stalls_ms(share: float = 1.0) -> dict[str, float]:
+    """Return the longest stall of each input, on a node with that share of the most that it may hold."""
+    with tempfile.TemporaryDirectory(prefix="recarga-stalls-") as name:
+        folder, port, broker_port = Path(name), free_port(), free_port()
+        (shared := folder / "longest").write_bytes(bytes(8))
+        argv = [sys.executable, "-m", "bench.stalls.watched_node", str(shared), "node", "--id", "server1"]
+        argv += ["--port", str(port), "--data", name, "--points", str(full_node.write(folder, share))]
+        argv += ["--broker", f"mqtt://127.0.0.1:{broker_port}"]
+        broker = [sys.executable, "-m", "nodes", "broker", "--port", str(broker_port)]
+        with running(broker, broker_port), running(argv, port, ready_s=300):
+            client = _Client(port, broker_port, share, shared_number(shared))
+            client.wait_until_idle()
+            largest_inputs.play(client)
+            return client.stalls_ms
+
+
+def run(options: Options) -> Result:
+    """Measure every input on up to three nodes. The shortest stall counts, because other processes can only add to it."""
+    rounds = [stalls_ms() for _ in range(min(3, options.rounds))]
+    found = sorted(((min(each[label] for each in rounds), label) for label in rounds[0]), reverse=True)
+    rows = [
+        {"input": label, "ms": round(ms), "share of the aim": round(ms / AIM_MS, 2)}
+        for ms, label in found
+        if ms >= _SHOWN_MS
+    ]
+    over = sum(ms > AIM_MS for ms, _ in found)
+    note = f"{over} of {len(found)} inputs hold the loop for over {AIM_MS} ms; those under {_SHOWN_MS} ms aren't listed"
+    return Result("Longest stall of the event loop", rows, notes=[note])

@@ -1,0 +1,1 @@
+"""Parts of ``python -m bench stalls``."""

@@ -1,0 +1,74 @@
+"""The data of a node that is at its limits: a points file and a database."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import time
+from pathlib import Path
+
+from nodes.config import Limits
+from nodes.domain.drivers import DEVICE_S, LINK_S, DriverNotice, Invitation
+from nodes.domain.stations.station import Card, ConnectorPoint, Registration, Station
+from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS
+from nodes.drivers.blocks import _NOTICES_MAX, driver_subject
+from nodes.drivers.invitations import _INVITATIONS_MAX
+from nodes.ports import Batch
+from nodes.stations.registry import CARDS_MAX, STATIONS_MAX
+from nodes.store.sql_store import SqlStore
+
+ROOM = 50
+"""Of each kind, so many are left for the requests to add."""
+_TERMS = {"min_window_s": 60, "max_window_s": 30 * 86_400, "horizon_s": 366 * 86_400}
+
+
+def write(folder: Path, share: float) -> Path:
+    """Write that share of the most that a node may hold. Returns the points file."""
+
+    def most(limit: int) -> range:
+        return range(int(limit * share) - ROOM)
+
+    points = [
+        {
+            "id": f"p{number}",
+            "name": f"Point {number}",
+            "location": {"lat": 48 + number / 1e5, "lon": 9.0},
+            "max_power_w": 22_000,
+            "connector": "IEC_62196_T2",
+            "price_per_kwh_minor": 45,
+            "currency": "EUR",
+            "time_zone": "Europe/Berlin",
+            "terms": _TERMS,
+        }
+        for number in most(Limits().points_max)
+    ]
+    file = folder / "points.json"
+    file.write_text(
+        json.dumps({"groups": {"all": [f"driver-{each}" for each in most(MAX_GROUP_DRIVERS)]}, "points": points})
+    )
+    batch, now_ms = Batch(), time.time_ns() // 1_000_000
+    for number in most(CARDS_MAX):
+        batch.register(Card(id_tag=f"{number:08X}", driver_id=f"Driver-{number}", created_ms=now_ms))
+    for number in most(STATIONS_MAX):
+        plug = ConnectorPoint(1, f"server1.p{len(points) - 1 - number}")
+        batch.register(
+            Station(id=f"CP{number}", registration=Registration.ACCEPTED, connectors=(plug,), created_ms=now_ms)
+        )
+    for number in most(_INVITATIONS_MAX):
+        times = {"created_ms": now_ms, "use_by_ms": now_ms + LINK_S * 1000, "expires_ms": now_ms + DEVICE_S * 1000}
+        holder = f"driver-{number}"
+        batch.register(
+            Invitation(id=f"{number:032x}", role="driver", holder=holder, grants=None, created_by=None, **times)
+        )
+    for number in most(_NOTICES_MAX):
+        subject = driver_subject(f"blocked-{number}")
+        batch.register(DriverNotice(id=subject, subject=subject, is_blocked=True, at_ms=now_ms, nodes=(), text=subject))
+    asyncio.run(_store(folder, batch, now_ms))
+    return file
+
+
+async def _store(folder: Path, batch: Batch, now_ms: int) -> None:
+    store = SqlStore(folder, "server1", answer_retention_s=86_400)
+    store.open(now_ms, ())
+    await store.append(batch)
+    await store.close()

@@ -1,0 +1,55 @@
+"""``python -m bench.stalls.watched_node FILE node …``: a node that writes into FILE how long its event loop was held.
+
+A task wakes every millisecond. The time between two wake-ups, without what the thread has waited for a core, is a stall. That
+includes waiting for the interpreter's lock. FILE holds the longest one in seconds, and its reader sets it to 0.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import mmap
+import sys
+import time
+from pathlib import Path
+
+from nodes.cli import app
+from nodes.command_line import run_program
+from nodes.node import Node
+
+_watching: list[asyncio.Task[None]] = []
+
+
+def shared_number(path: Path) -> memoryview[float]:
+    """Return the file's content as one float, which both processes can change."""
+    with path.open("r+b") as file:
+        return memoryview(mmap.mmap(file.fileno(), 8)).cast("d")
+
+
+def _waited_for_core_s() -> float:
+    try:
+        return int(Path("/proc/thread-self/schedstat").read_text().split()[1]) / 1e9
+    except OSError:  # not Linux
+        return 0.0
+
+
+async def _watch(longest_s: memoryview[float]) -> None:
+    before_s = time.perf_counter() - _waited_for_core_s()
+    while True:
+        await asyncio.sleep(0.001)
+        now_s = time.perf_counter() - _waited_for_core_s()
+        longest_s[0], before_s = max(longest_s[0], now_s - before_s), now_s
+
+
+def main() -> None:
+    longest_s, create = shared_number(Path(sys.argv.pop(1))), Node.__init__
+
+    def create_watched(*arguments: object, **keywords: object) -> None:
+        create(*arguments, **keywords)
+        _watching.append(asyncio.get_running_loop().create_task(_watch(longest_s)))
+
+    Node.__init__ = create_watched
+    run_program(app)
+
+
+if __name__ == "__main__":
+    main()

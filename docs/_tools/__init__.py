@@ -1,0 +1,1 @@
+"""Builds the manual: its generated pages (``reference``) and its site (``site``). No part of the installed package."""

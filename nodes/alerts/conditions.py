@@ -1,0 +1,225 @@
+"""What is wrong at a node now, as the state of its components shows."""
+
+import asyncio
+import shutil
+from collections.abc import Callable, Container, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import NamedTuple
+
+from nodes.actors.node_actor import NodeActor
+from nodes.billing.issuer import BillIssuer
+from nodes.domain.alerts import Alert, AlertDetails, AlertKind
+from nodes.domain.billing.bill import Bill
+from nodes.domain.billing.rules import unpriced_wh
+from nodes.domain.stations.station import Registration, Station
+from nodes.domain.tariffs.catalog import name_in
+from nodes.domain.tariffs.pricing import gap
+from nodes.errors import StoreError
+from nodes.history.archiver import Archiver
+from nodes.ports import Store
+from nodes.responses.record_json import public_fault
+from nodes.sites.service import PowerControl
+from nodes.stations.gateway import StationGateway
+from nodes.store.queries import size_bytes
+from nodes.store.sql_store import SqlStore
+
+
+class Disk(NamedTuple):
+    """The file system of a folder."""
+
+    free_bytes: int
+    total_bytes: int
+    device: int = 0
+
+
+@dataclass(slots=True)
+class Space:
+    """The last measurement. PostgreSQL doesn't tell its clients how much of its disk is free."""
+
+    disks: dict[str, Disk] = field(default_factory=dict)
+    """By what the folder holds: ``data`` or ``archive``."""
+    database_bytes: int | None = None
+
+    async def measure(self, store: Store, folders: Mapping[str, Path]) -> None:
+        """Measure again. What can't be measured keeps its value: a disk or database that is gone fails the next write."""
+        for name, folder in folders.items():
+            with suppress(OSError):
+                self.disks[name] = await asyncio.to_thread(_disk_of, folder)
+        if isinstance(store, SqlStore):
+            with suppress(StoreError, OSError):
+                self.database_bytes = await store.read_long(size_bytes)
+
+
+def _disk_of(folder: Path) -> Disk:
+    existing = next(each for each in (folder, *folder.absolute().parents) if each.exists())
+    usage = shutil.disk_usage(existing)
+    return Disk(usage.free, usage.total, existing.stat().st_dev)
+
+
+Key = tuple[AlertKind, str]
+"""Kind and subject: each has at most one alert."""
+_RECOVERED = 1.2
+"""A disk's alert closes at this multiple of the free space at which it opens, so that it doesn't flap."""
+
+
+class Condition(NamedTuple):
+    """A problem that exists."""
+
+    kind: AlertKind
+    subject: str
+    since_ms: int
+    details: AlertDetails
+
+
+class Conditions:
+    """Reads the problems from memory."""
+
+    def __init__(
+        self,
+        node_actor: NodeActor,
+        stations: StationGateway,
+        power: PowerControl,
+        started_ms: int,
+        archiver: Archiver,
+        issuer: BillIssuer,
+    ) -> None:
+        self.space = Space()
+        self.count_standbys: Callable[[], int] | None = None
+        """Set in a process with ``--standby``: how many others could take over."""
+        self._alone_since_ms: int | None = None
+        self.issuer = issuer
+        self._node_actor = node_actor
+        self._limits = node_actor.config.limits
+        self._stations = stations
+        self._power = power
+        self._started_ms = started_ms
+        self._archiver = archiver
+
+    def present(self, known: Mapping[Key, Alert], now_ms: int) -> Iterator[Condition]:
+        """Yield all problems. Those that have an alert (``known``) last until they are certainly over."""
+        for station in self._stations.registry.stations.values():
+            yield from self._offline(station, known, now_ms)
+            if reports := [each for each in station.unassigned if each.bill_id is None]:
+                energy_wh = sum(each.energy_wh or 0 for each in reports)
+                details = AlertDetails(station_id=station.id, reports=len(reports), energy_wh=energy_wh)
+                yield Condition(AlertKind.UNBILLED_ENERGY, station.id, now_ms, details)
+        yield from self._of_points(known, now_ms)
+        state, failure = self._archiver.state, self._archiver.failure
+        if failure is not None:
+            yield Condition(AlertKind.ARCHIVE_UNWRITABLE, state.id, now_ms, AlertDetails(fault=failure))
+        if state.jumped_ms is not None:
+            yield Condition(AlertKind.CLOCK_JUMPED, state.id, state.jumped_ms, AlertDetails())
+        yield from self._of_disks(known, now_ms)
+        yield from self._of_standbys(known, now_ms)
+        yield from self._of_billing(known, now_ms)
+
+    def of_bill(self, bill: Bill) -> Condition | None:
+        """Return that a bill's tariff has a gap, if so. It lasts until the version that is in force now has been replaced."""
+        catalog = self._node_actor.tariffs
+        version = catalog.versions.get(bill.tariff_id or "")
+        if version is None or (energy_wh := unpriced_wh(bill, version.tariff)) <= 0:
+            return None
+        current = catalog.current(version.name)
+        if current is None or (current.id != version.id and not gap(current.tariff, bill.started_ms)):
+            return None  # it has been mended since the charge began
+        details = AlertDetails(point_name=bill.place.name, energy_wh=energy_wh, bill_id=bill.id)
+        return Condition(AlertKind.UNPRICED_ENERGY, current.id, bill.issued_ms, details)
+
+    def _of_billing(self, known: Mapping[Key, Alert], now_ms: int) -> Iterator[Condition]:
+        for (kind, subject), alert in list(known.items()):
+            if kind is AlertKind.UNPRICED_ENERGY:
+                lasts = (version := self._node_actor.tariffs.current(name_in(subject))) and version.id == subject
+            else:  # after a restart, until the next try
+                lasts = kind is AlertKind.BILLING_FAILED and subject in self.issuer.due
+            if lasts:
+                yield Condition(kind, subject, now_ms, alert.details)
+        for booking_id in self.issuer.failed:
+            yield Condition(AlertKind.BILLING_FAILED, booking_id, now_ms, AlertDetails())
+
+    def _of_standbys(self, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+        if self.count_standbys is None or self.count_standbys():
+            self._alone_since_ms = None
+            return
+        since_ms = self._alone_since_ms = self._alone_since_ms or now_ms
+        key = AlertKind.NO_STANDBY, self._node_actor.config.node_id
+        if key in known or now_ms - since_ms >= self._limits.alert_no_standby_s * 1000:
+            yield Condition(*key, since_ms, AlertDetails())
+
+    def _of_disks(self, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+        node_id, disks = self._node_actor.config.node_id, self.space.disks
+        for name, (free_bytes, total_bytes, device) in disks.items():
+            if name != "data" and "data" in disks and disks["data"].device == device:
+                continue
+            subject = node_id if name == "data" else f"{node_id}/{name}"
+            least_bytes = min(self._limits.alert_disk_bytes, total_bytes * self._limits.alert_disk_share)
+            if free_bytes < least_bytes * (_RECOVERED if (AlertKind.DISK_FILLING, subject) in known else 1):
+                details = AlertDetails(free_bytes=free_bytes, total_bytes=total_bytes)
+                yield Condition(AlertKind.DISK_FILLING, subject, now_ms, details)
+
+    def _offline(self, station: Station, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+        actor = self._stations.actors.get(station.id)
+        if station.registration is not Registration.ACCEPTED or (actor is not None and actor.connection is not None):
+            return
+        points = [self._node_actor.point(each.point_id) for each in station.connectors]
+        if points and all(point is None or point.maintenance for point in points):
+            return
+        # No station could connect while the node was down.
+        since_ms = max(station.last_seen_ms or station.created_ms, self._started_ms)
+        is_long = now_ms - since_ms >= self._limits.alert_offline_s * 1000
+        if is_long or (AlertKind.STATION_OFFLINE, station.id) in known:
+            details = AlertDetails(station_id=station.id, last_seen_ms=station.last_seen_ms)
+            yield Condition(AlertKind.STATION_OFFLINE, station.id, since_ms, details)
+
+    def _of_points(self, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+        for point in self._node_actor.points():
+            if point.spec.retired_ms is not None:
+                continue
+            station_id, connector = self._stations.registry.connectors.get(point.id, (None, 0))
+            fault = public_fault(point.fault)
+            if fault is None and station_id is not None and point.session is not None:
+                # A point gets its station's fault only after the charge. After a restart, states are unknown at first.
+                status = self._stations.actor(station_id).status
+                is_unknown = connector not in status and (AlertKind.FAULT, point.id) in known
+                if is_unknown or "Faulted" in (status.get(connector), status.get(0)):
+                    fault = "station: Faulted"
+            if fault is not None:
+                details = AlertDetails(station_id=station_id, point_name=point.spec.name, fault=fault)
+                yield Condition(AlertKind.FAULT, point.id, now_ms, details)
+            if (slot := self._power.slot(point.id)) is not None and (slot.allotment.disobeys or slot.problem):
+                site_id = self._power.by_point[point.id].limits.site.id
+                details = AlertDetails(station_id=station_id, point_name=point.spec.name, site_id=site_id)
+                if slot.allotment.disobeys:
+                    yield Condition(AlertKind.POWER_LIMIT_IGNORED, point.id, now_ms, details)
+                else:
+                    yield Condition(AlertKind.SITE_PROBLEM, point.id, now_ms, replace(details, fault=slot.problem))
+
+
+def described(alert: Alert) -> str:
+    """Return an alert as one sentence."""
+    subject, details = alert.subject, alert.details
+    match alert.kind:
+        case AlertKind.STATION_OFFLINE:
+            return f"Station {subject} {'has never connected' if details.last_seen_ms is None else 'is offline'}"
+        case AlertKind.FAULT:
+            return f"Point {subject} has a fault ({details.fault})"
+        case AlertKind.UNBILLED_ENERGY:
+            energy = f"{details.energy_wh:,} Wh" if details.energy_wh else "a charge"
+            return f"Station {subject} has reported {energy} that nobody is billed for"
+        case AlertKind.POWER_LIMIT_IGNORED:
+            return f"Point {subject} doesn't keep its power limit in site {details.site_id}"
+        case AlertKind.SITE_PROBLEM:
+            return f"In site {details.site_id}, {details.fault}"
+        case AlertKind.ARCHIVE_UNWRITABLE:
+            return f"The archive of {subject} cannot be written, so no history is removed ({details.fault})"
+        case AlertKind.NO_STANDBY:
+            return f"Node {subject} has no standby that could take over"
+        case AlertKind.CLOCK_JUMPED:
+            return f"The clock of {subject} has jumped ahead, or the node was off for days: archiving pauses"
+        case AlertKind.UNPRICED_ENERGY:
+            return f"Tariff {subject} has a gap: {details.energy_wh:,} Wh of bill {details.bill_id} had no price"
+        case AlertKind.BILLING_FAILED:
+            return f"{subject} could not be billed; the node's log has the error, and its next start tries again"
+        case AlertKind.DISK_FILLING:
+            return f"The disk of {subject} has only {(details.free_bytes or 0) // 10**6:,} MB free"

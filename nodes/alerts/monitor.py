@@ -1,0 +1,144 @@
+"""Opens and closes a node's alerts, and queues their webhooks."""
+
+import asyncio
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import replace
+from itertools import count
+
+from nodes.actors.node_actor import NodeActor
+from nodes.alerts import queries
+from nodes.alerts.conditions import Conditions, Key, described
+from nodes.alerts.webhooks import Receiver, Webhooks
+from nodes.domain.alerts import Alert, AlertDetails, AlertKind
+from nodes.domain.billing.bill import Bill
+from nodes.ports import Clock
+from nodes.responses.record_json import Json, record_json
+
+
+class AlertMonitor:
+    """Compares the alerts with the problems that exist: at intervals once it is started, and whenever they are read.
+
+    Only a live process starts it, so a node in virtual time has no timer of it. An alert and its messages are written in one
+    transaction, so a restart neither loses nor repeats them.
+    """
+
+    def __init__(self, node_actor: NodeActor, conditions: Conditions, clock: Clock) -> None:
+        self.webhooks = Webhooks(node_actor, clock)
+        self.space = conditions.space
+        self._node_id = node_actor.config.node_id
+        self._limits = node_actor.config.limits
+        self._journal = node_actor.journal
+        self.conditions = conditions
+        self._clock = clock
+        self._alerts: dict[Key, Alert] = {
+            (each.kind, each.subject): each for each in node_actor.recovered(queries.load).alerts
+        }
+        self._numbers = count(1)
+        self._quiet_until_s = clock.monotonic_s()
+        self._task: asyncio.Task[None] | None = None
+        self._is_stopped = False
+        conditions.issuer.on_issued = self._on_bill
+
+    def start(self, receivers: Sequence[Receiver] = (), measure: Callable[[], Awaitable[None]] | None = None) -> None:
+        """Begin to check and to send. ``measure`` updates ``space``."""
+        if not self._is_stopped:
+            self.webhooks.start(receivers)
+            self._task = asyncio.get_running_loop().create_task(self._watch(measure))
+
+    def stop(self) -> None:
+        """Change and send nothing more."""
+        self._is_stopped = True
+        self.webhooks.stop()
+        if self._task is not None:
+            self._task.cancel()
+
+    def open_alerts(self) -> list[Alert]:
+        """Return the open alerts as of the last check."""
+        return [each for each in self._alerts.values() if each.closed_ms is None]
+
+    def _on_bill(self, bill: Bill) -> None:
+        """Open the alert about a gap in a new bill's tariff. Nothing else remembers that, so it is written at once."""
+        if (found := self.conditions.of_bill(bill)) is not None:
+            self._open(*found)
+
+    def rewrite_faults(self, change: Callable[[str], str]) -> None:
+        """Change the descriptions of faults in the alerts, and in the messages that wait."""
+        for alert in list(self._alerts.values()):
+            if alert.details.fault is not None:  # also if it stays: the stored one may be older
+                self._save(replace(alert, details=replace(alert.details, fault=change(alert.details.fault))))
+        self.webhooks.rewrite_faults(change)
+
+    async def read(self) -> list[Json]:
+        """Check now, and return the open alerts when they are durable. Raises ``StoreError``."""
+        self._check()
+        items = [self._json(each) for each in self.open_alerts()]
+        await self._journal.flushed()
+        return items
+
+    async def _watch(self, measure: Callable[[], Awaitable[None]] | None) -> None:
+        while True:
+            if measure is not None:
+                await measure()
+            self._check()
+            self._announce()
+            await self._clock.sleep_s(self._limits.alert_check_s)
+
+    def _check(self) -> None:
+        if self._is_stopped:
+            return
+        now_ms, gone = self._clock.now_ms(), dict(self._alerts)
+        for kind, subject, since_ms, details in self.conditions.present(self._alerts, now_ms):
+            gone.pop((kind, subject), None)
+            self._open(kind, subject, since_ms, details)
+        for alert in gone.values():
+            if alert.closed_ms is None:
+                self._save(replace(alert, closed_ms=now_ms))
+
+    def _open(self, kind: AlertKind, subject: str, since_ms: int, details: AlertDetails) -> None:
+        alert = self._alerts.get((kind, subject))
+        if alert is None:
+            alert_id = (
+                f"{self._node_id}.a{self._clock.now_ms()}-{next(self._numbers)}"  # new also after a restored backup
+            )
+            self._save(Alert(id=alert_id, kind=kind, subject=subject, since_ms=since_ms, details=details))
+        elif alert.closed_ms is not None:
+            self._save(replace(alert, details=details, closed_ms=None))
+        elif alert.details != details:  # not worth a write: the next process reads them anew
+            self._alerts[kind, subject] = replace(alert, details=details)
+
+    def _announce(self) -> None:
+        """Queue what has opened, and what has stayed closed. A pause follows, so that changes share a message."""
+        if self._clock.monotonic_s() < self._quiet_until_s:
+            return
+        now_ms, pause_s, receivers = self._clock.now_ms(), self._limits.alert_pause_s, self.webhooks.receivers
+        alerts = list(self._alerts.values())
+        new = [each for each in alerts if not receivers.keys() <= set(each.told)]
+        over = [
+            each for each in alerts if each.closed_ms is not None and abs(now_ms - each.closed_ms) >= pause_s * 1000
+        ]
+        for key in receivers:
+            self.webhooks.queue(key, "alert.opened", [self._json(each) for each in new if key not in each.told])
+            self.webhooks.queue(key, "alert.closed", [self._json(each) for each in over])
+        for alert in new:
+            self._save(replace(alert, told=tuple(receivers)))
+        for alert in over:
+            del self._alerts[alert.kind, alert.subject]
+            self._journal.register(replace(alert, is_deleted=True))
+        if new or over:
+            self._quiet_until_s = self._clock.monotonic_s() + pause_s
+
+    def _save(self, alert: Alert) -> None:
+        self._alerts[alert.kind, alert.subject] = alert
+        self._journal.register(alert)
+
+    def _json(self, alert: Alert) -> Json:
+        return {
+            "id": alert.id,
+            "node": self._node_id,
+            "kind": alert.kind,
+            "subject": alert.subject,
+            "since_ms": alert.since_ms,
+            "closed_ms": alert.closed_ms,
+            "details": record_json(alert.details),
+            "text": described(alert),
+        }

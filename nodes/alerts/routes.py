@@ -1,0 +1,65 @@
+"""``/v1/alerts`` and ``/v1/webhooks/test``."""
+
+from typing import Annotated
+
+from fastapi import APIRouter, Query, Response
+from fastapi import Request as HttpRequest
+
+from nodes.alerts.schemas import AlertList, WebhookOutcomes
+from nodes.api.middleware.caller import caller_of
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.parameters import AskedNode
+from nodes.api.request_handler import RequestHandler, ok, read_headers
+from nodes.api.schemas.fields import NodeId
+from nodes.cluster.fan_out import Question, api_get
+from nodes.node import Node
+from nodes.requests.principal import Caller
+from nodes.responses.answer import Answer
+from nodes.responses.record_json import Json
+
+
+def alerts_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("alerts", "/v1")
+    node = handler.node
+
+    @api.get("/alerts", "listAlerts", "List the open alerts", OPERATORS, AlertList)
+    async def list_alerts(
+        http: HttpRequest,
+        asked: Annotated[NodeId | None, Query(alias="node", description="only this one; default: all nodes")] = None,
+    ) -> Response:
+        """An alert closes by itself when its problem is over."""
+
+        async def own() -> Answer:
+            return _list(await node.alerts.read(), [node.id], [])
+
+        if asked is not None or read_headers(http).forwarded_by is not None:  # forwarding drops `node`
+            return await handler.answer_at(http, asked, own)
+        return await handler.answer(http, lambda: _of_network(node, caller_of(http)))
+
+    @api.post("/webhooks/test", "testWebhooks", "Send a test event to a node's webhooks", OPERATORS, WebhookOutcomes)
+    async def test_webhooks(http: HttpRequest, asked: AskedNode = None) -> Response:
+        """Each address that the node was started with gets one signed `webhook.test`, without retries."""
+
+        async def answer() -> Answer:
+            return ok({"items": await node.alerts.webhooks.test()})
+
+        return await handler.answer_at(http, asked, answer, {})
+
+    return api.router
+
+
+async def _of_network(node: Node, caller: Caller | None) -> Answer:
+    node.check_history()
+    question = Question(caller, node.alerts.read, api_get("/v1/alerts"), _alerts_from)
+    gathered = await node.fan_out.gather(node.fan_out.nodes_of(caller), question)
+    return _list([alert for part in gathered.parts.values() for alert in part], list(gathered.parts), gathered.missing)
+
+
+def _alerts_from(node_id: str, body: Json) -> list[Json]:
+    return [alert.model_dump() | {"node": node_id} for alert in AlertList.model_validate(body).items]
+
+
+def _list(items: list[Json], nodes: list[str], missing: list[Json]) -> Answer:
+    items.sort(key=lambda each: (-each["since_ms"], each["subject"]))
+    return ok({"items": items, "nodes": nodes, "missing": missing})

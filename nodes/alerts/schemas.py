@@ -1,0 +1,49 @@
+"""Bodies of ``/v1/alerts`` and ``/v1/webhooks/test``."""
+
+from pydantic import Field
+
+from nodes.api.schemas.fields import Millis, NodeId, response_field
+from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+from nodes.domain.alerts import AlertDetails, AlertKind
+from nodes.responses.record_models import ModelOf
+
+
+class AlertDetailsAnswer(ModelOf[AnswerModel, AlertDetails, response_field]):
+    """What is known about an alert. Members that don't apply to its kind are null."""
+
+
+class AlertAnswer(AnswerModel):
+    """A problem that needs an operator."""
+
+    id: str = Field(description="the same until it closes, also after a restart", examples=["server1.a1793602800000-1"])
+    node: NodeId
+    kind: AlertKind
+    subject: str = Field(examples=["CP1"])
+    since_ms: Millis
+    closed_ms: Millis | None = Field(description="only in webhooks")
+    details: AlertDetailsAnswer
+    text: str = Field(examples=["Station CP1 is offline"])
+
+
+class AlertList(AnswerModel):
+    """Open alerts, newest first."""
+
+    items: list[AlertAnswer]
+    nodes: list[NodeId] = Field(description="those that have answered")
+    missing: list[MissingAnswer]
+
+
+class WebhookOutcome(AnswerModel):
+    """What a receiver has answered."""
+
+    node: NodeId
+    receiver: str = Field(description="its host, and its place among the options", examples=["https://host (no. 1)"])
+    status: int | None = Field(description="of HTTP; null: there was no response")
+    error: str | None = Field(description="null: it was delivered")
+    waiting: int = Field(description="messages about alerts that it hasn't confirmed")
+
+
+class WebhookOutcomes(AnswerModel):
+    """One item for each `--webhook` of the node."""
+
+    items: list[WebhookOutcome]

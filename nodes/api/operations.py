@@ -1,0 +1,113 @@
+"""Declares the API's operations: each with its route, its name, the roles that may use it, and its documentation.
+
+::
+
+    api = Operations("bills", "/v1")
+
+    @api.get("/bills/{id}", "getBill", "Get a bill", DRIVERS, ReceiptAnswer, "unknown-bill")
+    async def get_bill(http: HttpRequest, bill_id: BillPath) -> Response: ...
+
+That drivers see only their own bookings and bills is checked where those are read (``nodes.api.middleware.caller``).
+"""
+
+from collections.abc import Callable
+from functools import cached_property, partial
+from typing import Any, TypeVar
+
+from fastapi import APIRouter
+from fastapi.routing import APIRoute
+from starlette.routing import compile_path
+
+from nodes.api.documentation import IF_MATCH_HEADER, Responses, problems, success
+from nodes.requests.principal import SIGNED_IN, Role
+
+Roles = frozenset[Role]
+Endpoint = TypeVar("Endpoint", bound=Callable[..., Any])
+
+NODES = frozenset({Role.NODE})
+OPERATORS = frozenset({Role.OPERATOR})
+DRIVERS = OPERATORS | {Role.DRIVER}
+"""Drivers for themselves, and operators for any driver."""
+AT_CHARGER = DRIVERS | {Role.CHARGER}
+"""Those who take part in a charge."""
+ANY_TOKEN = frozenset(SIGNED_IN)
+EVERYBODY = ANY_TOKEN | {Role.GUEST}
+
+
+class Operation(APIRoute):
+    """A route with its roles. FastAPI analyses its endpoint when that is first needed.
+
+    Analysing all endpoints takes half a second, which every start and takeover would wait for.
+    """
+
+    def __init__(
+        self, method: str, path: str, endpoint: Callable[..., Any], roles: Roles, legacy_roles: Roles, **options: Any
+    ) -> None:
+        """``legacy_roles`` may use it, too, while the legacy API is open. ``options``: as for ``APIRoute``."""
+        self.roles, self.legacy_roles = roles, legacy_roles
+        self.methods, self.path, self.endpoint, self.operation_id = {method}, path, endpoint, options["operation_id"]
+        self.path_regex, self.path_format, self.param_convertors = compile_path(path)
+        self._options = options
+
+    @cached_property
+    def _analysed(self) -> APIRoute:
+        return APIRoute(self.path, self.endpoint, methods=self.methods, **self._options)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._analysed, name)
+
+
+class Operations:
+    """Collects operations in ``router``. ``get``, ``post``, ``put``, ``patch`` and ``delete`` declare one each."""
+
+    def __init__(self, tag: str, prefix: str = "") -> None:
+        self.router = APIRouter()
+        self._tag = tag
+        self._prefix = prefix
+        self.get = partial(self._declare, "GET")
+        self.post = partial(self._declare, "POST")
+        self.put = partial(self._declare, "PUT")
+        self.patch = partial(self._declare, "PATCH")
+        self.delete = partial(self._declare, "DELETE")
+
+    def _declare(
+        self,
+        method: str,
+        path: str,
+        name: str,
+        summary: str,
+        roles: Roles,
+        returns: Any,
+        *slugs: str,
+        docs: dict[str, Any] | None = None,
+        is_forwarded: bool = True,
+        has_problems: bool = True,
+        legacy_roles: Roles = frozenset(),
+        **options: Any,
+    ) -> Callable[[Endpoint], Endpoint]:
+        """Return the decorator of an endpoint.
+
+        ``name`` is its ``operationId``, and its label in metrics. ``returns``: the model of its response, or ``Responses``.
+        ``slugs``: its problems, besides those of all operations. ``docs``: its headers, such as ``command_docs()``.
+        """
+        docs = docs or {}
+        responses: Responses = returns if isinstance(returns, dict) else success(returns, point=False)
+        if has_problems:
+            is_command = IF_MATCH_HEADER in docs.get("parameters", ())
+            responses = responses | problems(*slugs, command=is_command, forwarded=is_forwarded)
+        is_open = Role.GUEST in roles
+        access = {
+            "security": [] if is_open else [{"bearer": []}, {"cookie": []}],
+            "x-roles": [] if is_open else sorted(roles),
+        }
+        options |= {"operation_id": name, "summary": summary, "tags": [self._tag], "responses": responses}
+
+        def add(endpoint: Endpoint) -> Endpoint:
+            self.router.routes.append(
+                Operation(
+                    method, self._prefix + path, endpoint, roles, legacy_roles, openapi_extra=docs | access, **options
+                )
+            )
+            return endpoint
+
+        return add

@@ -1,0 +1,51 @@
+"""Parameters in paths and queries that the operations of several features share, and their errors."""
+
+from collections.abc import Iterable
+from typing import Annotated
+
+from fastapi import Path, Query
+from fastapi.exceptions import RequestValidationError
+
+from nodes.api.schemas.fields import DriverId, NodeId
+from nodes.documents import Finding
+from nodes.domain.ids import POINT_ID_PATTERN, RESERVATION_ID_PATTERN, SESSION_ID_PATTERN, TRIP_ID_PATTERN
+from nodes.errors import RecordChanged
+
+AskedNode = Annotated[
+    NodeId | None, Query(alias="node", description="the node to ask; default: the one that receives the request")
+]
+OnlyThisNode = Annotated[
+    NodeId | None, Query(alias="node", description="must be the node that receives the request, which isn't forwarded")
+]
+IfVersion = Annotated[
+    int | None, Query(ge=0, description="refuse unless the record's `version` is still this; 0: unless it is new")
+]
+"""A request that replaces a record names the version that its sender has seen, so that no change is lost."""
+WhoseQuery = Annotated[
+    DriverId | None,
+    Query(
+        description="limits the request to this driver. With a driver's token, it is always limited to the token's driver"
+    ),
+]
+PointPath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.centro-01"])]
+ReservationPath = Annotated[str, Path(alias="id", pattern=RESERVATION_ID_PATTERN, examples=["server1.centro-01.r2-17"])]
+TripPath = Annotated[str, Path(alias="id", pattern=TRIP_ID_PATTERN, examples=["server1.trip.t2-5"])]
+SessionPath = Annotated[str, Path(alias="id", pattern=SESSION_ID_PATTERN, examples=["server1.centro-01.s2-18"])]
+
+
+def invalid(place: str, field: str, message: str, value: object) -> RequestValidationError:
+    """Return the validation error of one field. ``place``: ``body``, ``query``, ``path`` or ``header``."""
+    return RequestValidationError([{"type": "value_error", "loc": (place, field), "msg": message, "input": value}])
+
+
+def check_version(seen: int | None, present: int | None) -> None:
+    """Raise ``RecordChanged`` unless the caller has seen the present version. ``present`` None: there is no record."""
+    if seen not in (None, present or 0):
+        raise RecordChanged("somebody has changed this since you read it; read it again, and repeat your change")
+
+
+def invalid_body(findings: Iterable[Finding]) -> RequestValidationError:
+    """Return the error for what is wrong in a request's body."""
+    return RequestValidationError(
+        [{"type": "value_error", "loc": ("body", *finding.path), "msg": finding.message} for finding in findings]
+    )

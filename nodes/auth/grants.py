@@ -1,0 +1,272 @@
+"""Signed grants: how an operator's authority reaches every node, although no node may sign for drivers or operators.
+
+A grant says: "who knows the secret of this public key is that driver or operator". A chain has one or two::
+
+    a key of the network --signs--> an operator's grant --its secret signs--> a driver's grant, or a notice
+
+The token of an invited device carries the chain and the secret, and is signed by the node that the grant names. That node
+signs it once, so the link alone is worthless afterwards. It stores no secret, so its key and database are worthless, too.
+
+An operator's link holds the secret of their grant, and stays in mailboxes. So the node that takes the link gives the device
+a second secret, and certifies its key with a *seal*. What the link's secret signs counts only with the device's signature.
+Further signatures stand in the header of a JWS, which older versions ignore.
+"""
+
+import secrets
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+from hashlib import sha256
+from typing import Any, Literal, TypeVar
+
+import orjson
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
+from jwt import InvalidTokenError, api_jws
+from jwt.utils import base64url_decode, base64url_encode
+from pydantic import BaseModel, ConfigDict, Field, ValidationError
+
+from nodes.auth.keys import Key, KeySet
+from nodes.auth.tokens import LIFETIME_S_MAX, Grant, key_of, sign
+from nodes.domain.drivers import DEVICE_S, LEEWAY_MS
+from nodes.domain.fields import MS_MAX
+from nodes.errors import Unauthenticated
+from nodes.requests.principal import Principal, Role
+
+SEPARATOR = "~"
+"""Between the parts of a chain. No JWS has it."""
+CHAIN_CHARS_MAX = 2_000
+"""So that a token with the chain fits into a cookie. Usual chains have 900."""
+
+
+class Signed(BaseModel):
+    """The payload of a JWS. Unknown members are an error, so that one kind can't pass for another."""
+
+    model_config = ConfigDict(extra="forbid", frozen=True, strict=True)
+
+
+S = TypeVar("S", bound=Signed)
+
+
+class SignedGrant(Signed):
+    """Who the holder of a secret is."""
+
+    iss: Literal["recarga-grant"] = "recarga-grant"
+    """Not that of tokens, so that no version takes a grant for one."""
+    aud: str
+    role: Literal[Role.DRIVER, Role.OPERATOR]
+    sub: str
+    nodes: frozenset[str] | None = Field(default=None, min_length=1)
+    key: str = Field(pattern=r"^[\w-]{43}$")
+    jti: str
+    iat: int = Field(ge=0, le=MS_MAX // 1000)
+    exp: int = Field(ge=0, le=MS_MAX // 1000)
+    node: str | None = None
+    """This and the next, of an invitation: the node that takes it, and until when."""
+    use_by: int | None = None
+
+    @property
+    def is_operators_link(self) -> bool:
+        """Whether it is from ``recarga invite``."""
+        return self.role is Role.OPERATOR and self.node is not None
+
+    def is_for(self, node_id: str | None) -> bool:
+        """Whether it is valid at that node."""
+        return self.nodes is None or node_id in self.nodes
+
+    def was_valid(self, at_ms: int) -> bool:
+        """Whether its holder could sign at that time."""
+        return self.iat * 1000 - LEEWAY_MS <= at_ms < self.exp * 1000 + LEEWAY_MS
+
+
+class _Seal(Signed):
+    """A node's word that the device with this key has used an operator's link."""
+
+    link: str
+    device_key: str = Field(pattern=r"^[\w-]{43}$")
+
+
+class _Digest(Signed):
+    """What a further signature signs: the payload of the JWS in whose header it stands."""
+
+    of: str
+
+
+@dataclass(frozen=True, slots=True)
+class Secret:
+    """128 random bits, from which an Ed25519 key derives. Hexadecimal, because messengers cut ``-`` and ``_`` off a link."""
+
+    text: str = field(default_factory=lambda: secrets.token_hex(16), repr=False)
+
+    @property
+    def public_key(self) -> str:
+        """The key's public half."""
+        return base64url_encode(self._private_key().public_key().public_bytes_raw()).decode()
+
+    @property
+    def id(self) -> str:
+        """A hash, under which an invitation is stored and listed."""
+        return sha256(self.public_key.encode()).hexdigest()[:32]
+
+    def sign(self, payload: Signed, headers: dict[str, str] | None = None) -> str:
+        """Return a JWS."""
+        return _jws(payload, self._private_key(), "EdDSA", headers or {})
+
+    def _private_key(self) -> Ed25519PrivateKey:
+        return Ed25519PrivateKey.from_private_bytes(sha256(b"recarga grant\n" + self.text.encode()).digest())
+
+
+@dataclass(frozen=True, slots=True)
+class Authority:
+    """A grant with its secret, for the time of one request."""
+
+    chain: str
+    secret: Secret
+    seal: str | None = None
+    """Of an operator's link: the device's secret and the seal, as in the token."""
+
+    def sign(self, payload: Signed, witness: Key | None = None) -> str:
+        """Return the chain with one more part. ``witness``: the key of the node that has just checked the token."""
+        headers, digest = {}, _digest(payload)
+        if self.seal is not None:
+            device_secret, headers["seal"] = self.seal.split(SEPARATOR)
+            headers["device"] = Secret(device_secret).sign(digest)
+        if witness is not None:
+            headers["witness"] = sign_grant(witness, digest)
+        return self.chain + SEPARATOR + self.secret.sign(payload, headers)
+
+
+def new_grant(secret: Secret, to: Grant, now_ms: int, lifetime_s: int, **more: Any) -> SignedGrant:
+    """Return the grant for the holder of a secret. ``more``: other members."""
+    now_s = now_ms // 1000
+    members = {"key": secret.public_key, "jti": secret.id, "iat": now_s, "exp": now_s + lifetime_s} | more
+    return SignedGrant.model_validate({"aud": to.cluster, "role": to.role, "sub": to.sub, "nodes": to.nodes} | members)
+
+
+def sign_grant(key: Key, grant: Signed) -> str:
+    """Return what a key of the network signs, such as the beginning of a chain."""
+    return _jws(grant, key.material, key.algorithm, {"kid": key.kid})
+
+
+def token_with(key: Key, grant: SignedGrant, chain: str, secret: Secret) -> str:
+    """Return the token of a grant's holder. ``key``: that of the grant's node, or one that may sign for the holder."""
+    to = Grant(grant.aud, grant.role, grant.sub, grant.nodes)
+    more = {"jti": grant.jti, "grants": chain, "secret": secret.text}
+    if grant.is_operators_link:
+        more["seal"] = new_seal(key, secret)
+    return sign(key, to, grant.iat * 1000, grant.exp - grant.iat, more)
+
+
+def new_seal(key: Key, link: Secret) -> str:
+    """Return a device's secret and its seal. The secret takes both the link and the node's key, and is the same each time."""
+    device = Secret(sha256(sign_grant(key, _Digest(of=link.text)).encode()).hexdigest()[:32])
+    return device.text + SEPARATOR + sign_grant(key, _Seal(link=link.id, device_key=device.public_key))
+
+
+def operator_token(key: Key, to: Grant, now_ms: int, lifetime_s: int) -> str:
+    """Return a token with which an operator can also invite and block drivers. Raises ``ConfigError``."""
+    secret = Secret()
+    grant = new_grant(secret, to, now_ms, min(lifetime_s, LIFETIME_S_MAX + 1))  # which ``sign`` refuses
+    return token_with(key, grant, sign_grant(key, grant), secret)
+
+
+def read_chain(chain: str, keys: KeySet, cluster: str) -> SignedGrant:
+    """Verify a chain, and return its last grant, which may have expired. Raises ``Unauthenticated``."""
+    first, _, second = chain.partition(SEPARATOR)
+    key = key_of(first, keys)
+    if key is None:
+        raise Unauthenticated("the grant's key is unknown")
+    grant = _read(SignedGrant, first, key.material, key.algorithm)
+    if not key.is_for(grant.role, grant.sub, grant.nodes):
+        raise Unauthenticated("the grant's key may not sign for this role, subject and nodes")
+    _check(grant, keys, cluster, LIFETIME_S_MAX)
+    if not second:
+        return grant
+    invited = read_signed(SignedGrant, second, grant)
+    is_within = grant.nodes is None or (invited.nodes is not None and invited.nodes <= grant.nodes)
+    is_driver = (grant.role, invited.role) == (Role.OPERATOR, Role.DRIVER)
+    if not (is_driver and is_within and grant.was_valid(invited.iat * 1000)):
+        raise Unauthenticated("the invitation exceeds what its operator may do")
+    check_source(second, invited, grant, keys, invited.node)
+    _check(invited, keys, cluster, DEVICE_S)
+    return invited
+
+
+def read_signed(kind: type[S], text: str, holder: SignedGrant) -> S:
+    """Return what the holder of a grant has signed. Raises ``Unauthenticated``."""
+    return _read(kind, text, _public(holder.key), "EdDSA")
+
+
+def check_source(text: str, said: Signed, grant: SignedGrant, keys: KeySet, node_id: str | None) -> None:
+    """Raise ``Unauthenticated`` unless that node may present what a grant's secret has signed (``text``, read as ``said``).
+
+    It must be a node that the grant is for: any other has the secret from somebody's old token. And only the node that
+    takes an operator's link is believed without the device's signature, which version 0.3.0 doesn't make.
+    """
+    if not grant.is_for(node_id):
+        raise Unauthenticated("the operator's token is not for the node that presents this")
+    if grant.is_operators_link and node_id != grant.node:
+        seal = _read_of_node(_Seal, _header(text, "seal"), keys, [grant.node or ""])
+        signed = _read(_Digest, _header(text, "device"), _public(seal.device_key), "EdDSA")
+        if (seal.link, signed) != (grant.jti, _digest(said)):
+            raise Unauthenticated("the device that used the operator's link has not signed this")
+
+
+def is_witnessed(text: str, said: Signed, grant: SignedGrant, keys: KeySet) -> bool:
+    """Whether a node that the grant is for has signed the same, and so says that the token was valid then."""
+    try:
+        return _read_of_node(_Digest, _header(text, "witness"), keys, grant.nodes) == _digest(said)
+    except Unauthenticated:
+        return False
+
+
+def check_token(keys: KeySet, cluster: str, claims: dict[str, Any], signer: Key, found: Principal) -> None:
+    """Raise ``Unauthenticated`` unless a token says what its grant says, has the grant's secret, and the right signer."""
+    chain, secret = claims["grants"], claims.get("secret")
+    if not (isinstance(chain, str) and chain.isascii() and isinstance(secret, str) and secret.isascii()):
+        raise Unauthenticated("the token's grant is invalid")
+    grant = read_chain(chain, keys, cluster)
+    said = found.role, found.sub, found.nodes, claims["jti"], claims["exp"], Secret(secret).public_key
+    if said != (grant.role, grant.sub, grant.nodes, grant.jti, grant.exp, grant.key):
+        raise Unauthenticated("the token is not that of its grant")
+    is_of_node = grant.node is not None and signer.is_for(Role.NODE, grant.node)
+    if not is_of_node and not signer.is_for(found.role, found.sub, found.nodes):
+        raise Unauthenticated("the token's key is not that of its grant's node")
+
+
+def _check(grant: SignedGrant, keys: KeySet, cluster: str, lifetime_s: int) -> None:
+    if grant.aud != cluster or not 0 < grant.exp - grant.iat <= lifetime_s:
+        raise Unauthenticated("the grant is for another cluster, or for too long")
+    if keys.revoked.covers(grant.jti, grant.role, grant.sub, grant.iat):
+        raise Unauthenticated("the grant has been revoked")
+
+
+def _digest(payload: Signed) -> _Digest:
+    text = orjson.dumps(payload.model_dump(exclude_none=True), default=sorted)  # each process orders a set differently
+    return _Digest(of=sha256(text).hexdigest()[:32])
+
+
+def _header(text: str, name: str) -> str:
+    return str(api_jws.get_unverified_header(text).get(name))
+
+
+def _public(key: str) -> Ed25519PublicKey:
+    return Ed25519PublicKey.from_public_bytes(base64url_decode(key))
+
+
+def _read_of_node(kind: type[S], text: str, keys: KeySet, node_ids: Iterable[str] | None) -> S:
+    """Return what one of these nodes has signed; None: any node."""
+    key = key_of(text, keys)
+    if key is None or not any(key.is_for(Role.NODE, node_id) for node_id in node_ids or [key.sub or ""]):
+        raise Unauthenticated("a signature is not that of the right node")
+    return _read(kind, text, key.material, key.algorithm)
+
+
+def _jws(payload: Signed, material: Any, algorithm: str, headers: dict[str, str]) -> str:
+    text = payload.model_dump_json(exclude_none=True).encode()
+    return api_jws.encode(text, material, algorithm, headers={"typ": None, **headers})
+
+
+def _read(kind: type[S], text: str, material: Any, algorithm: str) -> S:
+    try:
+        return kind.model_validate_json(api_jws.decode(text, material, [algorithm]))
+    except (InvalidTokenError, ValidationError, RecursionError) as error:
+        raise Unauthenticated("a signature of the grant is wrong, or what it signs is invalid") from error

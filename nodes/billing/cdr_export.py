@@ -1,0 +1,135 @@
+"""Bills as charge detail records (CDRs) of OCPI 2.2.1 and 2.3.0."""
+
+import re
+from dataclasses import dataclass, replace
+from fractions import Fraction
+from hashlib import sha256
+
+from nodes.domain.amounts import minor_digits
+from nodes.domain.billing.bill import Bill, BillKind, BillPeriod
+from nodes.domain.billing.rules import REFUND
+from nodes.domain.tariffs.pricing import Period, Priced, Tariff, TaxAmount, cdr_members, simple_tariff, write_tariff
+from nodes.domain.tariffs.pricing.calendar import instant_text
+from nodes.domain.tariffs.pricing.numbers import decimal_text
+from nodes.domain.tariffs.pricing.tariff import Limit
+from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
+from nodes.responses.record_json import Json
+from nodes.store.codec import decoder
+
+_ID_CHARS = 36
+_AC_CONNECTORS = ("IEC_62196_T2", "IEC_62196_T1", "GBT_AC")
+_ONE_PHASE_MAX_W = 7_400
+_AC_MAX_W = 43_500
+_POSTAL_CODE = r"(?:CEP:? )?(?P<code>\d{4,5}-\d{3,4}|\d{2}-\d{3}|\d{4} ?[A-Z]{2}\b|\d{3} \d{2}|\d{4,8}|[A-Z]{1,2}\d[A-Z\d]? \d[A-Z]{2})"
+_CITY = r"(?P<city>[^\W\d][^\d,]+?)"
+_STATE = r"(?: ?[-/,] ?| )[A-Z]{2}"
+_PLACES = (
+    re.compile(rf"(?!\D+, ?\d{{4}} )(?P<street>.+?), ?{_POSTAL_CODE} {_CITY}(?:{_STATE})?(?:,\D*)?"),
+    re.compile(rf"(?P<street>.+?), ?{_CITY}(?:{_STATE})?,? {_POSTAL_CODE}(?<!, \d{{4}})(?:,\D*)?"),
+    re.compile(rf"(?P<street>.+?), ?{_CITY} ?[-/,] ?[A-Z]{{2}}(?:,\D*)?"),
+)
+"""A city is recognised by the postal code or the state beside it: ``80331 München``; ``Leeds, LS1 4AB``; ``Recife - PE``.
+Four digits are a house number if they stand alone, or if the street has none. Any other part of an address may as well be a district or a country.
+"""
+_NOT_IN_2_2_1 = {"SAE_J3400": "TESLA_S", "MCS": "IEC_62196_T2_COMBO"}
+"""Standards that 2.2.1 doesn't have, with its nearest."""
+
+
+@dataclass(frozen=True, slots=True)
+class CdrFormat:
+    """What a CDR needs and a node doesn't know. ``ZZ`` and ``ZZZ`` are codes of ISO 3166 that no country has."""
+
+    version: str = "2.2.1"
+    party: str = NO_PARTY
+    country: str = "ZZZ"
+
+    def cdr(self, json: Json, tariff: Tariff | None, signed_data: Json | None = None) -> Json:
+        """Return the CDR of a bill's JSON. A credit has its bill's data, with only ``total_cost`` negated."""
+        bill: Bill = decoder(Bill)({name: json[name] for name in Bill.__dataclass_fields__})
+        is_credit = bill.kind is BillKind.CREDIT
+        periods = tuple(map(_period, bill.periods))
+        priced = Priced(bill.currency, bill.excl_minor, bill.incl_minor, bill.lines, bill.taxes, periods)
+        priced = priced.negated() if is_credit else priced
+        owner = party_members(self.party)
+        tariff_id = bill.tariff_id or f"{bill.price_per_kwh_minor}-{bill.currency}-per-kwh"
+        tariff = tariff or simple_tariff(bill.price_per_kwh_minor, bill.currency)
+        if of_gross := {tax.name for each in tariff.components for tax in each.taxes if tax.is_of_gross}:
+            rates = {tax: decimal_text(_net_rate(tax, tariff), 0, 4) for tax in priced.taxes if tax.name in of_gross}
+            priced = replace(
+                priced, taxes=tuple(replace(tax, percent=rates.get(tax, tax.percent)) for tax in priced.taxes)
+            )
+        is_capped = tariff.idle_max is not None and any(line.kind == "limit" for line in priced.lines)
+        if not priced.lines or priced.lines[-1].kind == REFUND or is_capped:
+            # OCPI has no refund, no waived fee and no maximum of the idle fee.
+            # A tariff whose least and greatest price are the total says the same.
+            scale = 10 ** minor_digits(bill.currency)
+            total = Limit(Fraction(priced.excl_minor, scale), Fraction(priced.incl_minor, scale))
+            tariff, tariff_id = replace(tariff, min_price=total, max_price=total), f"{bill.credits or bill.id}.total"
+        tariff_id, ended = _id(tariff_id), instant_text(bill.ended_ms // 1000)
+        cdr: Json = {
+            **owner,
+            "id": _id(bill.id),
+            "session_id": _id(bill.session_id or bill.reservation_id or f"{bill.point_id}.{bill.started_ms}"),
+            "cdr_token": {
+                **owner,
+                "uid": _id(bill.id_tag or bill.driver_id),
+                "type": "APP_USER" if bill.id_tag is None else "RFID",
+                "contract_id": _id(bill.driver_id),
+            },
+            "auth_method": "COMMAND" if bill.id_tag is None else "WHITELIST",
+            "cdr_location": self._location(bill),
+            "tariffs": [write_tariff(tariff, self.version, **owner, id=tariff_id, last_updated=ended)],
+            **cdr_members(priced, self.version, is_credit, tariff_id),
+            "last_updated": instant_text(bill.issued_ms // 1000),
+        }
+        if tariff.needs_time_zone:  # OCPI has it only in the Location, which a node doesn't publish
+            cdr["cdr_location"]["time_zone"] = bill.time_zone or "UTC"
+        if signed_data is not None:
+            cdr["signed_data"] = signed_data
+        return cdr if bill.credits is None else cdr | {"credit": True, "credit_reference_id": _id(bill.credits)}
+
+    def _location(self, bill: Bill) -> Json:
+        place = bill.place
+        is_ac = place.max_power_w <= _AC_MAX_W if place.connector is None else place.connector in _AC_CONNECTORS
+        standard = place.connector or ("IEC_62196_T2" if is_ac else "IEC_62196_T2_COMBO")
+        phases = "AC_1_PHASE" if place.max_power_w <= _ONE_PHASE_MAX_W else "AC_3_PHASE"
+        found = next(filter(None, (each.fullmatch(place.address or "") for each in _PLACES)), None)
+        parts = {"street": place.address or "unknown", "city": "unknown"} if found is None else found.groupdict()
+        evse = sha256(bill.point_id.encode()).hexdigest()[:12].upper()
+        return {
+            "id": _id(bill.site_id or bill.point_id),
+            "name": place.name,
+            "address": parts["street"][:45],
+            "city": parts["city"][:45],
+            **({"postal_code": parts["code"]} if "code" in parts else {}),
+            "country": self.country,
+            "coordinates": {"latitude": f"{place.lat or 0:.6f}", "longitude": f"{place.lon or 0:.6f}"},
+            "evse_uid": _id(bill.point_id),
+            "evse_id": f"{self.party.replace('-', '*')}*E{evse}",
+            "connector_id": "1",
+            "connector_standard": _NOT_IN_2_2_1.get(standard, standard) if self.version == "2.2.1" else standard,
+            "connector_format": "SOCKET" if standard == "IEC_62196_T2" else "CABLE",
+            "connector_power_type": phases if is_ac else "DC",
+        }
+
+
+def _net_rate(tax: TaxAmount, tariff: Tariff) -> Fraction:
+    """Return a tax on the gross price in percent of the net price, which is how OCPI has all rates."""
+    added = next(each.tax_percent for each in tariff.components if tax.name in [name for name, *_ in each.taxes])
+    return Fraction(tax.percent or 0) * (100 + added) / 100
+
+
+def _period(period: BillPeriod) -> Period:
+    power_w, current_a = (
+        None if texts is None else (Fraction(texts[0]), Fraction(texts[1]))
+        for texts in (period.power_w, period.current_a)
+    )
+    return Period(period.start_s, period.duration_s, period.state, period.energy_wh, power_w, current_a)
+
+
+def _id(text: str) -> str:
+    """Return an identifier that OCPI allows: up to 36 characters of printable ASCII. Any other gets a digest."""
+    if len(text) <= _ID_CHARS and text.isascii() and text.isprintable():
+        return text
+    head = "".join(char for char in text if char.isascii() and char.isprintable())[:19]
+    return f"{head}~{sha256(text.encode()).hexdigest()[:16]}"

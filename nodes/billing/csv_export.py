@@ -1,0 +1,136 @@
+"""Bills as CSV that a spreadsheet opens without an import dialog."""
+
+import csv
+import io
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime, tzinfo
+from decimal import Decimal
+
+from nodes.domain.amounts import minor_digits
+from nodes.responses.record_json import Json
+
+# fmt: off
+_DECIMAL_COMMA = frozenset({
+    "bg", "ca", "cs", "da", "de", "el", "es", "et", "fi", "fr", "hr", "hu", "id", "is", "it", "lt", "lv", "nb", "nl", "nn",
+    "no", "pl", "pt", "ro", "ru", "sk", "sl", "sr", "sv", "tr", "uk", "vi", "en-za",
+})
+"""Languages whose spreadsheets write 1,5 and therefore separate columns by semicolons."""
+# fmt: on
+_POINT_AND_SEMICOLON = frozenset({"de-ch", "it-ch", "de-li"})
+_POINT_AND_COMMA = frozenset({"es-mx", "es-us", "es-pe", "es-gt", "es-do", "es-pr"})
+"""Regions that differ from their language."""
+
+_COLUMNS = {
+    "id": "código",
+    "number": "número",
+    "kind": "tipo",
+    "cause": "origem",
+    "issued": "emissão",
+    "start": "início",
+    "end": "fim",
+    "time_zone": "fuso_horário",
+    "point": "ponto",
+    "point_name": "nome_do_ponto",
+    "site": "local",
+    "driver": "motorista",
+    "card": "cartão",
+    "tariff": "tarifa",
+    "energy_kwh": "energia_kwh",
+    "currency": "moeda",
+    "net": "líquido",
+    "tax": "impostos",
+    "gross": "total",
+    "taxes": "impostos_por_nome",
+    "session": "recarga",
+    "credits": "estorna",
+    "replaces": "substitui",
+    "by": "por",
+    "reason": "motivo",
+}
+"""In English and Portuguese."""
+_BOM = "\N{ZERO WIDTH NO-BREAK SPACE}"
+"""Without it, Excel reads UTF-8 as the system's code page."""
+
+
+@dataclass(frozen=True, slots=True)
+class CsvFormat:
+    """How the spreadsheets of a language read a file. Times are those of ``zone``, as 2026-11-02 09:00:00: the only form
+    that all of them read as a date, and never with day and month exchanged.
+    """
+
+    language: str = "en"
+    """A tag such as ``pt-BR``."""
+    zone: tzinfo = UTC
+
+    def header(self) -> bytes:
+        """Return the beginning of the file."""
+        is_portuguese = self.language.lower().partition("-")[0] == "pt"
+        return _BOM.encode() + self._text([list(_COLUMNS.values() if is_portuguese else _COLUMNS)])
+
+    def rows(self, bills: Iterable[Json]) -> bytes:
+        """Return a row for each bill."""
+        return self._text(map(self._row, bills))
+
+    @property
+    def _marks(self) -> tuple[str, str]:
+        """The separator and the decimal mark."""
+        language, *others = self.language.lower().split("-")
+        tag = "-".join((language, *others[-1:]))
+        if tag in _POINT_AND_SEMICOLON:
+            return ";", "."
+        has_comma = tag not in _POINT_AND_COMMA and not _DECIMAL_COMMA.isdisjoint((tag, language))
+        return (";", ",") if has_comma else (",", ".")
+
+    def _text(self, rows: Iterable[Sequence[str]]) -> bytes:
+        text = io.StringIO()
+        csv.writer(text, delimiter=self._marks[0]).writerows(rows)
+        return text.getvalue().encode()
+
+    def _row(self, bill: Json) -> list[str]:
+        digits, mark = minor_digits(bill["currency"]), self._marks[1]
+
+        def number(value: int, decimals: int = digits) -> str:
+            return f"{Decimal(value).scaleb(-decimals):f}".replace(".", mark)
+
+        times = (
+            datetime.fromtimestamp(bill[name] // 1000, self.zone) for name in ("issued_ms", "started_ms", "ended_ms")
+        )
+        place = bill["point_id"], bill["place"]["name"], bill["site_id"]
+        rates = ("" if tax["percent"] is None else f" {tax['percent']}%".replace(".", mark) for tax in bill["taxes"])
+        taxes = " / ".join(
+            f"{tax['name']}{rate}: {number(tax['amount_minor'])}"
+            for tax, rate in zip(bill["taxes"], rates, strict=True)
+        )
+        return [
+            bill["id"],
+            str(bill["number"]),
+            bill["kind"],
+            bill["cause"],
+            *(f"{each:%Y-%m-%d %H:%M:%S}" for each in times),
+            str(self.zone),
+            *map(_as_text, (*place, bill["driver_id"], bill["id_tag"], bill["tariff_id"])),
+            number(bill["energy_wh"], 3),
+            bill["currency"],
+            *map(number, (bill["excl_minor"], bill["incl_minor"] - bill["excl_minor"], bill["incl_minor"])),
+            _as_text(taxes),
+            *(_as_text(bill[name]) for name in ("session_id", "credits", "replaces", "issued_by", "reason")),
+        ]
+
+
+def _as_text(text: str | None) -> str:
+    """Put an apostrophe before what a spreadsheet may take for a formula, number, date or truth value: ``=A1``, ``0041``,
+    ``12E45678``, ``MAR-1``. Quotes don't prevent that.
+    """
+    if not text:
+        return ""
+    word = text.rstrip("0123456789-/., ").lower()
+    is_date = word != text.lower() and word in _MONTHS
+    is_safe = text[0].isalpha() and not is_date and word not in _TRUTH_VALUES and not text.startswith("R$")
+    return text if is_safe else f"'{text}"
+
+
+_MONTH_NAMES = """january february march april may june july august september october november december
+    janeiro fevereiro março abril maio junho julho agosto setembro outubro novembro dezembro okt sept"""
+_MONTHS = frozenset(part for name in _MONTH_NAMES.split() for part in (name, name[:3]))
+_TRUTH_VALUES = frozenset({"true", "false", "verdadeiro", "falso", "wahr", "falsch", "vrai", "faux", "waar", "onwaar"})

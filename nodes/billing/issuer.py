@@ -1,0 +1,270 @@
+"""Issues a node's bills.
+
+A bill gets its number when it enters the journal's open segment. Segments become durable in order or not at all, so a crash
+leaves no gap. A session's end is written in one transaction with its bill or with a ``DueBill``, and that is deleted in one
+transaction with the bill: so no bill is lost, and none is made twice.
+"""
+
+import asyncio
+import logging
+from collections import Counter
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from dataclasses import replace
+
+from nodes.actors.node_actor import NodeActor
+from nodes.billing import queries
+from nodes.domain.billing import rules
+from nodes.domain.billing.bill import Bill, BillCause, BillQuery, Corrections, DueBill, bill_id
+from nodes.domain.billing.usage import may_stay_parked
+from nodes.domain.commands import ReportChargeState
+from nodes.domain.ids import point_of
+from nodes.domain.point import Point
+from nodes.domain.reservation import Reservation
+from nodes.domain.session import OF_BAY, ChargeState, Session, SessionStatus
+from nodes.domain.tariffs.pricing import Tariff
+from nodes.errors import RequestError, StoreError, StoreUnreadable
+from nodes.ports import Clock, Store, Timer
+from nodes.requests.request import Request
+from nodes.sites.registry import SiteRegistry
+from nodes.store.queries import find_reservation, find_session
+from nodes.util.backoff import backoff
+from nodes.util.tasks import end
+
+FindTariff = Callable[[str], Awaitable[Tariff]]
+_STOPPED_MS = 60_000
+"""How long the bill of a session without a station waits for its closing reading, if its driver has stopped it."""
+_UNNOTICED_MS = 900_000
+"""The same if the node has ended it: the charger learns of that only with its next reading."""
+_STATUS_MS = 3_000
+"""How long a bill waits after a driver's stop for the status that says whether the car is still plugged in."""
+_RECONNECT_MS = 900_000
+"""After a node's start, stations have that long to connect and report before a wait ends."""
+
+_log = logging.getLogger(__name__)
+
+
+class BillIssuer:
+    """Numbers and writes bills, and issues those that are due.
+
+    ``lock`` is held from reading a bill until it is replaced, so that each is credited at most once.
+    """
+
+    def __init__(
+        self, node_actor: NodeActor, store: Store, clock: Clock, sites: SiteRegistry, find_tariff: FindTariff
+    ) -> None:
+        self.lock = asyncio.Lock()
+        self.issued: Counter[BillCause] = Counter()
+        """Bills since the node's start, without credits."""
+        self.due = {each.id: each for each in node_actor.recovered(queries.load).due_bills}
+        """By session."""
+        self.failed: set[str] = set()
+        """The sessions whose billing raised an error."""
+        self.on_issued: Callable[[Bill], None] = lambda _bill: None
+        """Called in a new bill's transaction."""
+        self._node_actor = node_actor
+        self._journal = node_actor.journal
+        self._store = store
+        self._clock = clock
+        self._sites = sites
+        self._find_tariff = find_tariff
+        self._number = node_actor.recovered(queries.load).bill_number
+        self._wait_ms = node_actor.config.limits.bill_wait_s * 1000
+        self._is_running = False
+        self._failed_reads = 0
+        self._timer: tuple[int, Timer] | None = None
+        self._task: asyncio.Task[None] | None = None
+        node_actor.on_over = self._on_over
+
+    def start(self) -> None:
+        """Begin to issue the bills that are due."""
+        earliest_ms = self._clock.now_ms() + min(self._wait_ms, _RECONNECT_MS)
+        for due in list(self.due.values()):
+            if due.awaits_station:
+                self.due[due.id] = replace(due, due_ms=max(due.due_ms, earliest_ms))
+        self._is_running = True
+        self._wake_for_next()
+
+    def halt(self) -> None:
+        """Issue no more of them. They stay due for the next start."""
+        self._is_running = False
+        if self._timer is not None:
+            self._timer[1].cancel()
+        if self._task is not None:
+            self._task.cancel()
+
+    async def stop(self) -> None:
+        """As ``halt``, and wait until the task has ended."""
+        self.halt()
+        if self._task is not None:
+            await end(self._task)
+
+    def site_id(self, point: Point) -> str | None:
+        """Return the id of the site that a point is in."""
+        site = self._sites.site_of(point.id)
+        return None if site is None else site.id
+
+    async def find(self, query: BillQuery) -> tuple[Bill, str | None] | None:
+        """Return the bill that fits, of all that were issued so far, and the id of the one that has replaced it."""
+        await self._journal.flushed()
+        return next(iter(await self._store.read(queries.list_bills, query)), None)
+
+    async def draft_again(self, bill: Bill, corrections: Corrections) -> Bill:
+        """Price what a bill is about as it is known now, with these corrections."""
+        point = self._point(bill.point_id)
+        tariff = None if bill.tariff_id is None else await self._find_tariff(bill.tariff_id)
+        if bill.session_id is not None:
+            draft = rules.session_bill(await self._session(bill.session_id), point, bill.site_id, tariff, corrections)
+        elif bill.reservation_id is not None:
+            reservation = await self._store.read(find_reservation, bill.reservation_id)
+            assert reservation is not None and tariff is not None
+            as_no_show = bill.periods[0].state == "expired"
+            draft = rules.reservation_bill(
+                reservation, point, bill.site_id, tariff, corrections, could_be_used=as_no_show
+            )
+        else:
+            draft = rules.energy_bill(bill, tariff, corrections)
+        draft.place = bill.place
+        return draft
+
+    def issue(
+        self, draft: Bill, cause: BillCause, former: Bill | None = None, by: str | None = None, why: str | None = None
+    ) -> tuple[Bill | None, Bill]:
+        """Write a bill, after the credit of the one that it replaces, in one transaction. Returns both."""
+        credit = None if former is None else rules.credit_of(former)
+        draft.replaces = None if former is None else former.id
+        now_ms, node_id = self._clock.now_ms(), self._node_actor.config.node_id
+        for each in (draft,) if credit is None else (credit, draft):
+            self._number += 1
+            each.id, each.number, each.issued_ms = bill_id(node_id, self._number), self._number, now_ms
+            each.cause, each.issued_by, each.reason = cause, by, why
+            self._journal.register(each)
+        self.issued[cause] += 1
+        self.on_issued(draft)
+        return credit, draft
+
+    def _on_over(self, point: Point, booking: Reservation | Session, has_just_ended: bool) -> None:
+        """A booking has ended, or a session that is over has changed. What this writes is in the event's transaction."""
+        try:
+            self._bill_or_wait(point, booking, has_just_ended)
+        except Exception:  # noqa: BLE001 - it would end the node; ``_settle`` tries again, and reports it
+            self._set_due(booking.id, 0)
+
+    def _bill_or_wait(self, point: Point, booking: Reservation | Session, has_just_ended: bool) -> None:
+        if isinstance(booking, Reservation):
+            if booking.tariff_id is not None and (cause := rules.cause_of_unused(booking)) is not None:
+                draft = self._unused_bill(booking, point.tariffs.tariff(booking.tariff_id))
+                if draft.incl_minor > 0:
+                    self.issue(draft, cause)
+        elif booking.status is SessionStatus.INVALID:
+            pass
+        elif booking.is_parked:
+            if (
+                booking.states[-1][1] == ChargeState.PARKED or booking.id not in self.due
+            ):  # a flapping link adds no time
+                self._set_due(booking.id, self._wait_ms, awaits_station=True)
+        elif not rules.is_closed(booking):
+            closing_ms = _STOPPED_MS if booking.reason == "driver" else _UNNOTICED_MS
+            wait_ms = self._wait_ms if booking.is_open else min(self._wait_ms, closing_ms)
+            self._set_due(booking.id, wait_ms, awaits_station=booking.is_open)
+        elif may_stay_parked(booking, point):
+            self._set_due(booking.id, _STATUS_MS)
+        elif has_just_ended:
+            own = None if booking.tariff_id is None else point.tariffs.tariff(booking.tariff_id)
+            self.issue(rules.session_bill(booking, point, self.site_id(point), own), BillCause.SESSION)
+        else:
+            self._set_due(booking.id, 0)  # it may have a bill, which only the store knows
+
+    def _unused_bill(self, held: Reservation, tariff: Tariff) -> Bill:
+        point = self._point(held.point_id)
+        return rules.reservation_bill(held, point, self.site_id(point), tariff, could_be_used=point.could_be_used(held))
+
+    def _set_due(self, booking_id: str, wait_ms: int, *, awaits_station: bool = False) -> None:
+        due = self.due[booking_id] = DueBill(booking_id, self._clock.now_ms() + wait_ms, awaits_station)
+        self._journal.register(due)
+        self._wake_at(due.due_ms)
+
+    def _wake_for_next(self) -> None:
+        if self.due:
+            self._wake_at(min(each.due_ms for each in self.due.values()))
+
+    def _wake_at(self, at_ms: int) -> None:
+        if not self._is_running or self._task is not None:  # the task sets the timer when it ends
+            return
+        if self._timer is not None:
+            if self._timer[0] <= at_ms:
+                return
+            self._timer[1].cancel()
+        self._timer = at_ms, self._clock.call_at_ms(at_ms, self._wake)
+
+    def _wake(self) -> None:
+        self._timer, self._task = None, asyncio.get_running_loop().create_task(self._issue_due())
+
+    async def _issue_due(self) -> None:
+        now_ms = self._clock.now_ms()
+        try:
+            for due in [each for each in self.due.values() if each.due_ms <= now_ms]:
+                try:
+                    await self._end_parking(due.id)
+                    async with self.lock:
+                        await self._settle(due)
+                    self._failed_reads = 0
+                except StoreUnreadable:  # it stays due
+                    await self._clock.sleep_s(backoff(*self._node_actor.config.limits.read_retry_s, self._failed_reads))
+                    self._failed_reads += 1
+        except StoreError as error:
+            return self._journal.fail(error)
+        self._task = None
+        return self._wake_for_next()
+
+    async def _end_parking(self, session_id: str) -> None:
+        """Take a car for gone whose station has shown it as plugged in for the whole wait."""
+        point = self._point(point_of(session_id))
+        session = point.ended_session
+        if session and session.id == session_id and session.is_parked:
+            gone = ReportChargeState(session_id, ChargeState.CLEARED, session.last_of(OF_BAY)[0] + self._wait_ms)
+            with suppress(RequestError):  # the node is busy: the bill counts what was recorded
+                await self._node_actor.handle(Request(point.id, gone))
+
+    async def _settle(self, due: DueBill) -> None:
+        """Issue a session's first bill, or a new one if a late report has changed what is to be paid."""
+        try:
+            former, draft, cause = await self._draft_due(due.id)
+        except StoreError:
+            raise
+        except Exception:  # noqa: BLE001 - one session must not keep all others from their bills
+            _log.exception("session %s could not be billed; it is tried again at the node's next start", due.id)
+            self.due.pop(due.id, None)
+            self.failed.add(due.id)
+            return
+        self.failed.discard(due.id)
+        if self.due.get(due.id) is not due:
+            return  # another report has come meanwhile
+        del self.due[due.id]
+        self._journal.register(replace(due, is_deleted=True))
+        if former is None:
+            if draft.session_id or draft.incl_minor > 0:
+                self.issue(draft, cause)
+        elif rules.differs(draft, former):
+            self.issue(draft, cause, former, why="a report of the meter came after the bill")
+
+    async def _draft_due(self, session_id: str) -> tuple[Bill | None, Bill, BillCause]:
+        if (found := await self.find(BillQuery(session_id=session_id, is_current=True))) is not None:
+            former = found[0]
+            return former, await self.draft_again(former, former.corrections or Corrections()), BillCause.LATE_REPORT
+        if held := await self._store.read(find_reservation, session_id):  # its first try has failed
+            draft = self._unused_bill(held, await self._find_tariff(held.tariff_id or ""))
+            return None, draft, rules.cause_of_unused(held) or BillCause.NO_SHOW
+        session = await self._session(session_id)
+        point = self._point(session.point_id)
+        tariff = None if session.tariff_id is None else await self._find_tariff(session.tariff_id)
+        cause = BillCause.SESSION if rules.is_closed(session) or session.station_id is None else BillCause.WAIT
+        return None, rules.session_bill(session, point, self.site_id(point), tariff), cause
+
+    async def _session(self, session_id: str) -> Session:
+        session = await self._store.read(find_session, session_id)
+        assert session is not None, f"{session_id} has a bill, but no row"
+        return session
+
+    def _point(self, point_id: str) -> Point:
+        return self._node_actor.actors[point_id].point

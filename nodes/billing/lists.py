@@ -1,0 +1,204 @@
+"""Lists of bills: pages of one node or of several, and all pages of a filter for an export."""
+
+import asyncio
+from collections.abc import AsyncIterator, Callable, Sequence
+from dataclasses import astuple, dataclass, field, replace
+from functools import partial
+
+import orjson
+
+from nodes.actors.node_actor import NodeActor
+from nodes.billing import queries
+from nodes.cluster.fan_out import FanOut, Gathered, Question, api_get
+from nodes.domain.billing.bill import Bill, BillQuery, BillTotals
+from nodes.domain.billing.charges import ChargeTotals
+from nodes.domain.ids import owner_of
+from nodes.ports import Store
+from nodes.requests.principal import Caller
+from nodes.responses.answer import Answer
+from nodes.responses.record_json import Json, record_json
+
+Position = tuple[int, str, int]
+"""A bill's place in a list: its time, node and number."""
+_EXPORT_PAGE = 200
+_EXPORT_PART = 20
+"""Bills that are converted without a pause for other requests: a few milliseconds."""
+ANY_NUMBER = 2**62
+FILTERS = (
+    "from_ms",
+    "until_ms",
+    "driver_id",
+    "driver_contains",
+    "id_tag",
+    "point_id",
+    "site_id",
+    "session_id",
+    "limit",
+)
+
+
+def bill_json(bill: Bill, replaced_by: str | None = None) -> Json:
+    """Return a bill as JSON data."""
+    json: Json = orjson.loads(orjson.dumps(bill))
+    json["replaced_by"] = replaced_by
+    return json
+
+
+class NodeMissing(Exception):
+    """A node didn't return its bills."""
+
+    def __init__(self, node_id: str, answer: Answer) -> None:
+        super().__init__(f"{node_id} did not return its bills: {answer.body[:300].decode(errors='replace')}")
+        self.node_id = node_id
+        self.answer = answer
+
+
+@dataclass(slots=True)
+class Page:
+    """One node's part of a list."""
+
+    items: list[Json] = field(default_factory=list)
+    totals: Sequence[BillTotals | ChargeTotals] = ()
+    has_more: bool = False
+
+
+class BillLists:
+    """Reads durable bills. Only a node knows its own, so others are asked."""
+
+    def __init__(self, node_actor: NodeActor, store: Store, fan_out: FanOut) -> None:
+        self._node_actor = node_actor
+        self._node_id = node_actor.config.node_id
+        self._store = store
+        self._fan_out = fan_out
+
+    def nodes_of(self, query: BillQuery, caller: Caller | None, *, of_all: bool = False) -> list[str]:
+        """Return the nodes that a query concerns, unless it names one: the owner of its point, site or session; all, for a
+        driver or card, or with ``of_all``; else this one.
+        """
+        if (owned := query.session_id or query.point_id or query.site_id) is not None:
+            return [owner_of(owned)]
+        is_personal = query.driver_id or query.driver_contains or query.id_tag
+        return self._fan_out.nodes_of(caller) if of_all or is_personal else [self._node_id]
+
+    async def page(
+        self,
+        query: BillQuery,
+        node_ids: Sequence[str],
+        caller: Caller | None = None,
+        *,
+        after: str | None = None,
+        has_totals: bool = True,
+    ) -> Answer:
+        """Return a page of these nodes' bills. It names those that are missing; if that is the only one, its problem."""
+        gathered = await self._fan_out.gather(node_ids, self._question(query, caller, after, has_totals))
+        return merged(gathered, query, partial(_cursor, query), position_of, has_totals=has_totals)
+
+    async def all(self, query: BillQuery, node_ids: Sequence[str], caller: Caller | None) -> AsyncIterator[list[Json]]:
+        """Yield all bills of a filter, node by node, oldest first. Raises ``NodeMissing``: for a node that is away, before
+        anything is yielded.
+        """
+        query = replace(query, limit=_EXPORT_PAGE, is_oldest_first=True)
+
+        async def page_of(node_id: str, after: str | None) -> Page:
+            page = await self._fan_out.ask(node_id, self._question(query, caller, after, False))
+            if isinstance(page, Answer):
+                raise NodeMissing(node_id, page)
+            return page
+
+        firsts = [await page_of(node_id, None) for node_id in node_ids]
+        for node_id, first in zip(node_ids, firsts, strict=True):
+            page = first
+            while page.items:
+                for start in range(0, len(page.items), _EXPORT_PART):
+                    yield page.items[start : start + _EXPORT_PART]
+                    await asyncio.sleep(0)
+                if not page.has_more:
+                    break
+                page = await page_of(node_id, _cursor(query, page.items[-1]))
+
+    def _question(self, query: BillQuery, caller: Caller | None, after: str | None, has_totals: bool) -> Question[Page]:
+        call = api_get(
+            "/v1/bills",
+            **{name: getattr(query, name) for name in FILTERS},
+            time="ended" if query.is_by_end else "issued",
+            order="oldest" if query.is_oldest_first else "newest",
+            current=query.is_current,
+            totals=has_totals,
+            cursor=after,
+        )
+        read = partial(page_from, BillTotals, lambda item: position_of(_cursor(query, item))[1], query.driver_id)
+        # A driver's list shall not wait long for a node that is away; the totals of a whole node may take seconds.
+        return Question(caller, partial(self._own, query, after, has_totals), call, read, query.driver_id is None)
+
+    async def _own(self, query: BillQuery, after: str | None, has_totals: bool) -> Page:
+        if after is not None:
+            at_ms, of_node, number = position_of(after)
+            query = replace(
+                query, after=(at_ms, number if of_node == self._node_id else ANY_NUMBER * (self._node_id < of_node))
+            )
+        with self._node_actor.count_request():
+            is_lookup = query.number is not None or query.session_id is not None
+            read = self._store.read if is_lookup else self._store.read_long
+            found = await read(queries.list_bills, replace(query, limit=query.limit + 1))
+            totals = await self._store.read_long(queries.sum_bills, query) if has_totals else []
+        return Page([bill_json(*each) for each in found[: query.limit]], totals, len(found) > query.limit)
+
+
+def position_of(cursor: str) -> Position:
+    """Return the place that a cursor stands for."""
+    at_ms, _, bill_id = cursor.partition("_")
+    node_id, _, number = bill_id.partition(".b")
+    return int(at_ms), node_id, int(number)
+
+
+def _cursor(query: BillQuery, item: Json) -> str:
+    at_ms = item["ended_ms" if query.is_by_end else "issued_ms"]
+    return f"{at_ms:d}_{owner_of(item['id'])}.b{item['number']:d}"
+
+
+def page_from(
+    totals: type[BillTotals | ChargeTotals],
+    node_of: Callable[[Json], str],
+    driver_id: str | None,
+    node_id: str,
+    body: Json,
+) -> Page | None:
+    """Return another node's page, if its items are that node's and that driver's."""
+    if any(node_of(item) != node_id or driver_id not in (None, item["driver_id"]) for item in body["items"]):
+        return None
+    sums = [totals(*map(row.__getitem__, totals.__match_args__)) for row in body["totals"] or ()]
+    return Page(body["items"], sums, body["next_cursor"] is not None)
+
+
+def merged(
+    gathered: Gathered[Page],
+    query: BillQuery,
+    cursor_of: Callable[[Json], str],
+    place_of: Callable[[str], tuple[object, ...]],
+    *,
+    has_totals: bool,
+) -> Answer:
+    """Return one page from those of several nodes. ``place_of`` orders the items' cursors."""
+    pages = gathered.parts.values()
+    items = [item for page in pages for item in page.items]
+    items.sort(key=lambda item: place_of(cursor_of(item)), reverse=not query.is_oldest_first)
+    has_more = len(items) > query.limit or any(page.has_more for page in pages)
+    del items[query.limit :]
+    return gathered.answer(
+        {
+            "items": items,
+            "next_cursor": cursor_of(items[-1]) if has_more and items else None,
+            "totals": added([row for page in pages for row in page.totals]) if has_totals else None,
+        }
+    )
+
+
+def added(totals: Sequence[BillTotals | ChargeTotals]) -> list[Json]:
+    """Return the sums by currency of totals of one kind."""
+    by_currency: dict[str, list[tuple[int, ...]]] = {}
+    for each in totals:
+        by_currency.setdefault(each.currency, []).append(astuple(each)[1:])
+    return [
+        record_json(type(totals[0])(currency, *map(sum, zip(*rows, strict=True))))
+        for currency, rows in sorted(by_currency.items())
+    ]

@@ -1,0 +1,283 @@
+"""Reads bills, charges and figures. Every filter of bills has an index (``BillRow``)."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import pairwise
+from typing import Any, NamedTuple
+
+from sqlalchemy import (
+    BigInteger,
+    ColumnElement,
+    Connection,
+    Select,
+    Subquery,
+    bindparam,
+    case,
+    literal,
+    select,
+    union_all,
+)
+from sqlmodel import col, func, tuple_
+
+from nodes.domain.billing.bill import Bill, BillKind, BillQuery, BillTotals, DueBill
+from nodes.domain.billing.charges import RUNNING_MS, Charge, ChargeQuery, ChargeStatus, ChargeTotals, charge_of
+from nodes.domain.billing.figures import Figures, Revenue
+from nodes.domain.session import SessionStatus
+from nodes.ports import Start
+from nodes.store.models import (
+    NOT_COMPLETED,
+    OF_SETTINGS,
+    BillRow,
+    DueBillRow,
+    JournalRow,
+    OldChargeRow,
+    PointRow,
+    SessionRow,
+)
+from nodes.store.queries import all_records
+from nodes.store.row_conversion import row_reader
+from nodes.util.names import folded
+
+_bill_from = row_reader(Bill)
+_FILTERS = ("number", "session_id", "id_tag", "driver_id", "point_id", "site_id")
+"""The narrowest first."""
+_LATER = BillRow.__table__.alias("later")
+_REPLACING = select(_LATER.c.id).where(_LATER.c.replaces == BillRow.id)
+
+_SESSION = SessionRow.__table__.c
+_OLD = OldChargeRow.__table__.c
+_SHARED = ("id", "point_id", "driver_id", "id_tag", "started_ms", "ended_ms", "energy_wh", "currency")
+
+_CHARGE_MAX_MS = 31 * 86_400_000
+"""How far back a charge counts as occupying its point: longer than any window. It bounds what each interval reads."""
+
+_FROM, _UNTIL, _LAST_END = (bindparam(name, type_=BigInteger) for name in ("from_ms", "until_ms", "last_end_ms"))
+_STARTED, _ENDED, _CURRENCY = col(BillRow.started_ms), col(BillRow.ended_ms), col(BillRow.currency)
+_COUNT = case((col(BillRow.energy_wh) == 0, 0), (col(BillRow.kind) == BillKind.CREDIT.value, -1), else_=1)
+"""What a row adds to the number of charges. A bill without energy, such as that of a no-show, is none."""
+_OVERLAP = case((_ENDED < _UNTIL, _ENDED), else_=_UNTIL) - case((_STARTED > _FROM, _STARTED), else_=_FROM)
+_OCCUPIED = select(func.sum(_COUNT * _OVERLAP), func.max(case((_STARTED < _FROM, _ENDED)))).where(
+    _ENDED >= _FROM, _ENDED <= _LAST_END, _STARTED < _UNTIL
+)
+_SUMS = [func.sum(column) for column in (_COUNT, BillRow.energy_wh, BillRow.excl_minor, BillRow.incl_minor)]
+_COLUMNS: list[Any] = [func.min(_CURRENCY), func.max(_CURRENCY), *_SUMS]
+_BILLED = select(*_COLUMNS).where(_ENDED >= _FROM, _ENDED < _UNTIL)
+
+
+class Loaded(NamedTuple):
+    """What issuing goes on from."""
+
+    bill_number: int
+    """That of the last bill; 0 if there is none."""
+    due_bills: list[DueBill]
+
+
+def load(start: Start) -> Loaded:
+    """Return the last bill's number, and the sessions that wait for a bill."""
+    last = start.connection.scalar(select(func.max(BillRow.number)))
+    return Loaded(last or 0, all_records(start.connection, DueBill, DueBillRow))
+
+
+def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str | None]]:
+    """Return a page of bills, each with the id of the one that has replaced it."""
+    order = _time(query), col(BillRow.number)
+    page = (
+        BillRow.__table__.select()
+        .add_columns(_REPLACING.scalar_subquery().label("replaced_by"))
+        .where(*_bill_conditions(query, is_ordered=True))
+        .limit(query.limit)
+    )
+    if query.after is not None:
+        page = page.where(tuple_(*order) > query.after if query.is_oldest_first else tuple_(*order) < query.after)
+    page = page.order_by(*(column if query.is_oldest_first else column.desc() for column in order))
+    return [(_bill_from(row), row.replaced_by) for row in connection.execute(page)]
+
+
+def sum_bills(connection: Connection, query: BillQuery) -> list[BillTotals]:
+    """Return the totals of all bills that fit the filters, by currency."""
+    is_credit = case((col(BillRow.kind) == BillKind.CREDIT.value, 1), else_=0)
+    sums: list[Any] = [
+        func.sum(column) for column in (is_credit, BillRow.energy_wh, BillRow.excl_minor, BillRow.incl_minor)
+    ]
+    totals = select(func.count(), *sums).where(*_bill_conditions(query))
+    return [
+        BillTotals(currency, count - credited, credited, *amounts)
+        for currency, (count, credited, *amounts) in _by_currency(connection, totals, BillRow.currency)
+    ]
+
+
+def _by_currency(connection: Connection, sums: Select[*tuple[Any, ...]], currency: Any) -> list[tuple[str, list[int]]]:
+    """Return the sums of a query for each currency that it has rows of, in order.
+
+    Grouping would sort the rows, which takes several times as long as adding them. So the first currency's sums are those
+    of all rows, less those of the later currencies.
+    """
+    *values, first, last = connection.execute(sums.add_columns(func.min(currency), func.max(currency))).one()
+    if first is None:
+        return []
+    own = [int(value) for value in values]
+    later = [] if first == last else _by_currency(connection, sums.where(currency > first), currency)
+    for _, others in later:
+        own = [value - other for value, other in zip(own, others, strict=True)]
+    return [(first, own), *later]
+
+
+def _time(query: BillQuery) -> Any:
+    return col(BillRow.ended_ms if query.is_by_end else BillRow.issued_ms)
+
+
+def _bill_conditions(query: BillQuery, *, is_ordered: bool = False) -> list[ColumnElement[bool]]:
+    # A site may have nearly all bills, and its index has neither names nor the order of the end.
+    is_by_time = query.is_by_end and (is_ordered or query.driver_contains is not None)
+    found: list[ColumnElement[bool]] = []
+    for name in _FILTERS:
+        if (value := getattr(query, name)) is not None:
+            # Without statistics SQLite may take the index of the widest filter. An expression leaves it only the first.
+            is_indexed = not found and not (name == "site_id" and is_by_time)
+            found.append((getattr(BillRow, name) if is_indexed else getattr(BillRow, name).concat("")) == value)
+    if query.driver_contains is not None:
+        found.append(col(BillRow.folded_driver).contains(folded(query.driver_contains), autoescape=True))
+    if query.from_ms is not None:
+        found.append(_time(query) >= query.from_ms)
+    if query.until_ms is not None:
+        found.append(_time(query) < query.until_ms)
+    if query.is_current:
+        found += [col(BillRow.kind) == BillKind.BILL.value, ~_REPLACING.exists()]
+    return found
+
+
+def list_charges(connection: Connection, query: ChargeQuery) -> tuple[list[Charge], list[ChargeTotals]]:
+    """Return a page of each kind of charges, and the totals of each kind, all of one moment.
+
+    Charges are the bills in force, and the sessions without one. No filter reads a table that grows, only an index of it.
+    """
+    charges: list[Charge] = []
+    totals: list[ChargeTotals] = []
+    with connection.begin():
+        for source in (_recent(connection, query),) if query.is_running else (_recent(connection, query), _old(query)):
+            charges += _page(connection, source, query)
+            totals += _totals(connection, source) if query.has_totals else ()
+        if not query.is_running:
+            in_force = list_bills(connection, replace(query.bills, is_current=True))
+            charges += (charge_of(bill) for bill, _ in in_force)
+            # A credit fits the same filters as the bill that it cancels, so both drop out of the sums.
+            for sums in sum_bills(connection, query.bills) if query.has_totals else ():
+                if count := sums.bills - sums.credits:
+                    totals.append(ChargeTotals(sums.currency, count, sums.energy_wh, sums.incl_minor, 0, 0))
+    return charges, totals
+
+
+def _recent(connection: Connection, query: ChargeQuery) -> Subquery:
+    """Return the sessions that run, wait for their first bill, or are invalid. They are few."""
+    has_bill = select(col(BillRow.number)).where(col(BillRow.session_id) == DueBillRow.id).exists()
+    is_old = select(_OLD.id).where(_OLD.id == DueBillRow.id).exists()
+    ids = union_all(select(_SESSION.id).where(NOT_COMPLETED), select(col(DueBillRow.id)).where(~has_bill, ~is_old))
+    is_running, is_invalid = (
+        _SESSION.status == status.value for status in (SessionStatus.ACTIVE, SessionStatus.INVALID)
+    )
+    status = case(
+        (is_running, ChargeStatus.RUNNING.value),
+        (is_invalid, ChargeStatus.INVALID.value),
+        else_=ChargeStatus.WAITING.value,
+    )
+    sessions = select(
+        *(_SESSION[name] for name in _SHARED),
+        case((is_invalid, 0), else_=_SESSION.cost_minor).label("cost_minor"),
+        status.label("status"),
+        case((is_running, _SESSION.started_ms + RUNNING_MS), else_=_SESSION.ended_ms).label("at_ms"),
+    ).where(_SESSION.id.in_(ids), *([is_running] if query.is_running else []))
+    # The limit keeps the filters from choosing an index of all sessions.
+    found = sessions.limit(RUNNING_MS).subquery()
+    conditions = _charge_conditions(found.c, func.coalesce(found.c.ended_ms, query.now_ms), query)
+    if (part := query.bills.driver_contains) is not None:
+        names = connection.scalars(select(found.c.driver_id).distinct())
+        conditions.append(found.c.driver_id.in_([name for name in names if folded(part) in folded(name)]))
+    return select(found).where(*conditions).subquery()
+
+
+def _old(query: ChargeQuery) -> Subquery:
+    conditions = _charge_conditions(_OLD, _OLD.ended_ms, query)
+    if (part := query.bills.driver_contains) is not None:
+        conditions.append(_OLD.folded_driver.contains(folded(part), autoescape=True))
+    columns = (*(_OLD[name] for name in _SHARED), _OLD.cost_minor, literal(ChargeStatus.UNBILLED.value).label("status"))
+    return select(*columns, _OLD.ended_ms.label("at_ms")).where(*conditions).subquery()
+
+
+def _charge_conditions(columns: Any, time: ColumnElement[int], query: ChargeQuery) -> list[ColumnElement[bool]]:
+    asked = query.bills
+    equal = {"id": asked.session_id, "driver_id": asked.driver_id, "id_tag": asked.id_tag, "point_id": asked.point_id}
+    found = [columns[name] == value for name, value in equal.items() if value is not None]
+    if asked.site_id is not None:
+        found.append(columns.point_id.in_(query.site_points))
+    if asked.from_ms is not None:
+        found.append(time >= asked.from_ms)
+    if asked.until_ms is not None:
+        found.append(time < asked.until_ms)
+    return found
+
+
+def _page(connection: Connection, source: Subquery, query: ChargeQuery) -> list[Charge]:
+    name = select(col(PointRow.name)).where(col(PointRow.id) == source.c.point_id).scalar_subquery()
+    page = select(source, name.label("point_name")).order_by(source.c.at_ms.desc(), source.c.id.desc())
+    if query.after_session is not None:
+        page = page.where(tuple_(source.c.at_ms, source.c.id) < query.after_session)
+    return [
+        Charge(
+            **{name: row[name] for name in (*_SHARED, "cost_minor", "point_name")},
+            session_id=row["id"],
+            bill_id=None,
+            status=ChargeStatus(row["status"]),
+            cause=None,
+        )
+        for row in connection.execute(page.limit(query.bills.limit)).mappings()
+    ]
+
+
+def _totals(connection: Connection, source: Subquery) -> list[ChargeTotals]:
+    sums = select(func.count(), func.sum(source.c.energy_wh), func.sum(source.c.cost_minor))
+    return [
+        ChargeTotals(currency, count, energy_wh, cost_minor, count, cost_minor)
+        for currency, (count, energy_wh, cost_minor) in _by_currency(connection, sums, source.c.currency)
+    ]
+
+
+def read_figures(connection: Connection, edges_ms: Sequence[int]) -> list[Figures]:
+    """Return the figures of billed charges between each two of these ascending times. The database adds them up, from the
+    index ``bill_ended`` alone.
+    """
+    found = [Figures(*interval) for interval in pairwise(edges_ms)]
+    # From the last interval to the first, so that each tells the next how far the charges reach that began before it.
+    last_end_ms = edges_ms[-1] + _CHARGE_MAX_MS
+    for figures in reversed(found):
+        interval = {"from_ms": figures.from_ms, "until_ms": figures.until_ms}
+        rows = connection.execute(_BILLED, interval).all()
+        if rows[0][0] != rows[0][1]:  # grouping sorts the rows, which takes several times as long as adding them
+            rows = connection.execute(_BILLED.group_by(_CURRENCY), interval).all()
+        for currency, _, charges, energy_wh, excl_minor, incl_minor in rows:
+            if currency is not None:
+                figures.charges += int(charges)
+                figures.energy_wh += int(energy_wh)
+                figures.revenue.append(Revenue(currency, int(excl_minor), int(incl_minor)))
+        occupied_ms, reach_ms = connection.execute(_OCCUPIED, interval | {"last_end_ms": last_end_ms}).one()
+        figures.occupied_ms = int(occupied_ms or 0)
+        last_end_ms = min(reach_ms or figures.from_ms, figures.from_ms + _CHARGE_MAX_MS)
+    _add_offered(connection, found)
+    return found
+
+
+def _add_offered(connection: Connection, found: list[Figures]) -> None:
+    """Add each point's time from its creation until it was retired."""
+    first_event = select(col(JournalRow.at_ms)).where(col(JournalRow.point_id) == PointRow.id).filter(OF_SETTINGS)
+    created = first_event.order_by(col(JournalRow.ver)).limit(1).scalar_subquery().label("at_ms")
+    points = select(created).select_from(PointRow).subquery()
+    retired = col(PointRow.retired_ms)
+    added = connection.execute(select(points.c.at_ms, func.count()).group_by(points.c.at_ms)).all()
+    removed = connection.execute(select(retired, -func.count()).where(retired.is_not(None)).group_by(retired)).all()
+    later = sorted(((at_ms or 0, count) for at_ms, count in (*added, *removed)), reverse=True)
+    existing = 0
+    for figures in found:
+        figures.offered_ms = existing * (figures.until_ms - figures.from_ms)
+        while later and later[-1][0] < figures.until_ms:
+            at_ms, count = later.pop()
+            figures.offered_ms += count * figures.overlap_ms(at_ms, figures.until_ms)
+            existing += count

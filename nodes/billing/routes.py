@@ -1,0 +1,273 @@
+"""``/v1/bills``, ``/v1/charges`` and ``/v1/figures``: lists, exports, corrections and totals."""
+
+import re
+from collections.abc import AsyncIterator
+from dataclasses import replace
+from datetime import UTC
+from functools import partial
+from typing import Annotated
+from zoneinfo import ZoneInfo
+
+from fastapi import APIRouter, Path, Query, Response
+from fastapi import Request as HttpRequest
+from fastapi.responses import StreamingResponse
+from pydantic import Field
+
+from nodes.api.documentation import listed, success
+from nodes.api.middleware.caller import caller_of, driver_of, identity_of
+from nodes.api.operations import DRIVERS, OPERATORS, Operations
+from nodes.api.parameters import AskedNode, invalid
+from nodes.api.request_handler import RequestHandler
+from nodes.api.routes.driver_bookings import linked
+from nodes.api.schemas.fields import NodeId
+from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+from nodes.billing.cdr_export import CdrFormat
+from nodes.billing.corrections import Assignment
+from nodes.billing.csv_export import CsvFormat
+from nodes.billing.figures import FiguresQuery
+from nodes.billing.lists import NodeMissing
+from nodes.billing.schemas import (
+    AssignmentBody,
+    BillPage,
+    BillParameters,
+    BillsParameters,
+    CdrAnswer,
+    CdrParameters,
+    ComparisonAnswer,
+    CorrectionBody,
+    DraftAnswer,
+    FiguresParameters,
+    Filters,
+    IssuedAnswer,
+    ReceiptAnswer,
+    signed_field,
+)
+from nodes.domain.billing.bill import BILL_ID_PATTERN, BillQuery, Correction
+from nodes.domain.billing.charges import Charge, ChargeQuery, ChargeTotals
+from nodes.domain.ids import SESSION_ID_PATTERN, owner_of
+from nodes.domain.stations.station import canonical_tag
+from nodes.responses.answer import Answer
+from nodes.responses.record_models import ModelOf
+from nodes.stations.routes.stations import StationPath
+
+_BillPath = Annotated[str, Path(alias="id", pattern=BILL_ID_PATTERN, examples=["server1.b1"])]
+_LANGUAGE = re.compile(r"[A-Za-z]{2,3}(-[A-Za-z0-9]{2,8}){0,2}")
+
+
+def bills_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("bills", "/v1")
+    billing = handler.node.billing
+    page = listed(BillPage | list[CdrAnswer])
+    page[200]["content"] = {"text/csv": {"schema": {"type": "string"}}}
+
+    @api.get("/bills", "listBills", "List or export bills", DRIVERS, page)
+    async def list_bills(http: HttpRequest, asked: Annotated[BillsParameters, Query()]) -> Response:
+        """Without `node`, the bills of a driver or card come from all nodes; those of a point, site or session from its
+        owner; others from the node that is asked, unless `all_nodes`. Drivers get only their own.
+
+        `format=csv` and `format=ocpi` (an array of CDRs) return all bills that fit, node by node, oldest first. They fail if
+        one of the nodes does.
+        """
+        return await _list(handler, http, asked)
+
+    @api.get("/bills/{id}", "getBill", "Get a bill", DRIVERS, ReceiptAnswer | CdrAnswer, "unknown-bill")
+    async def get_bill(http: HttpRequest, bill_id: _BillPath, asked: Annotated[BillParameters, Query()]) -> Response:
+        """With `format=ocpi`, its CDR."""
+        as_cdr, driver_id = _cdr_format(asked) if asked.format == "ocpi" else None, driver_of(http, None)
+        return await handler.answer_at(http, owner_of(bill_id), lambda: billing.show(bill_id, driver_id, as_cdr))
+
+    @api.post(
+        "/bills/{id}/corrections",
+        "correctBill",
+        "Correct or refund a bill",
+        OPERATORS,
+        success(IssuedAnswer, 201, point=False) | success(DraftAnswer, point=False),
+        "unknown-bill",
+        "bill-replaced",
+    )
+    async def correct_bill(http: HttpRequest, bill_id: _BillPath, body: CorrectionBody) -> Response:
+        """Issues a credit and a new bill. A bill is replaced once: the same request gets the same response again."""
+        correction = Correction(body.reason, body.energy_wh, body.driver_id, body.refund_minor or 0, body.refund_all)
+        return await handler.answer_at(
+            http,
+            owner_of(bill_id),
+            lambda: billing.operator.correct(bill_id, correction, _operator(http), is_preview=body.preview),
+            body.model_dump(exclude_defaults=True),  # older nodes refuse a preview
+        )
+
+    @api.post(
+        "/stations/{id}/unassigned/{number}/assign",
+        "assignUnassigned",
+        "Bill a report that fits no charge",
+        OPERATORS,
+        success(IssuedAnswer, 201, point=False) | success(DraftAnswer, point=False),
+        "unknown-station",
+        "not-assignable",
+    )
+    async def assign(
+        http: HttpRequest,
+        station_id: StationPath,
+        number: Annotated[int, Path(ge=1, examples=[1])],
+        body: AssignmentBody,
+        asked: AskedNode = None,
+    ) -> Response:
+        """A report is billed once: the same request gets the same response again."""
+        wanted = Assignment(**body.model_dump(exclude={"preview"}))
+        return await handler.answer_at(
+            http,
+            asked,
+            lambda: billing.operator.assign(station_id, number, wanted, _operator(http), is_preview=body.preview),
+            body.model_dump(exclude_defaults=True),  # older nodes refuse a preview
+        )
+
+    return api.router
+
+
+async def _list(handler: RequestHandler, http: HttpRequest, asked: BillsParameters) -> Response:
+    node, caller, query = handler.node, caller_of(http), _query(handler, http, asked)
+    node_ids = (
+        node.billing.lists.nodes_of(query, caller, of_all=asked.all_nodes) if asked.node is None else [asked.node]
+    )
+    parts = node.billing.export(query, node_ids, caller, _form(http, asked))
+    first: list[bytes] = []
+
+    async def answer() -> Answer:
+        if asked.format == "json":
+            return await node.billing.lists.page(query, node_ids, caller, after=asked.cursor, has_totals=asked.totals)
+        try:
+            first.append(await anext(parts))  # an error here still becomes a status; later ones break the connection
+        except NodeMissing as error:
+            return error.answer
+        return Answer(200, b"")
+
+    async def file() -> AsyncIterator[bytes]:
+        yield first[0]
+        async for part in parts:
+            yield part
+
+    response = await handler.answer_of_nodes(http, node_ids, answer)
+    if not first:
+        return linked(response, http)
+    suffix, media_type = ("csv", "text/csv") if asked.format == "csv" else ("json", "application/json")
+    name = f"bills-{node_ids[0]}.{suffix}" if len(node_ids) == 1 else f"bills.{suffix}"
+    return StreamingResponse(file(), 200, {"Content-Disposition": f'attachment; filename="{name}"'}, media_type)
+
+
+def _query(handler: RequestHandler, http: HttpRequest, asked: BillsParameters) -> BillQuery:
+    query = filtered(handler, http, asked, is_by_end=asked.time == "ended")
+    if asked.format != "json" and (asked.limit or asked.cursor):
+        raise invalid("query", "format", "an export has all bills that fit; leave out limit and cursor", asked.format)
+    return replace(query, is_current=asked.current, is_oldest_first=asked.order == "oldest")
+
+
+def filtered(handler: RequestHandler, http: HttpRequest, asked: Filters, *, is_by_end: bool) -> BillQuery:
+    """Return the query of these filters; a driver's is limited to their own."""
+    limits = handler.node.config.limits
+    if asked.limit is not None and asked.limit > limits.page_size_max:
+        raise invalid("query", "limit", f"expected at most {limits.page_size_max}", asked.limit)
+    if asked.from_ms is not None and asked.until_ms is not None and asked.until_ms < asked.from_ms:
+        raise invalid("query", "until_ms", "expected a time after from_ms", asked.until_ms)
+    return BillQuery(
+        from_ms=asked.from_ms,
+        until_ms=asked.until_ms,
+        is_by_end=is_by_end,
+        driver_id=driver_of(http, asked.driver_id),
+        driver_contains=asked.driver_contains,
+        id_tag=None if asked.id_tag is None else canonical_tag(asked.id_tag),
+        point_id=asked.point_id,
+        site_id=asked.site_id,
+        session_id=asked.session_id,
+        limit=asked.limit or limits.page_size,
+    )
+
+
+def _form(http: HttpRequest, asked: BillsParameters) -> CsvFormat | CdrFormat:
+    if asked.format != "csv":
+        return _cdr_format(asked)
+    accepted = _LANGUAGE.match(http.headers.get("accept-language", ""))
+    language = asked.language or ("en" if accepted is None else accepted[0])
+    return CsvFormat(language, UTC if asked.time_zone == "UTC" else ZoneInfo(asked.time_zone))
+
+
+def _cdr_format(asked: CdrParameters) -> CdrFormat:
+    return CdrFormat(asked.version, asked.party, asked.country)
+
+
+def _operator(http: HttpRequest) -> str:
+    identity = identity_of(http)
+    return "operator" if identity is None else identity.principal.sub
+
+
+_CURSOR = rf"^[0-9]{{1,16}}_(?:{BILL_ID_PATTERN[1:-1]}|{SESSION_ID_PATTERN[1:-1]})$"
+
+
+class ChargesParameters(Filters):
+    """Filters of a list of charges."""
+
+    running: bool = Field(default=False, description="only running charges")
+    cursor: str | None = Field(default=None, pattern=_CURSOR)
+
+
+class ChargeAnswer(ModelOf[AnswerModel, Charge, signed_field]):
+    """A bill in force, with its corrections, or a session that has none."""
+
+
+class ChargeTotalsAnswer(ModelOf[AnswerModel, ChargeTotals, signed_field]):
+    """All charges of the list in one currency."""
+
+
+class ChargePage(AnswerModel):
+    """A page of charges."""
+
+    items: list[ChargeAnswer]
+    next_cursor: str | None
+    totals: list[ChargeTotalsAnswer] | None = Field(description="of all pages")
+    nodes: list[NodeId] = Field(description="whose charges these are")
+    missing: list[MissingAnswer] = Field(description="nodes that did not respond; items and totals lack theirs")
+
+
+def charges_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("bills", "/v1")
+    node = handler.node
+
+    @api.get("/charges", "listCharges", "List charges", DRIVERS, listed(ChargePage))
+    async def list_charges(http: HttpRequest, asked: Annotated[ChargesParameters, Query()]) -> Response:
+        """From all nodes that the token is for: running charges first, then by their end, newest first. `from_ms` and
+        `until_ms` concern the end; a running charge counts as now. Drivers get only their own.
+
+        A charge without a bill is `running`, `waiting` for its last reading, `invalid`, or `unbilled`: it was over before
+        nodes issued bills. It counts as a site's if its point is in that site now.
+        """
+        bills, caller = filtered(handler, http, asked, is_by_end=True), caller_of(http)
+        query = ChargeQuery(bills, node.clock.now_ms(), asked.running, asked.totals)
+        node_ids = node.billing.lists.nodes_of(bills, caller, of_all=True) if asked.node is None else [asked.node]
+        page = partial(node.billing.charges.page, query, node_ids, caller, asked.cursor)
+        return linked(await handler.answer_of_nodes(http, node_ids, page), http)
+
+    return api.router
+
+
+def figures_router(handler: RequestHandler) -> APIRouter:
+    """Return the route."""
+    api = Operations("bills", "/v1")
+    node = handler.node
+
+    @api.get("/figures", "getFigures", "Get revenue, energy and utilisation", OPERATORS, ComparisonAnswer)
+    async def get_figures(http: HttpRequest, asked: Annotated[FiguresParameters, Query()]) -> Response:
+        """Of all nodes that the token is valid for. Days on which clocks change have 23 or 25 hours. A correction or refund
+        changes the figures of the charge's own day.
+        """
+        caller = caller_of(http)
+        query = FiguresQuery(asked.period, asked.date, asked.time_zone, asked.now_ms or node.clock.now_ms())
+        try:
+            query.periods()
+        except ValueError as error:
+            raise invalid("query", "date", str(error), str(asked.date)) from None
+        node_ids = node.fan_out.nodes_of(caller) if asked.node is None else [asked.node]
+        return await handler.answer_of_nodes(
+            http, node_ids, partial(node.billing.figures.read, query, node_ids, caller)
+        )
+
+    return api.router

@@ -1,0 +1,246 @@
+"""Bodies and parameters of bills."""
+
+import datetime as dt
+from typing import Annotated, Any, Literal, Self
+
+from pydantic import BaseModel, ConfigDict, Field, StrictBool, model_validator
+
+from nodes.api.schemas.fields import (
+    Body,
+    Currency,
+    DriverId,
+    EnergyWh,
+    Moment,
+    NodeId,
+    PointId,
+    SessionId,
+    Text,
+    TimeZone,
+    response_field,
+)
+from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+from nodes.billing.periods import PeriodKind
+from nodes.domain.billing.bill import BILL_ID_PATTERN, Bill, BillTotals
+from nodes.domain.fields import Member
+from nodes.domain.stations.station import ID_TAG_PATTERN
+from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, PARTY_PATTERN
+from nodes.responses.record_models import ModelOf
+
+_Reason = Annotated[
+    Text, Field(max_length=255, pattern=r"\S", description="why; the driver can read it", examples=["Cable stuck"])
+]
+
+
+_Preview = Annotated[StrictBool, Field(description="true: issue nothing, and respond with 200 and the bill's draft")]
+
+
+class CorrectionBody(Body):
+    """What to change about a bill. Earlier corrections of the same charge stay."""
+
+    reason: _Reason
+    energy_wh: EnergyWh | None = Field(default=None, description="billed in place of the meter's")
+    driver_id: DriverId | None = Field(default=None, description="who pays instead, by the same tariff")
+    refund_minor: Annotated[int, Field(ge=1, le=10**15, strict=True)] | None = Field(
+        default=None, description="taken off the total, with taxes"
+    )
+    refund_all: StrictBool = False
+    preview: _Preview = False
+
+    @model_validator(mode="after")
+    def _changes_something(self) -> Self:
+        if self.refund_all and self.refund_minor is not None:
+            raise ValueError("expected refund_minor or refund_all, not both")
+        if not self.refund_all and (self.energy_wh, self.driver_id, self.refund_minor) == (None, None, None):
+            raise ValueError("expected one of energy_wh, driver_id, refund_minor and refund_all")
+        return self
+
+
+class AssignmentBody(Body):
+    """Who pays for a report that fitted no charge."""
+
+    reason: _Reason
+    driver_id: DriverId | None = Field(default=None, description="gets a bill of its own, at the prices of that time")
+    session_id: SessionId | None = Field(default=None, description="a billed charge that gets the energy")
+    point_id: PointId | None = Field(default=None, description="with `driver_id`; default: the connector's")
+    energy_wh: Annotated[EnergyWh, Field(ge=1)] | None = Field(default=None, description="default: the report's")
+    preview: _Preview = False
+
+    @model_validator(mode="after")
+    def _has_one_payer(self) -> Self:
+        if (self.driver_id is None) == (self.session_id is None):
+            raise ValueError("expected either driver_id or session_id")
+        if self.session_id is not None and self.point_id is not None:
+            raise ValueError("expected no point_id with session_id: the charge has its point")
+        return self
+
+
+class CdrParameters(BaseModel):
+    """What CDRs need. An unknown parameter is an error, so that a misspelt filter doesn't return everything."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    version: Literal["2.2.1", "2.3.0"] = Field(default="2.2.1", description="of OCPI")
+    party: str = Field(default=NO_PARTY, pattern=PARTY_PATTERN, description="the operator's id in OCPI")
+    country: str = Field(default="ZZZ", pattern=r"^[A-Z]{3}$", description="of the points, in CDRs")
+
+
+class BillParameters(CdrParameters):
+    """The form of one bill."""
+
+    format: Literal["json", "ocpi"] = "json"
+
+
+class Filters(BaseModel):
+    """What lists of bills and of charges share. An unknown parameter is an error."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    from_ms: Moment | None = None
+    until_ms: Moment | None = Field(default=None, description="excluded")
+    driver_id: DriverId | None = None
+    driver_contains: Annotated[Text, Field(max_length=100, pattern=r"\S")] | None = Field(
+        default=None, description="a part of the driver's name, whatever its case and accents"
+    )
+    id_tag: str | None = Field(default=None, pattern=ID_TAG_PATTERN, description="a card")
+    point_id: PointId | None = None
+    site_id: PointId | None = None
+    session_id: SessionId | None = None
+    node: NodeId | None = Field(default=None, description="only this node's")
+    limit: int | None = Field(default=None, ge=1, description="of a page; default: 100")
+    totals: bool = True
+
+
+class BillsParameters(CdrParameters, Filters):
+    """Filters and form of a list of bills."""
+
+    time: Literal["issued", "ended"] = Field(default="issued", description="which time filters and orders")
+    current: bool = Field(default=False, description="neither credits nor the bills that they cancel")
+    all_nodes: bool = Field(default=False, description="from all nodes that the token is for, unless `node` names one")
+    order: Literal["newest", "oldest"] = "newest"
+    cursor: str | None = Field(default=None, pattern=r"^[0-9]{1,15}_" + BILL_ID_PATTERN[1:])
+    format: Literal["json", "ocpi", "csv"] = "json"
+    language: str | None = Field(
+        default=None,
+        pattern=r"^[A-Za-z]{2,3}(-[A-Za-z0-9]{2,8}){0,2}$",
+        description="of the spreadsheet, such as `pt-BR`; default: `Accept-Language`",
+    )
+    time_zone: TimeZone = Field(default="UTC", description="of the times in CSV")
+
+
+def signed_field(member: Member) -> tuple[Any, Any]:
+    """Return a member's field without its range: the amounts of a credit are negative."""
+    return response_field(member)[0], ...
+
+
+class BillAnswer(ModelOf[AnswerModel, Bill, signed_field]):
+    """A bill, or a credit: its energy and amounts are negative. The lines add up to the totals."""
+
+    replaced_by: str | None = Field(description="the bill that followed its credit")
+
+
+class ReceiptAnswer(BillAnswer):
+    """A bill with its tariff."""
+
+    __module__ = (
+        "nodes.api.schemas._bills"  # two models have this name, so their released names in OpenAPI include the module
+    )
+    tariff: dict[str, Any] = Field(description="`line` (English), `summary`, and `tariff` in the form of OCPI 2.3.0")
+    signed_values: str | None = Field(description="the path of the meter's signed values")
+
+
+class TotalsAnswer(ModelOf[AnswerModel, BillTotals, signed_field]):
+    """Bills minus credits in one currency."""
+
+
+class BillPage(AnswerModel):
+    """A page of bills."""
+
+    items: list[BillAnswer]
+    next_cursor: str | None
+    totals: list[TotalsAnswer] | None = Field(description="of all pages")
+    nodes: list[NodeId] = Field(description="whose bills these are")
+    missing: list[MissingAnswer] = Field(description="nodes that did not respond; items and totals lack theirs")
+
+
+class CdrAnswer(AnswerModel):
+    """A charge detail record, with the members that its version of OCPI defines."""
+
+    id: str
+    total_cost: dict[str, Any]
+
+
+class IssuedAnswer(AnswerModel):
+    """A new bill, and the credit of the one that it replaces."""
+
+    credit: BillAnswer | None
+    bill: BillAnswer
+
+
+class DraftAnswer(AnswerModel):
+    """What a correction or an assignment would bill."""
+
+    driver_id: str
+    energy_wh: int
+    incl_minor: int
+    currency: str
+    most_wh: int | None = Field(
+        description="what the point can deliver in the charge's time, if the new energy is more"
+    )
+
+
+_FIRST_DAY = dt.date(2000, 1, 1)
+_FIRST_MS, _LAST_MS = 946_684_800_000, 7_258_118_400_000
+"""The years 2000 and 2200."""
+
+
+class FiguresParameters(BaseModel):
+    """Which figures. An unknown parameter is an error, so that a filter that doesn't exist isn't ignored."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    period: PeriodKind = Field(default=PeriodKind.DAY, description="a day by hour, or a month by day")
+    date: dt.date | None = Field(default=None, ge=_FIRST_DAY, description="a day of the period; default: today")
+    time_zone: TimeZone = Field(default="UTC", description="of days and hours")
+    node: NodeId | None = Field(default=None, description="only this node's")
+    now_ms: int | None = Field(default=None, ge=_FIRST_MS, le=_LAST_MS, description="what counts as the present")
+
+
+class RevenueAnswer(AnswerModel):
+    """Bills minus credits in one currency, without and with taxes."""
+
+    currency: Currency
+    excl_minor: int
+    incl_minor: int
+
+
+class FiguresAnswer(AnswerModel):
+    """The figures of an interval. Charges, energy and revenue are those of the bills of charges that ended in it."""
+
+    from_ms: int
+    until_ms: int = Field(description="excluded")
+    charges: int = Field(description="that delivered energy")
+    energy_wh: int
+    revenue: list[RevenueAnswer]
+    occupied_ms: int = Field(description="the time of billed and running charges in it, idle time included")
+    offered_ms: int = Field(description="the time of all points in it, also of those out of service")
+    utilisation: float | None = Field(description="`occupied_ms` / `offered_ms`, at most 1; null without points")
+
+
+class PeriodAnswer(AnswerModel):
+    """A day or month."""
+
+    from_ms: int
+    until_ms: int = Field(description="excluded")
+    total: FiguresAnswer
+    steps: list[FiguresAnswer] = Field(description="its hours or days, as far as they have begun")
+
+
+class ComparisonAnswer(AnswerModel):
+    """A period and the one before."""
+
+    period: PeriodKind
+    time_zone: str
+    current: PeriodAnswer
+    previous: PeriodAnswer = Field(description="while `current` lasts, its `total` ends at the same local time")
+    nodes: list[NodeId] = Field(description="whose figures these are")
+    missing: list[MissingAnswer] = Field(description="nodes that did not respond; the figures lack theirs")

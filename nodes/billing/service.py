@@ -1,0 +1,121 @@
+"""The parts of a node's billing, and its exports."""
+
+import asyncio
+from collections.abc import AsyncIterator, Sequence
+
+import orjson
+
+from nodes.actors.node_actor import NodeActor
+from nodes.billing import queries
+from nodes.billing.cdr_export import CdrFormat
+from nodes.billing.charges import ChargeLists
+from nodes.billing.corrections import UNKNOWN_BILL, BillOperator
+from nodes.billing.csv_export import CsvFormat
+from nodes.billing.figures import NetworkFigures
+from nodes.billing.issuer import BillIssuer, FindTariff
+from nodes.billing.lists import BillLists, NodeMissing, bill_json
+from nodes.cluster.fan_out import FanOut
+from nodes.domain.billing.bill import BillQuery, number_of
+from nodes.domain.ids import owner_of
+from nodes.domain.tariffs.pricing import Tariff, read_tariff, simple_tariff, summary, summary_line, write_tariff
+from nodes.ports import Clock, Store
+from nodes.requests.principal import Caller
+from nodes.requests.request import Ask, CallApi, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import problem
+from nodes.responses.record_json import Json
+from nodes.sites.registry import SiteRegistry
+from nodes.stations.gateway import StationGateway
+from nodes.stations.signatures import ocpi_signed_data
+from nodes.store.queries import find_signed_values
+
+
+class Billing:
+    """``issuer`` issues bills, ``operator`` corrects them, ``lists``, ``charges`` and ``figures`` read them."""
+
+    def __init__(
+        self,
+        node_actor: NodeActor,
+        store: Store,
+        clock: Clock,
+        sites: SiteRegistry,
+        stations: StationGateway,
+        find_tariff: FindTariff,
+        fan_out: FanOut,
+        ask: Ask,
+    ) -> None:
+        self.issuer = BillIssuer(node_actor, store, clock, sites, find_tariff)
+        self.operator = BillOperator(self.issuer, node_actor, store, stations, find_tariff)
+        self.lists = BillLists(node_actor, store, fan_out)
+        self.charges = ChargeLists(node_actor, store, sites, fan_out)
+        self.figures = NetworkFigures(node_actor, store, fan_out)
+        self._node_id = node_actor.config.node_id
+        self._store = store
+        self._stations = stations
+        self._find_tariff = find_tariff
+        self._ask = ask
+
+    async def show(self, bill_id: str, driver_id: str | None, as_cdr: CdrFormat | None = None) -> Answer:
+        """Return one of this node's bills with its tariff. For other drivers it doesn't exist."""
+        found = await self._store.read(queries.list_bills, BillQuery(number=number_of(bill_id)))
+        if not found or found[0][0].id != bill_id or driver_id not in (None, found[0][0].driver_id):
+            return problem(UNKNOWN_BILL, f"there is no bill {bill_id}")
+        bill, json = found[0][0], bill_json(*found[0])
+        own = None if bill.tariff_id is None else await self._find_tariff(bill.tariff_id)
+        if as_cdr is not None:
+            return Answer(200, orjson.dumps(as_cdr.cdr(json, own, await self._signed_data(json, None))))
+        tariff = own or simple_tariff(bill.price_per_kwh_minor, bill.currency)
+        json["tariff"] = {"line": summary_line(tariff), "summary": summary(tariff), "tariff": write_tariff(tariff)}
+        is_of_station = bill.session_id is not None and bill.place.station_id is not None
+        json["signed_values"] = f"/v1/sessions/{bill.session_id}/signed-values" if is_of_station else None
+        return Answer(200, orjson.dumps(json))
+
+    async def export(
+        self, query: BillQuery, node_ids: Sequence[str], caller: Caller | None, form: CsvFormat | CdrFormat
+    ) -> AsyncIterator[bytes]:
+        """Yield a file with all bills of a filter, in parts. Raises ``NodeMissing``, mostly before the first."""
+        tariffs: dict[str | None, Tariff | None] = {None: None}
+        before, separator = form.header() if isinstance(form, CsvFormat) else b"[", b"\n"
+        async for bills in self.lists.all(query, node_ids, caller):
+            if isinstance(form, CsvFormat):
+                yield before + form.rows(bills)
+            else:
+                parts = [before]
+                for bill in bills:
+                    if bill["tariff_id"] not in tariffs:
+                        tariffs[bill["tariff_id"]] = await self._tariff_of(bill, caller)
+                    cdr = form.cdr(bill, tariffs[bill["tariff_id"]], await self._signed_data(bill, caller))
+                    parts += separator, orjson.dumps(cdr)
+                    separator = b",\n"
+                yield b"".join(parts)
+            before = b""
+        yield before if isinstance(form, CsvFormat) else before + b"\n]\n"
+
+    async def _tariff_of(self, bill: Json, caller: Caller | None) -> Tariff | None:
+        if owner_of(bill["id"]) == self._node_id:
+            return await self._find_tariff(bill["tariff_id"])
+        shown = await self._at_owner(bill, "json", caller)
+        tariff = read_tariff(shown["tariff"]["tariff"], is_foreign=True).tariff
+        assert tariff is not None, f"{bill['id']} has an invalid tariff"
+        return tariff
+
+    async def _signed_data(self, bill: Json, caller: Caller | None) -> Json | None:
+        """Signed values name the session's card, so a bill that was given to another driver has none."""
+        station_id = bill["place"]["station_id"]
+        if bill["session_id"] is None or station_id is None or (bill["corrections"] or {}).get("driver_id"):
+            return None
+        if owner_of(bill["id"]) != self._node_id:
+            return (await self._at_owner(bill, "ocpi", caller)).get("signed_data")
+        if not (values := await self._store.read(find_signed_values, bill["session_id"])):
+            return None
+        station = self._stations.registry.find(station_id)
+        return await asyncio.to_thread(ocpi_signed_data, values, () if station is None else station.meter_keys)
+
+    async def _at_owner(self, bill: Json, form: str, caller: Caller | None) -> Json:
+        owner = owner_of(bill["id"])
+        path = f"/v1/bills/{owner}.b{bill['number']}?format={form}"
+        answer = await self._ask(Request(owner, CallApi("GET", path), caller=caller))
+        if answer.status != 200:
+            raise NodeMissing(owner, answer)
+        shown: Json = orjson.loads(answer.body)
+        return shown

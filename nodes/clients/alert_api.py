@@ -1,0 +1,35 @@
+"""Requests about alerts and webhooks."""
+
+from nodes.alerts import schemas
+from nodes.clients.api import ListResult, Network, read_items
+from nodes.clients.objects import ApiObject
+from nodes.responses.record_models import ClientModelOf
+
+_TEST_S = 30.0
+"""Nodes wait 15 s for a receiver."""
+
+
+class AlertDetails(ApiObject):
+    """What is known about an alert."""
+
+    fault: str | None = None
+
+
+class Alert(ApiObject, ClientModelOf[schemas.AlertAnswer, "id", "closed_ms", "text"]):
+    """An open alert."""
+
+    details: AlertDetails  # type: ignore[assignment] # the client's model
+
+
+class WebhookOutcome(ApiObject, ClientModelOf[schemas.WebhookOutcome, "status", "waiting"]):
+    """What a node's receiver has answered to a test event."""
+
+
+async def send_test_events(network: Network) -> ListResult:
+    """Have all nodes send a test event, and return the outcomes."""
+
+    async def send(node_id: str) -> list[WebhookOutcome]:
+        reply = await network.client.ask_once("POST", f"/v1/webhooks/test?node={node_id}", body=None, timeout_s=_TEST_S)
+        return read_items(WebhookOutcome, reply.data)
+
+    return await network.everywhere(send)

@@ -1,0 +1,57 @@
+"""``recarga alerts``: what needs attention, and a test of the webhooks."""
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+import typer
+from rich.table import Table
+from rich.text import Text
+
+from nodes.clients.commands.command import CommandContext, ExitCode, add_command
+from nodes.clients.commands.station import _group
+from nodes.clients.commands.tables import _table
+from nodes.clients.output import Localizer, json_line, plain
+
+if TYPE_CHECKING:
+    from nodes.clients.alert_api import Alert
+
+
+async def _list(context: CommandContext) -> None:
+    """List the open alerts of all nodes, newest first."""
+    from nodes.clients.alert_api import Alert
+
+    found = await context.network.list_everywhere(Alert, "/v1/alerts", lambda alert: -alert.since_ms)
+    context.print_list(found.items, found.errors, _alerts_table, "no_alerts")
+
+
+async def _test(context: CommandContext) -> None:
+    """Have each node send a test event to its webhooks. Exit code 1 if one fails, or there is none."""
+    from nodes.clients.alert_api import send_test_events
+
+    found = await send_test_events(context.network)
+    for each in found.items:
+        outcome = plain(each.error) if each.error else context.localizer("webhook_delivered")
+        context.print_line(json_line(each.raw) if context.json else f"{each.node} → {plain(each.receiver)}: {outcome}")
+    if found.errors:
+        raise found.errors[0]
+    if not found.items:
+        typer.echo(f"recarga: {context.localizer('no_webhooks')}", err=True)
+    if not found.items or any(each.error for each in found.items):
+        raise typer.Exit(int(ExitCode.ERROR))
+
+
+def _alerts_table(items: "Sequence[Alert]", localizer: Localizer, now_ms: int) -> Table:
+    table = _table(localizer, "alert.since", "node", "alert.subject", "alert.kind")
+    for each in items:
+        kind = localizer.named("alert", each.kind)
+        if each.details.fault:
+            kind += f": {plain(each.details.fault)}"
+        table.add_row(
+            *map(Text, (localizer.moment(each.since_ms, now_ms), plain(each.node), plain(each.subject), kind))
+        )
+    return table
+
+
+alerts = _group("What needs attention, such as stations that are offline; a test of the webhooks. For operators.")
+add_command(alerts, _list, "list")
+add_command(alerts, _test, "test")

@@ -1,0 +1,317 @@
+"""``recarga bills``: list, show, export and correct bills, and bill energy that fitted no charge."""
+
+import os
+import re
+import sys
+from collections.abc import AsyncIterator, Iterator
+from datetime import datetime
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated, Any, Literal
+
+import typer
+from rich.text import Text
+
+from nodes.clients.commands.command import CommandContext, Yes, add_command, is_asked
+from nodes.clients.commands.driver_accounts import check_name
+from nodes.clients.commands.station import StationArgument, _group, stations
+from nodes.clients.commands.tables import _table
+from nodes.clients.errors import BadInput
+from nodes.clients.input import parse_amount, parse_price
+from nodes.clients.output import json_line, plain
+from nodes.clients.times import find_zone, local_zone, midnight_ms
+from nodes.domain.ids import is_session_id
+from nodes.domain.stations.ocmf import SIGNED_TOLERANCE_WH
+
+if TYPE_CHECKING:
+    from nodes.clients.bill_api import Bill, BillPage, Bills, Review
+
+_Bill = Annotated[str, typer.Argument(metavar="BILL", help="The bill's id, such as server1.b17.")]
+_Reason = Annotated[str, typer.Option(help="Why. It is kept with the bill, and the driver can read it.")]
+_Kwh = Annotated[str | None, typer.Option("--kwh", metavar="KWH", help="The energy to bill.")]
+_To = Annotated[str | None, typer.Option("--to", metavar="DRIVER", help="The driver who is to pay.")]
+_From = Annotated[
+    str | None, typer.Option("--from", metavar="DAY", help="2026-11-02, 2026-11, today, yesterday, or RFC 3339.")
+]
+_Until = Annotated[str | None, typer.Option(metavar="DAY", help="The last day or month, which is included.")]
+_ByEnd = Annotated[bool, typer.Option("--by-end", help="Days are those of the charge's end, not of the bill's issue.")]
+_Card = Annotated[str | None, typer.Option(metavar="TAG", help="Only of this card, at all nodes.")]
+_Point = Annotated[str | None, typer.Option(metavar="ID", help="Only of this point.")]
+_Site = Annotated[str | None, typer.Option(metavar="ID", help="Only of this site.")]
+_Server = Annotated[str | None, typer.Option(metavar="ID", help="Only of this node. Default: the one that answers.")]
+_All = Annotated[bool, typer.Option("--all-servers", help="Of all nodes of the network.")]
+_Name = Annotated[
+    str | None, typer.Option(metavar="TEXT", help="Only of drivers with this in their name, at all nodes.")
+]
+_Current = Annotated[bool, typer.Option("--current", help="One bill per charge: no credits, nor what they cancel.")]
+_Zone = Annotated[str | None, typer.Option(metavar="ZONE", help="Of days and times. Default: this machine's.")]
+_BILL_ID = re.compile(r"[a-z0-9-]+\.b[1-9][0-9]*")
+_DAY = re.compile(r"(\d{4})-(\d\d)(?:-(\d\d))?", re.ASCII)
+_DAYS_AGO = {"today": 0, "hoje": 0, "yesterday": 1, "ontem": 1}
+
+
+def _bills(context: CommandContext, bill_id: str | None = None) -> "Bills":
+    from nodes.clients.bill_api import Bills
+
+    if bill_id is not None and not _BILL_ID.fullmatch(bill_id):
+        raise BadInput("bad.bill_id", typed=bill_id[:60])
+    return Bills(context.network)
+
+
+async def _list(
+    context: CommandContext,
+    start: _From = None,
+    until: _Until = None,
+    by_end: _ByEnd = False,
+    card: _Card = None,
+    point: _Point = None,
+    site: _Site = None,
+    server: _Server = None,
+    limit: Annotated[int, typer.Option(min=1, max=1_000, help="How many to show; the totals count all.")] = 20,
+    all_servers: _All = False,
+    name: _Name = None,
+    current: _Current = False,
+) -> None:
+    """List bills, newest first, with totals. Those of a driver (--driver, or the token's) come from all nodes."""
+    from nodes.clients.bill_api import date_text
+
+    query = _span(context, start, until, by_end, None) | _filters(context, card, point, site, server)
+    query |= _scope(all_servers, name, current)
+    page, localizer = await _bills(context).page(query | {"limit": limit}), context.localizer
+    for each in page.missing:
+        context.warn(localizer("away_list", url=plain(each.get("node"))))
+    if context.json:
+        for item in page.items:
+            context.print_line(json_line(item))
+        if page.next_cursor is not None:
+            context.warn(localizer("bills_more", n=limit))
+        return
+    table = _table(localizer, "id", "window", "driver", "energy", "cost")
+    for bill in page.bills:
+        when = date_text(bill.ended_ms if by_end else bill.issued_ms, localizer)
+        amounts = localizer.energy(bill.energy_wh), localizer.money(bill.incl_minor, bill.currency)
+        style = "" if bill.kind == "bill" and bill.replaced_by is None else "dim"
+        table.add_row(*(Text(plain(cell), style) for cell in (bill.id, when, bill.driver_id, *amounts)))
+    nodes = ", ".join(map(plain, page.nodes))
+    context.print_tables(table if page.items else localizer("no_bills", nodes=nodes))
+    if page.next_cursor is not None:
+        context.print_line(localizer("bills_more", n=limit))
+    for line in _totals(context, page):
+        context.print_line(line)
+    await _name_other_nodes(context, query, page)
+
+
+def _totals(context: CommandContext, page: "BillPage") -> Iterator[str]:
+    localizer, nodes = context.localizer, ", ".join(map(plain, page.nodes))
+    for total in page.totals or ():
+        gross, net = (localizer.money(minor, total.currency) for minor in (total.incl_minor, total.excl_minor))
+        yield localizer("bills_total", nodes=nodes, gross=gross, net=net, energy=localizer.energy(total.energy_wh))
+
+
+async def _name_other_nodes(context: CommandContext, query: dict[str, Any], page: "BillPage") -> None:
+    """Warn if the bills are those of one node only because that one has answered."""
+    if not any(query[name] for name in ("driver_id", "driver_contains", "id_tag", "point_id", "site_id", "node")):
+        asked = {*page.nodes, *(each.get("node") for each in page.missing)}
+        if others := [plain(each.id) for each in await context.network.nodes() if each.id not in asked]:
+            context.warn(context.localizer("bills_elsewhere", nodes=", ".join(others)))
+
+
+async def _show(
+    context: CommandContext,
+    bill: Annotated[str, typer.Argument(metavar="BILL", help="The id of a bill (server1.b17) or of a charge.")],
+) -> None:
+    """Show a bill as a receipt."""
+    api = _bills(context, None if is_session_id(bill) else bill)
+    found = await (api.of_session(bill) if is_session_id(bill) else api.get(bill))
+    if found is None:
+        raise BadInput("bad.no_bill", session=bill)
+    _print(context, [found])
+    verdict, signed_wh = (None, None) if context.json else await api.verdict_of(found)
+    localizer, billed_wh = context.localizer, abs(found.energy_wh)
+    if verdict == "verified" and signed_wh is None:
+        verdict = "partial"
+    if signed_wh is not None and abs(signed_wh - billed_wh) > SIGNED_TOLERANCE_WH:
+        signed, billed = (localizer.number(each / 1000, 3) for each in (signed_wh, billed_wh))
+        context.print_line(localizer("bill_signed.differs", signed=signed, billed=billed))
+        verdict = None if verdict == "verified" else verdict
+    if verdict is not None:
+        context.print_line(localizer.named("bill_signed", verdict))
+
+
+async def _export(
+    context: CommandContext,
+    file: Annotated[
+        Path, typer.Argument(metavar="FILE", help="bills.csv; bills.json for OCPI CDRs; - for the output.")
+    ],
+    start: _From = None,
+    until: _Until = None,
+    by_end: _ByEnd = False,
+    card: _Card = None,
+    point: _Point = None,
+    site: _Site = None,
+    server: _Server = None,
+    time_zone: _Zone = None,
+    locale: Annotated[
+        str | None, typer.Option(metavar="TAG", help="The spreadsheet's language, such as de-DE. Default: yours.")
+    ] = None,
+    ocpi: Annotated[Literal["2.2.1", "2.3.0"] | None, typer.Option(help="Write CDRs of this version.")] = None,
+    party: Annotated[str | None, typer.Option(metavar="ID", help="Your OCPI party in CDRs, such as BR-ABC.")] = None,
+    country: Annotated[str | None, typer.Option(metavar="CODE", help="The points' country in CDRs: BRA.")] = None,
+    all_servers: _All = False,
+    name: _Name = None,
+    current: _Current = False,
+) -> None:
+    """Write all bills that fit the filters as CSV for a spreadsheet, or as OCPI CDRs."""
+    if file.suffix.lower() in (".xlsx", ".xls", ".ods", ".pdf"):
+        raise BadInput("bad.bills_suffix", file=file, csv=file.with_suffix(".csv"))
+    filters = _span(context, start, until, by_end, time_zone) | _filters(context, card, point, site, server)
+    filters |= _scope(all_servers, name, current)
+    if ocpi is not None or file.suffix.lower() == ".json":
+        form = {"format": "ocpi", "version": ocpi, "party": party, "country": country}
+    else:
+        language = (locale or _locale(context)).partition(".")[0].replace("_", "-")  # also de_DE.UTF-8
+        form = {"format": "csv", "language": language, "time_zone": time_zone or local_zone()}
+    await _write(file, _bills(context).export(filters | form))
+    page = await _bills(context).page(filters | {"limit": 1})
+    for line in list(_totals(context, page)) or [context.localizer("no_bills", nodes=plain(", ".join(page.nodes)))]:
+        context.warn(line)
+    await _name_other_nodes(context, filters, page)
+
+
+async def _write(file: Path, chunks: AsyncIterator[bytes]) -> None:
+    if str(file) == "-":
+        async for chunk in chunks:
+            sys.stdout.buffer.write(chunk)
+        return
+    partial = file.parent / f"{file.name}.part"  # a file that is incomplete never has the name
+    try:
+        with partial.open("wb") as opened:
+            async for chunk in chunks:
+                opened.write(chunk)
+        partial.replace(file)
+    except OSError as error:
+        raise BadInput("bad.bills_file", file=file, reason=error.strerror) from error
+    finally:
+        if partial.is_file():
+            partial.unlink()
+
+
+async def _correct(
+    context: CommandContext, bill: _Bill, reason: _Reason, kwh: _Kwh = None, to: _To = None, yes: Yes = False
+) -> None:
+    """Credit a bill, and issue a new one with another energy or driver."""
+    if kwh is None and to is None:
+        raise BadInput("bad.correction")
+    body = {"reason": reason, "energy_wh": _wh(kwh), "driver_id": to}
+    _print(context, await _bills(context, bill).correct(bill, body, _review(context, yes)))
+
+
+async def _refund(
+    context: CommandContext,
+    bill: _Bill,
+    amount: Annotated[str, typer.Argument(metavar="AMOUNT", help="With taxes, such as 2.50; or: all.")],
+    reason: _Reason,
+) -> None:
+    """Credit a bill, and issue a new one that is lower by an amount. No money is moved."""
+    api = _bills(context, bill)
+    refund: dict[str, Any] = {"refund_all": True}
+    if amount.lower() not in ("all", "tudo"):
+        refund = {"refund_minor": parse_price(amount, (await api.get(bill)).currency)}
+    _print(context, await api.correct(bill, refund | {"reason": reason}))
+
+
+async def _assign(
+    context: CommandContext,
+    station: StationArgument,
+    number: Annotated[int, typer.Argument(metavar="NUMBER", help="As 'recarga station show' lists it.")],
+    reason: _Reason,
+    to: _To = None,
+    charge: Annotated[str | None, typer.Option(metavar="ID", help="Add it to this charge, instead of --to.")] = None,
+    kwh: _Kwh = None,
+    point: Annotated[str | None, typer.Option(metavar="ID", help="The point, if the report doesn't tell.")] = None,
+    yes: Yes = False,
+) -> None:
+    """Bill what a station has reported and fitted no charge."""
+    if (to is None) == (charge is None):
+        raise BadInput("bad.payer")
+    body = {"reason": reason, "driver_id": to, "session_id": charge, "energy_wh": _wh(kwh), "point_id": point}
+    _print(
+        context,
+        await _bills(context).assign(await stations(context).get(station), number, body, _review(context, yes)),
+    )
+
+
+def _review(context: CommandContext, yes: bool) -> "Review":
+    """Return what shows a bill's amount to the person at the terminal, and asks them."""
+
+    async def review(draft: dict[str, Any]) -> None:
+        localizer, name = context.localizer, draft["driver_id"]
+        drivers, _ = await check_name(context, name, is_new=True)
+        if drivers and all(each.id != name for each in drivers):
+            context.warn(localizer("bill_similar", name=plain(name), known=plain(drivers[0].id)))
+        if draft["most_wh"] is not None:
+            context.warn(localizer("bill_too_much", most=localizer.energy(draft["most_wh"])))
+        amount, energy = localizer.money(draft["incl_minor"], draft["currency"]), localizer.energy(draft["energy_wh"])
+        context.confirm(localizer("bill_ask", name=plain(name), amount=amount, energy=energy))
+
+    return review if is_asked(yes) else None
+
+
+def _print(context: CommandContext, bills: "list[Bill]") -> None:
+    from nodes.clients.bill_api import receipt
+
+    for place, bill in enumerate(bills):
+        context.print_object(bill, "\n" * bool(place) + receipt(bill, context.localizer))
+
+
+def _wh(kwh: str | None) -> int | None:
+    return None if kwh is None else int(parse_amount(kwh, 3, 12.5).scaleb(3))
+
+
+def _filters(
+    context: CommandContext, card: str | None, point: str | None, site: str | None, server: str | None
+) -> dict[str, Any]:
+    if context.settings.driver is not None:  # it may come from the environment
+        context.warn(context.localizer("bills_of", driver=plain(context.settings.driver)))
+    return {"driver_id": context.settings.driver, "id_tag": card, "point_id": point, "site_id": site, "node": server}
+
+
+def _scope(all_servers: bool, name: str | None, current: bool) -> dict[str, Any]:
+    return {"all_nodes": all_servers or None, "driver_contains": name, "current": current or None}
+
+
+def _span(
+    context: CommandContext, start: str | None, until: str | None, by_end: bool, zone_name: str | None
+) -> dict[str, Any]:
+    zone = None if zone_name is None else find_zone(zone_name)
+
+    def bound_ms(text: str | None, later: int) -> int | None:
+        """Return the beginning of a day or month, or with ``later`` 1 its end."""
+        if text is None:
+            return None
+        if text.lower() in _DAYS_AGO:
+            return midnight_ms(context.now_ms, later - _DAYS_AGO[text.lower()], zone)
+        try:
+            if (day := _DAY.fullmatch(text)) is None:
+                when = datetime.fromisoformat(text if len(text) > 10 else "")
+                return int(when.replace(tzinfo=when.tzinfo or zone).timestamp() * 1000)
+            first = datetime(int(day[1]), int(day[2]), int(day[3] or 1), tzinfo=zone)
+            if day[3] is None:
+                year, month = divmod(12 * first.year + first.month - 1 + later, 12)
+                return int(first.replace(year, month + 1).timestamp() * 1000)
+            return midnight_ms(int(first.timestamp() * 1000), later, zone)
+        except (ValueError, OverflowError):
+            raise BadInput("bad.day", typed=text[:40]) from None
+
+    return {"from_ms": bound_ms(start, 0), "until_ms": bound_ms(until, 1), "time": "ended" if by_end else None}
+
+
+def _locale(context: CommandContext) -> str:
+    """Return the user's language as a tag: that of the options, else of the system's number format."""
+    names = (os.environ.get(name) for name in ("LC_ALL", "LC_NUMERIC", "LANG"))
+    found = re.match(r"[a-z]{2}_[A-Z]{2}", next(filter(None, names), ""))
+    return context.settings.language or ("en" if found is None else found[0].replace("_", "-"))
+
+
+bills = _group("Bills: list, show and export them. Operators also correct and refund them, and assign energy.")
+for _function in (_list, _show, _export, _correct, _refund, _assign):
+    add_command(bills, _function, _function.__name__.lstrip("_"))

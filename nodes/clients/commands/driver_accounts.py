@@ -1,0 +1,226 @@
+"""``recarga driver``: invite drivers, see their devices, block, export and erase them."""
+
+import json
+import re
+import sys
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Annotated, Any
+from urllib.parse import quote, urlencode
+
+import typer
+from rich.table import Table
+from rich.text import Text
+
+from nodes.clients.commands.command import CommandContext, ExitCode, Yes, add_command, is_asked
+from nodes.clients.commands.station import _group
+from nodes.clients.commands.tables import _table
+from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Unreachable
+from nodes.clients.output import Localizer, plain
+from nodes.clients.texts import find_text
+
+if TYPE_CHECKING:
+    from nodes.clients.driver_api import Device, Driver, Erasure
+
+_SILENCE_S = 30.0
+"""A node that is exporting sends something every few seconds."""
+_Name = Annotated[str, typer.Argument(metavar="DRIVER", help="The driver's name.")]
+_New = Annotated[bool, typer.Option("--new", help="Also if the name differs from a known one only in case or accents.")]
+
+
+async def _list(
+    context: CommandContext,
+    part: Annotated[str | None, typer.Argument(metavar="[TEXT]", help="A part of the name.")] = None,
+) -> None:
+    """List the drivers of all nodes."""
+    context.print_list(*await _drivers(context, q=part), _drivers_table, "no_drivers")
+
+
+async def _invite(
+    context: CommandContext,
+    name: _Name,
+    url: Annotated[
+        str | None, typer.Option(help="The web client's address, as the driver reaches it. Default: the node's own.")
+    ] = None,
+    new: _New = False,
+    yes: Yes = False,
+) -> None:
+    """Print a link that signs one device in for 180 days; on a terminal also its QR code. It works once, within 7 days."""
+    from nodes.clients.driver_api import Invitation
+
+    drivers, _ = await check_name(context, name, is_new=new)
+    if any(each.id == name for each in drivers) and is_asked(yes):
+        context.confirm(context.localizer("invite_known", name=plain(name)))
+    body = {"driver_id": name, "is_new": True, "page_url": url}
+    invitation = await context.network.read(Invitation, "POST", "/v1/invitations", body)
+    if sys.stdout.isatty() and not context.json:
+        import segno
+
+        segno.make_qr(invitation.url).terminal(compact=True)
+    context.print_object(invitation, plain(invitation.url))
+
+
+async def _devices(context: CommandContext, name: _Name) -> None:
+    """List a driver's devices and open invitations."""
+    from nodes.clients.driver_api import Device
+
+    drivers, errors = await check_name(context, name)
+    devices = [Device.read(device) for each in drivers if each.id == name for device in each.raw["devices"]]
+    context.print_list(devices, errors, _devices_table, "no_devices")
+
+
+async def _sign_out(
+    context: CommandContext, device: Annotated[str, typer.Argument(metavar="DEVICE", help="Its id, from 'devices'.")]
+) -> None:
+    """Sign a device out, or withdraw its invitation."""
+    await _notify(context, "device_signed_out", "DELETE", f"/v1/devices/{quote(device, safe='')}")
+
+
+async def _block(context: CommandContext, name: _Name, new: _New = False) -> None:
+    """Block a driver at all nodes: cards, devices and tokens. Reservations and a running charge stay."""
+    drivers, _ = await check_name(context, name, is_new=new)
+    if not drivers and not new:
+        context.warn(context.localizer("driver_unknown", name=plain(name)))
+    await _notify(context, "driver_blocked", "POST", "/v1/blocks", {"driver_id": name, "blocked": True})
+
+
+async def _unblock(context: CommandContext, name: _Name) -> None:
+    """End a driver's block."""
+    await check_name(context, name)
+    await _notify(context, "driver_unblocked", "POST", "/v1/blocks", {"driver_id": name, "blocked": False})
+
+
+async def _export(
+    context: CommandContext,
+    name: Annotated[str | None, typer.Argument(metavar="[DRIVER]", help="Default: yourself.")] = None,
+) -> None:
+    """Print all that the nodes hold about a driver, as JSON. The exit code is 6 if a node is missing."""
+    import aiohttp
+
+    client, query = context.network.client, urlencode({"driver_id": name or await context.driver()})
+    await client.ask("GET", "/healthz")  # finds a node that is up
+    try:
+        async with await client.stream(
+            client.url, f"/v1/driver-data?{query}", {"Accept": "application/json"}, _SILENCE_S
+        ) as response:
+            document = json.loads(await response.read())
+    except (aiohttp.ClientError, TimeoutError) as error:
+        raise Unreachable(f"{client.url}: the export broke off") from error
+    except ValueError as error:
+        raise InvalidResponse(f"{client.url}: the export is not valid JSON") from error
+    context.print_line(_readable_json(document, None if context.json else 2))
+    if not any(rows for tables in document["nodes"].values() for rows in tables.values()):
+        context.warn(context.localizer("driver_unknown", name=plain(document["driver_id"])))
+    for each in document["missing"]:
+        context.warn(context.localizer("export_missing", node=plain(each["node"]), detail=plain(each["detail"])))
+    if document["missing"]:
+        raise typer.Exit(ExitCode.UNREACHABLE)
+
+
+def _readable_json(document: Any, indent: int | None) -> str:
+    """Keep accents, since the driver reads the file. What a terminal would execute or hide stays escaped."""
+    if (sys.stdout.encoding or "").lower() != "utf-8":
+        return json.dumps(document, indent=indent)
+    text = json.dumps(document, indent=indent, ensure_ascii=False)
+    return re.sub(r"[^\n -~]", lambda each: each[0] if each[0].isprintable() else json.dumps(each[0])[1:-1], text)
+
+
+async def _erase(
+    context: CommandContext,
+    name: _Name,
+    yes: Yes = False,
+    new: _New = False,
+) -> None:
+    """Erase a driver at all nodes, for good. Bills keep their amounts under a pseudonym.
+
+    Cards and devices stop working, reservations are cancelled, and a running charge is waited for.
+    """
+    from nodes.clients.driver_api import Erasure
+
+    drivers, errors = await check_name(context, name, is_new=new)
+    if not drivers and not errors and not new:
+        context.warn(context.localizer("driver_unknown", name=plain(name)))
+    if not yes:
+        if not sys.stdin.isatty():
+            raise BadInput("bad.erase_unconfirmed")
+        if typer.prompt(context.localizer("erase_ask", name=plain(name)), err=True) != name:
+            raise BadInput("bad.erase_other_name")
+    erasure = await context.network.read(Erasure, "POST", "/v1/erasures", {"driver_id": name})
+    _print_erasure(context, erasure, has_begun_now=True)
+
+
+async def _erasure(context: CommandContext, name: _Name) -> None:
+    """Show which nodes have erased a driver, and what the others wait for."""
+    from nodes.clients.driver_api import Erasure
+
+    _print_erasure(context, await context.network.get(Erasure, "/v1/erasures", driver_id=name))
+
+
+def _print_erasure(context: CommandContext, erasure: "Erasure", *, has_begun_now: bool = False) -> None:
+    def said(word: str, **values: str) -> str:
+        return context.localizer(key, **values) if find_text(key := f"erasure.{word}") else plain(word)
+
+    lines = []
+    for each in erasure.nodes:
+        words = each.waits_for if each.state == "waiting" else [each.state]
+        stations = plain(", ".join(each.stations))
+        lines.append(f"{plain(each.node)}: {'; '.join(said(word, stations=stations) for word in words)}")
+    if has_begun_now and any(each.state not in ("done", "not-asked") for each in erasure.nodes):
+        lines.append(context.localizer("erasure_follow"))
+    context.print_object(erasure, "\n".join(lines))
+
+
+async def _notify(
+    context: CommandContext, key: str, method: str, path: str, body: dict[str, Any] | None = None
+) -> None:
+    from nodes.clients.driver_api import Notice
+
+    notice = await context.network.read(Notice, method, path, body)
+    if notice.pending:
+        context.warn(context.localizer("notice_pending", nodes=plain(", ".join(notice.pending))))
+    context.print_object(notice, context.localizer(key))
+
+
+async def check_name(
+    context: CommandContext, name: str, *, is_new: bool = False
+) -> tuple[list["Driver"], list[ClientError]]:
+    """Return the drivers with such a name. Raises ``BadInput`` if all of them spell it differently."""
+    drivers, errors = await _drivers(context, like=name)
+    if drivers and not is_new and all(each.id != name for each in drivers):
+        raise BadInput("bad.similar_name", typed=plain(name), known=plain(", ".join(each.id for each in drivers)))
+    return drivers, errors
+
+
+async def _drivers(context: CommandContext, **query: str | None) -> tuple[list["Driver"], list[ClientError]]:
+    from nodes.clients.driver_api import Driver
+
+    drivers: list[Driver] = []
+    errors: dict[str, ClientError] = {}
+    async for page in context.network.pages("/v1/drivers", **query):
+        drivers += map(Driver.read, page["items"])
+        errors |= {missing["node"]: Unreachable(missing["node"]) for missing in page["missing"]}
+    return drivers, list(errors.values())
+
+
+def _drivers_table(drivers: "Iterable[Driver]", localizer: Localizer, _now_ms: int) -> Table:
+    table = _table(localizer, "name", "driver_devices", "driver_cards", "state")
+    for each in drivers:
+        devices = sum(device.signed_in_ms is not None for device in each.devices)
+        state = localizer("driver_blocked") if each.blocked else ""
+        table.add_row(*map(Text, (plain(each.id), str(devices), str(each.cards), state)))
+    return table
+
+
+def _devices_table(devices: "Iterable[Device]", localizer: Localizer, now_ms: int) -> Table:
+    table = _table(localizer, "id", "name", "device_since", "device_until")
+    for each in devices:
+        since = (
+            localizer("device_invited") if each.signed_in_ms is None else localizer.moment(each.signed_in_ms, now_ms)
+        )
+        cells = plain(each.id), plain(each.name or "–"), since, localizer.moment(each.expires_ms, now_ms)
+        table.add_row(*map(Text, cells))
+    return table
+
+
+driver = _group("Drivers: invite them, see their devices, block, export and erase them. For operators, at any node.")
+for _function in (_list, _invite, _devices, _sign_out, _block, _unblock, _export, _erase, _erasure):
+    add_command(driver, _function, _function.__name__.lstrip("_").replace("_", "-"))

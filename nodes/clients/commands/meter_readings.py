@@ -1,0 +1,61 @@
+"""``recarga client readings``: what a session's meter has reported and signed."""
+
+from typing import TYPE_CHECKING
+
+from rich.table import Table
+from rich.text import Text
+
+from nodes.clients.commands.command import CommandContext
+from nodes.clients.commands.driver import SessionArgument, find_session
+from nodes.clients.commands.tables import _table
+from nodes.clients.output import Localizer, json_line, plain
+
+if TYPE_CHECKING:
+    from nodes.clients.station_api import Readings, SignedValues
+
+
+async def readings(context: CommandContext, session: SessionArgument) -> None:
+    """Show a charging session's meter readings, and check those that its meter has signed."""
+    from nodes.clients.station_api import Readings, SignedValues
+
+    path, driver_id = f"/v1/sessions/{await find_session(context, session)}", context.settings.driver
+    found = await context.network.get(Readings, f"{path}/readings", driver_id=driver_id)
+    signed = await context.network.get(SignedValues, f"{path}/signed-values", driver_id=driver_id)
+    if context.json:
+        context.print_line(json_line(found.raw | {"signed": signed.raw}))
+    else:
+        context.print_tables(_readings_table(found, context.localizer, context.now_ms))
+        if (left := found.archived) is not None:
+            context.print_line(context.localizer("reading.archived", count=left.count, file=plain(left.file)))
+        for line in _signed_lines(signed, context.localizer):
+            context.print_line(line)
+
+
+def _readings_table(found: "Readings", localizer: Localizer, now_ms: int) -> Table:
+    """Return a row for each reading and each change of state."""
+    table = _table(localizer, "window", "energy", "power", "reading.current", "reading.soc", "state")
+    readings_at, states_at = {each.at_ms: each for each in found.readings}, {each.at_ms: each for each in found.states}
+    for at_ms in sorted(readings_at | states_at):
+        cells = [""] * 4
+        if (each := readings_at.get(at_ms)) is not None:
+            cells = [
+                "–" if each.energy_wh is None else localizer.energy(each.energy_wh),
+                "–" if each.power_w is None else localizer.power(each.power_w),
+                "–" if each.current_a is None else f"{localizer.number(each.current_a, 1)} A",
+                "–" if each.soc is None else f"{each.soc} %",
+            ]
+        state = localizer.named("reading", states_at[at_ms].state) if at_ms in states_at else ""
+        table.add_row(*map(Text, (localizer.moment(at_ms, now_ms), *cells, state)))
+    return table
+
+
+def _signed_lines(signed: "SignedValues", localizer: Localizer) -> list[str]:
+    if signed.verdict is None:
+        return []
+    lines = ["", localizer.named("signed", signed.verdict)]
+    lines += dict.fromkeys(plain(each.detail) for each in signed.values if each.verdict == "not-checked")
+    if signed.signed_wh is not None:
+        energies = {"signed": localizer.energy(signed.signed_wh), "billed": localizer.energy(signed.billed_wh)}
+        lines.append(localizer("signed.matches" if signed.energy_matches else "signed.differs", **energies))
+    keys = {each.public_key: each.key_source for each in signed.values if each.public_key}
+    return lines + [f"{localizer.named('signed.key', source)}: {plain(key)}" for key, source in keys.items()]

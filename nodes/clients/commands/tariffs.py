@@ -1,0 +1,224 @@
+"""``recarga tariff`` and ``recarga group``: commands for tariffs, and for groups of drivers that have their own."""
+
+import re
+from collections.abc import Iterable
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+from rich.table import Table
+from rich.text import Text
+
+from nodes.clients.commands.command import CommandContext, add_command
+from nodes.clients.commands.network import check_point_id
+from nodes.clients.commands.site import read
+from nodes.clients.commands.station import _group
+from nodes.clients.commands.tables import _table
+from nodes.clients.descriptions import price_of
+from nodes.clients.errors import BadInput, InvalidRequest
+from nodes.clients.input import parse_thousandths
+from nodes.clients.output import Localizer, json_line, plain
+from nodes.clients.times import parse_duration_ms, parse_time_ms
+from nodes.domain.ids import is_point_id, owner_of
+
+if TYPE_CHECKING:
+    from nodes.clients.tariff_api import Group, Tariff, Tariffs
+
+_Tariff = Annotated[str, typer.Argument(metavar="TARIFF", help="The tariff's name, with its node: server1.standard.")]
+_Group = Annotated[str, typer.Argument(metavar="GROUP", help="The group's name, with its node: server1.staff.")]
+_Drivers = Annotated[list[str], typer.Argument(metavar="DRIVER...", help="Drivers' ids.")]
+
+
+def _api(context: CommandContext, name: str | None = None) -> "Tariffs":
+    """Return the client. A name must begin with its node's, because any of several nodes may get the request."""
+    from nodes.clients.tariff_api import Tariffs
+
+    if name is not None and not is_point_id(name):
+        raise BadInput("bad.with_node", typed=name[:60])
+    return Tariffs(context.network)
+
+
+async def _list(context: CommandContext) -> None:
+    """List the tariffs of all nodes."""
+    found = await _api(context).all()
+    context.print_list(found.items, found.errors, _tariffs_table, "no_tariffs")
+
+
+async def _show(
+    context: CommandContext,
+    tariff: Annotated[
+        str, typer.Argument(metavar="TARIFF", help="server1.standard, or a version: server1.standard.v3.")
+    ],
+    ocpi: Annotated[str | None, typer.Option(metavar="VERSION", help="Print it as OCPI 2.2.1 or 2.3.0.")] = None,
+    party: Annotated[str | None, typer.Option(metavar="ID", help="With --ocpi: your party, such as BR-ABC.")] = None,
+) -> None:
+    """Show a tariff, or one of its versions."""
+    found = await _api(context, ".".join(tariff.split(".")[:2])).get(tariff, ocpi)
+    if ocpi is None:
+        _print(context, found)
+    else:
+        from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, PARTY_PATTERN, party_members
+
+        if not re.fullmatch(PARTY_PATTERN, party := party or NO_PARTY):
+            raise BadInput("bad.party")
+        context.print_line(json_line(found.tariff | party_members(party)))
+
+
+async def _versions(context: CommandContext, tariff: _Tariff) -> None:
+    """List a tariff's last versions, newest first."""
+    context.print_list(await _api(context, tariff).versions(tariff), (), _tariffs_table, "no_tariffs")
+
+
+async def _set(
+    context: CommandContext,
+    tariff: _Tariff,
+    file: Annotated[Path, typer.Argument(metavar="FILE", help="The tariff in YAML or JSON: OCPI, or the short form.")],
+) -> None:
+    """Create a tariff, or its next version. Reservations and sessions that exist keep theirs."""
+    api, document = _api(context, tariff), read(file)
+    if not isinstance(document.data, dict):
+        raise BadInput("bad.tariff_file", file=document.path)
+    try:
+        saved = await api.put(tariff, document.data)
+    except InvalidRequest as error:
+        if context.json or "errors" not in error.body:
+            raise
+        for each in error.body["errors"]:
+            steps = () if each["field"] == "body" else each["field"].split(".")
+            path = tuple(int(step) if step.isdecimal() else step for step in steps)
+            context.warn(plain(document.problem(path, each["message"])))
+        raise BadInput("bad.site_unchanged", site=tariff) from error
+    _print(context, saved)
+    context.print_warnings(saved)
+
+
+async def _assign(
+    context: CommandContext,
+    tariff: Annotated[
+        str,
+        typer.Argument(
+            metavar="TARIFF", help="server1.standard; none: a point's own price; inherit: its site's tariff."
+        ),
+    ],
+    points: Annotated[
+        list[str] | None, typer.Argument(metavar="[POINT]...", help="Points of the tariff's node.")
+    ] = None,
+    site: Annotated[str | None, typer.Option(metavar="ID", help="A site, for its points without a tariff.")] = None,
+) -> None:
+    """Give points or a site a tariff."""
+    from nodes.clients.operator_api import Operator, PointChange
+    from nodes.clients.site_api import Sites
+
+    targets = [check_point_id(each) for each in (*(points or ()), *(() if site is None else (site,)))]
+    name = {"none": "none", "inherit": ""}.get(tariff, tariff.partition(".")[2])
+    if not targets or (
+        tariff not in ("none", "inherit") and any(f"{owner_of(each)}.{name}" != tariff for each in targets)
+    ):
+        raise BadInput("bad.assignment")
+    if site is not None:
+        sites = Sites(context.network)
+        changed = await sites.put(site, (await sites.get(site)).raw | {"tariff": name if "." in tariff else None})
+        context.print_object(changed, context.localizer("changed", point=plain(changed.id)))
+    for point_id in points or ():
+        point = await Operator(context.network.client).change_point(point_id, PointChange(tariff=name))
+        await context.learn_tariff(point)
+        context.print_object(point, f"{plain(point.id)}: {price_of(point, context.localizer)}")
+
+
+async def _delete(context: CommandContext, tariff: _Tariff) -> None:
+    """Delete a tariff that nothing uses. Its versions stay, for bookings and bills."""
+    context.print_object(await _api(context, tariff).delete(tariff), context.localizer("site_deleted", site=tariff))
+
+
+async def _quote(
+    context: CommandContext,
+    point: Annotated[str, typer.Argument(metavar="POINT", help="Such as server1.centro-01.")],
+    start: Annotated[
+        str | None, typer.Option("--from", metavar="TIME", help="18:00, +20m or RFC 3339. Default: now.")
+    ] = None,
+    duration: Annotated[str | None, typer.Option("--for", metavar="DURATION", help="The window: 30m, 1h30m.")] = None,
+    kwh: Annotated[str, typer.Option(metavar="KWH", help="The most that the car takes.")] = "40",
+) -> None:
+    """Show your tariff at a point, and what a charge would cost. Operators name the driver with --driver."""
+    quote = await _api(context).quote(
+        check_point_id(point),
+        start_ms=None if start is None else parse_time_ms(start, context.now_ms),
+        duration_s=None if duration is None else parse_duration_ms(duration) // 1000,
+        energy_wh=parse_thousandths(kwh),
+        driver_id=context.settings.driver,
+    )
+    localizer = context.localizer
+    cost, staying = (localizer.money(each, quote.currency) for each in (quote.cost_minor, quote.staying_cost_minor))
+    energy, span = localizer.energy(quote.energy_wh), localizer.duration(1000 * quote.charge_s)
+    lines = [localizer.tariff(quote.summary), localizer("quote", energy=energy, span=span, cost=cost)]
+    if staying != cost:
+        lines.append(localizer("quote_staying", cost=staying))
+    context.print_object(quote, "\n".join(lines))
+
+
+def _print(context: CommandContext, tariff: "Tariff") -> None:
+    context.print_list([tariff], (), _tariffs_table, "no_tariffs")
+
+
+def _tariffs_table(tariffs: "Iterable[Tariff]", localizer: Localizer, now_ms: int) -> Table:
+    table = _table(localizer, "tariff_version", "price", "owned")
+    for tariff in tariffs:
+        made = filter(None, (localizer.moment(tariff.created_ms, now_ms), plain(tariff.created_by or "")))
+        groups = (f"{plain(group)}: {plain(name)}" for group, name in tariff.groups.items())
+        table.add_row(
+            Text(f"{plain(tariff.id)}\n{', '.join(made)}"),
+            Text("\n".join((localizer.tariff(tariff.summary), *groups))),
+            Text("–" if tariff.points is None else str(tariff.points)),
+        )
+    return table
+
+
+async def _list_groups(context: CommandContext) -> None:
+    """List the groups of all nodes."""
+    found = await _api(context).groups()
+    context.print_list(found.items, found.errors, _groups_table, "no_groups")
+
+
+async def _set_group(
+    context: CommandContext,
+    group: _Group,
+    drivers: Annotated[list[str] | None, typer.Argument(metavar="[DRIVER]...", help="Drivers' ids.")] = None,
+) -> None:
+    """Create a group, or replace all its drivers."""
+    _print_group(context, await _api(context, group).group("PUT", group, body={"drivers": drivers or []}))
+
+
+async def _add_group(context: CommandContext, group: _Group, drivers: _Drivers) -> None:
+    """Add drivers to a group."""
+    _print_group(context, [await _api(context, group).group("PUT", group, "drivers", each) for each in drivers][-1])
+
+
+async def _remove_group(context: CommandContext, group: _Group, drivers: _Drivers) -> None:
+    """Take drivers out of a group."""
+    _print_group(context, [await _api(context, group).group("DELETE", group, "drivers", each) for each in drivers][-1])
+
+
+async def _delete_group(context: CommandContext, group: _Group) -> None:
+    """Delete a group that no tariff names."""
+    deleted = await _api(context, group).group("DELETE", group)
+    context.print_object(deleted, context.localizer("site_deleted", site=group))
+
+
+def _print_group(context: CommandContext, group: "Group") -> None:
+    context.print_list([group], (), _groups_table, "no_groups")
+
+
+def _groups_table(groups: "Iterable[Group]", localizer: Localizer, _now_ms: int) -> Table:
+    table = _table(localizer, "card_group", "group_drivers")
+    for group in groups:
+        table.add_row(Text(plain(group.id.rpartition(".")[0])), Text(", ".join(map(plain, group.drivers)) or "–"))
+    return table
+
+
+tariff = _group("Tariffs: what a charge would cost; and for operators, their versions and their points.")
+for _function in (_list, _show, _quote, _set, _assign, _versions, _delete):
+    add_command(tariff, _function, _function.__name__.lstrip("_"))
+
+group = _group("Groups of drivers, to which a tariff can give prices of their own. For operators.")
+for _group_function in (_list_groups, _set_group, _add_group, _remove_group, _delete_group):
+    add_command(group, _group_function, _group_function.__name__.split("_")[1])

@@ -1,0 +1,131 @@
+"""Asks several nodes the same question, for lists and totals of the whole network."""
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Generic, TypeVar
+from urllib.parse import urlencode
+
+import orjson
+
+from nodes.cluster.gossip.view import View
+from nodes.config import NodeConfig
+from nodes.domain.cluster import NodeState
+from nodes.errors import NodeBusy, PeerTimeout, PeerUnreachable
+from nodes.ports import Clock
+from nodes.requests.principal import Caller
+from nodes.requests.request import Action, Ask, CallApi, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import error_answer
+
+T = TypeVar("T")
+Json = dict[str, Any]
+
+
+@dataclass(frozen=True, slots=True)
+class Question(Generic[T]):
+    """What each node is asked on a caller's behalf."""
+
+    caller: Caller | None
+    own: Callable[[], Awaitable[T]]
+    """Returns this node's part."""
+    action: Callable[[str], Action]
+    """Returns the request for another node, such as ``api_get`` does."""
+    read: Callable[[str, Json], T | None]
+    """Returns that node's part from its response. None, or an error of a missing or wrong member: it doesn't fit the request."""
+    is_slow: bool = False
+    """Whether a node may take as long as for any request, such as for its totals. Otherwise all share ``list_ms``."""
+
+
+def api_get(path: str, **parameters: object) -> Callable[[str], CallApi]:
+    """Return a ``Question.action``: a ``GET`` with ``node`` and those of the parameters that aren't None."""
+    given = {name: value for name, value in parameters.items() if value is not None}
+    return lambda node_id: CallApi("GET", f"{path}?{urlencode({'node': node_id} | given)}")
+
+
+@dataclass(frozen=True, slots=True)
+class Gathered(Generic[T]):
+    """The parts of the nodes that have responded, and the problems of the others, both in the order of the nodes."""
+
+    parts: dict[str, T]
+    problems: dict[str, Answer]
+
+    @staticmethod
+    def of(results: Mapping[str, T | Answer]) -> "Gathered[T]":
+        """Sort the nodes' results into parts and problems."""
+        return Gathered(
+            {node_id: part for node_id, part in results.items() if not isinstance(part, Answer)},
+            {node_id: part for node_id, part in results.items() if isinstance(part, Answer)},
+        )
+
+    @property
+    def missing(self) -> list[Json]:
+        """What a list says about the nodes that it lacks."""
+        bodies = {node_id: orjson.loads(answer.body) for node_id, answer in self.problems.items()}
+        return [
+            {"node": node_id, "type": body.get("type"), "detail": str(body.get("detail", ""))}
+            for node_id, body in bodies.items()
+        ]
+
+    def answer(self, members: Json) -> Answer:
+        """Return a response with these members, ``nodes`` and ``missing``. If the only node is missing, its problem."""
+        if len(self.problems) == 1 and not self.parts:
+            return next(iter(self.problems.values()))
+        return Answer(200, orjson.dumps(members | {"nodes": list(self.parts), "missing": self.missing}))
+
+
+class FanOut:
+    """Bounds the questions in flight, the nodes that are asked at once, and the time."""
+
+    def __init__(self, config: NodeConfig, view: View, clock: Clock, ask: Ask) -> None:
+        self._node_id = config.node_id
+        self._limits = config.limits
+        self._view = view
+        self._clock = clock
+        self._ask = ask
+        self._in_flight = 0
+
+    def nodes_of(self, caller: Caller | None) -> list[str]:
+        """Return the nodes of the network that a caller's token is for, sorted."""
+        others = (known.node_id for known in self._view.nodes.values() if known.state is not NodeState.REMOVED)
+        node_ids = sorted({self._node_id, *others})
+        return [node_id for node_id in node_ids if caller is None or caller.principal.is_for(node_id)]
+
+    async def gather(self, node_ids: Sequence[str], question: Question[T]) -> Gathered[T]:
+        """Ask these nodes. Raises ``RequestError`` or ``StoreError`` if this node can't do that, or can't read its part."""
+        if self._in_flight >= self._limits.lists_max:
+            raise NodeBusy(f"{self._in_flight} lists of several nodes are in progress")
+        until_s = self._clock.monotonic_s() + self._limits.list_ms / 1000
+        at_once = asyncio.Semaphore(self._limits.list_peers_at_once)
+
+        async def part_of(node_id: str) -> T | Answer:
+            known = self._view.nodes.get(node_id)
+            if known is not None and known.state in (NodeState.DEAD, NodeState.LEFT):
+                return error_answer(PeerUnreachable(node_id, f"it is {known.state} ({known.reason})"))
+            async with at_once:
+                return await self.ask(node_id, question, int(1000 * (until_s - self._clock.monotonic_s())))
+
+        self._in_flight += 1
+        try:
+            results = dict(zip(node_ids, await asyncio.gather(*map(part_of, node_ids)), strict=True))
+        finally:
+            self._in_flight -= 1
+        return Gathered.of(results)
+
+    async def ask(self, node_id: str, question: Question[T], left_ms: int | None = None) -> T | Answer:
+        """Return one node's part, or its problem. ``left_ms``: what remains of ``list_ms``."""
+        if node_id == self._node_id:
+            if question.caller is not None:
+                question.caller.principal.check_node(node_id)
+            return await question.own()
+        timeout_ms = None if question.is_slow else self._limits.list_ms if left_ms is None else left_ms
+        if timeout_ms is not None and timeout_ms < 1:
+            return error_answer(PeerUnreachable(node_id, "the time limit passed before it was asked"))
+        request = Request(node_id, question.action(node_id), timeout_ms=timeout_ms, caller=question.caller)
+        if (answer := await self._ask(request)).status != 200:
+            return answer
+        try:
+            part = question.read(node_id, orjson.loads(answer.body))
+        except (LookupError, TypeError, ValueError, AttributeError):
+            part = None
+        return error_answer(PeerTimeout(node_id, "its response doesn't match the request")) if part is None else part

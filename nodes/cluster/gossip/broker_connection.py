@@ -1,0 +1,201 @@
+"""One connection to a broker, by aiomqtt, that can be ended at any moment."""
+
+import asyncio
+import logging
+import math
+import socket
+import ssl
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from typing import Any, TypeVar, cast
+
+import aiomqtt
+from aiomqtt import MqttError
+from paho.mqtt.client import MQTTMessage
+from paho.mqtt.reasoncodes import ReasonCode
+
+from nodes.cluster.gossip.paho import BoundedPaho
+from nodes.config import Limits
+from nodes.ports import Message
+
+_CLOSE_S = 1.0
+"""Time for the last packets to leave when a connection is closed."""
+_UNCONFIRMED_MAX = 128
+"""Messages of one call that are in flight together: a whole batch of the publisher. aiomqtt's time per message grows with
+their number."""
+_TOPIC_BYTES_MAX = 65_535
+_LOGIN_REFUSALS = {
+    1: "unacceptable protocol version",
+    2: "client id rejected",
+    3: "server unavailable",
+    4: "bad user name or password",
+    5: "not authorized",
+}
+"""Return codes of CONNACK (MQTT 3.1.1, 3.2.2.3)."""
+
+_log = logging.getLogger(__name__)
+_library_log = logging.getLogger(f"{__name__}.aiomqtt")
+_library_log.setLevel(logging.CRITICAL)  # it warns of every batch ("pending publish calls"); the bus logs failures
+
+_T = TypeVar("_T")
+
+
+class LoginRefused(MqttError):
+    """The broker has refused the connection. The text is its reason."""
+
+
+class BrokerConnection:
+    """An ``aiomqtt.Client`` for one connection: ``open``, then ``subscribe`` and ``publish``, and always ``close``.
+
+    ``subscribe`` and ``publish`` wait as long as bytes arrive, because their answer may be queued behind all retained messages.
+    They raise ``MqttError`` after a silence of ``broker_timeout_s``; ``open`` has no time limit.
+
+    All calls raise ``MqttError`` as soon as the connection ends. aiomqtt alone can't do that:
+    its calls outlast the connection, and its thread goes on connecting after a cancellation
+    (https://github.com/empicano/aiomqtt/issues/377). So the TCP connection is made here, and shut down to end both.
+    """
+
+    def __init__(self, on_message: Callable[[Message], None], limits: Limits, **options: Any) -> None:
+        """``options`` are those of ``aiomqtt.Client``. The end of a payload above ``gossip_bytes_max`` may be missing."""
+        self.on_message = on_message
+        self.ended: asyncio.Future[str] = asyncio.get_running_loop().create_future()
+        """Done, with the reason, when the connection has ended."""
+        self._loop = asyncio.get_running_loop()
+        self._silence_s = limits.broker_timeout_s
+        self._socket: socket.socket | None = None
+        self._opening: asyncio.Task[object] | None = None
+        self._client = aiomqtt.Client(timeout=math.inf, max_inflight_messages=0, logger=_library_log, **options)
+        self._client._disconnected.add_done_callback(self._on_disconnected)
+        self._client._client.__class__ = BoundedPaho  # aiomqtt has no argument for it
+        self._paho = cast("BoundedPaho", self._client._client)
+        self._paho.packet_bytes_max = 2 + _TOPIC_BYTES_MAX + 2 + limits.gossip_bytes_max + 1
+        self._paho.connect_timeout = limits.broker_timeout_s
+        self._paho.on_message = self._on_message
+        self._paho.on_socket_close = self._on_socket_close
+        self._paho.on_socket_register_write = self._on_socket_register_write
+
+    async def open(self, host: str, port: int) -> None:
+        """Connect and log in. Also raises ``LoginRefused`` and ``OSError``."""
+        transport, _ = await self._loop.create_connection(asyncio.Protocol, host, port)  # sets TCP_NODELAY
+        try:
+            self._socket = self._paho.tcp_socket = transport.get_extra_info("socket").dup()
+        finally:
+            transport.abort()
+        self._opening = self._loop.create_task(self._client.__aenter__())
+        try:
+            await asyncio.shield(self._opening)
+        except MqttError as error:
+            if code := self._paho.login_code:
+                raise LoginRefused(_LOGIN_REFUSALS.get(code, f"return code {code}")) from None
+            if isinstance(error.__context__, ssl.SSLError):
+                raise error.__context__ from None
+            raise
+
+    async def subscribe(self, topics: Sequence[str]) -> list[str]:
+        """Subscribe to topic filters with QoS 1. Returns those that the broker has refused."""
+        subscribing = self._loop.create_task(self._client.subscribe([(topic, 1) for topic in topics]))
+        codes = cast("list[ReasonCode]", await self._unless_ended(subscribing))
+        return [topic for topic, code in zip(topics, codes, strict=False) if code.is_failure]
+
+    async def publish(self, messages: Sequence[Message]) -> None:
+        """Publish messages in that order, without waiting between them, until the broker has acknowledged all."""
+        for start in range(0, len(messages), _UNCONFIRMED_MAX):
+            batch = messages[start : start + _UNCONFIRMED_MAX]
+            calls = (self._client.publish(each.topic, each.payload, qos=1, retain=each.retain) for each in batch)
+            await self._unless_ended(asyncio.gather(*calls))
+
+    def ping(self) -> None:
+        """Make the broker respond. paho ends the connection if nothing arrives for one to two keep-alives."""
+        self._paho._send_pingreq()
+
+    def abort(self, reason: str = "the connection has ended") -> None:
+        """End the connection at once. The broker publishes the will."""
+        self._end(reason)
+        if self._socket is not None:
+            with suppress(OSError):
+                self._socket.shutdown(socket.SHUT_RDWR)
+
+    async def close(self) -> None:
+        """Disconnect in order if the connection still exists, so that the broker doesn't publish the will.
+
+        paho closes its socket right after DISCONNECT. If messages are arriving, the kernel would answer them with a
+        reset, which the broker may see first. So the connection is read until the broker closes it.
+        """
+        self._paho.on_message = None
+        if self._socket is None or self._opening is None:
+            return
+        try:
+            if not self.ended.done() and not self._paho.disconnect():
+                with suppress(OSError):  # also TimeoutError
+                    async with asyncio.timeout(_CLOSE_S):
+                        await asyncio.wait([self.ended])
+                        while await self._loop.sock_recv(self._socket, 65_536):  # noqa: ASYNC110 - it discards data, and is no polling
+                            await asyncio.sleep(0)  # sock_recv doesn't yield while data is there
+        finally:
+            self.abort()
+            self._opening.add_done_callback(self._release)
+            await asyncio.wait([self._opening])
+
+    def _release(self, opening: asyncio.Task[object]) -> None:
+        """Close the sockets, now that aiomqtt's thread has ended."""
+        assert self._socket is not None
+        _retrieve(opening)
+        self._paho._sock_close()
+        self._socket.close()
+
+    async def _unless_ended(self, call: asyncio.Future[_T]) -> _T:
+        call.add_done_callback(_retrieve)
+        try:
+            either: list[asyncio.Future[Any]] = [call, self.ended]
+            left_s = self._silence_s
+            while not (await asyncio.wait(either, timeout=left_s, return_when=asyncio.FIRST_COMPLETED))[0]:
+                left_s = self._paho.heard_s + self._silence_s - time.monotonic()
+                if left_s <= 0:
+                    raise MqttError("the broker does not respond")
+            if not call.done():
+                raise MqttError(self.ended.result())
+            return call.result()
+        finally:
+            call.cancel()
+
+    def _end(self, reason: str) -> None:
+        if self.ended.done():
+            return
+        self.ended.set_result(reason)
+        if not (connected := self._client._connected).done():  # aiomqtt would go on waiting for CONNACK
+            connected.set_exception(MqttError(reason))
+            _retrieve(connected)
+
+    def _on_message(self, _client: object, _userdata: object, message: MQTTMessage) -> None:
+        """Deliver without aiomqtt's queue: a flood then waits at the broker, and nothing is dropped here."""
+        if not self.ended.done():
+            self.on_message(Message(message.topic, bytes(message.payload), retain=bool(message.retain)))
+
+    def _on_disconnected(self, disconnected: asyncio.Future[None]) -> None:
+        """After an exception in reading, aiomqtt leaves the socket open."""
+        error = disconnected.exception()
+        if error is None or self.ended.done():
+            return
+        if not isinstance(error, MqttError | OSError):
+            _log.error("a packet from the broker could not be processed", exc_info=error)
+        self.abort(str(error))
+
+    def _on_socket_close(self, client: Any, userdata: object, sock: Any) -> None:
+        self._client._on_socket_close(client, userdata, sock)
+        self._end("the connection has ended")
+
+    def _on_socket_register_write(self, _client: object, _userdata: object, sock: Any) -> None:
+        """Like aiomqtt's, but not for a socket that is closed by then: its descriptor may be another one's."""
+
+        def add_writer() -> None:
+            if (present := self._paho.socket()) is not None and present is sock:
+                self._loop.add_writer(present.fileno(), self._paho.loop_write)
+
+        self._loop.call_soon_threadsafe(add_writer)
+
+
+def _retrieve(future: asyncio.Future[Any]) -> None:
+    """Keep asyncio from logging an exception that nobody waits for any more."""
+    if not future.cancelled():
+        future.exception()

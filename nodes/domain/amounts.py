@@ -1,0 +1,47 @@
+"""Cost and energy in whole numbers: watt-hours, watts, and the currency's minor unit (cents, centavos)."""
+
+CURRENCY_PATTERN = r"^[A-Z]{3}$"
+NO_CURRENCY = "XXX"
+"""ISO 4217's code for none: of a simulated point whose price nobody has given."""
+_NO_MINOR_UNIT = frozenset("BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF".split())  # noqa: SIM905 - one line
+_THREE_DIGITS = frozenset("BHD IQD JOD KWD LYD OMR TND".split())  # noqa: SIM905
+
+
+def minor_digits(currency: str) -> int:
+    """Return the number of decimals of a currency by ISO 4217 (as of 2026): BRL 2, JPY 0, KWD 3."""
+    return 0 if currency in _NO_MINOR_UNIT else 3 if currency in _THREE_DIGITS else 2
+
+
+CURRENCY_SIGNS = {"BRL": "R$", "EUR": "€", "GBP": "£", "USD": "$"}
+MS_PER_HOUR = 3_600_000
+
+
+def cost_minor(energy_wh: int, price_per_kwh_minor: int) -> int:
+    """Return the price of that energy in the currency's minor unit, rounded half up. Both arguments are >= 0."""
+    assert energy_wh >= 0
+    assert price_per_kwh_minor >= 0
+    return (energy_wh * price_per_kwh_minor + 500) // 1000
+
+
+ENERGY_TOLERANCE_PERCENT = 20
+"""How far the energy of a session may exceed nominal power times time, and the battery's free capacity.
+
+Mains voltage, and with it the power, may be 10 % above nominal (EN 50160), a meter of class A may read 2 % too much
+(EN 50470-3), and of the metered energy up to 15 % is lost on its way into the battery.
+"""
+
+
+def energy_limit_wh(power_w: int, duration_ms: int) -> int:
+    """Return the most energy that the power delivers in that time, in whole watt-hours, rounded down."""
+    assert power_w >= 0
+    return power_w * max(0, duration_ms) // MS_PER_HOUR
+
+
+def plausible_energy_wh(power_w: int, duration_ms: int, capacity_wh: int | None) -> int:
+    """Return the most energy that a meter may show after that time, with the tolerance. ``capacity_wh``: the battery's
+    free capacity, if it is known.
+    """
+    limit_wh = energy_limit_wh(power_w, duration_ms)
+    if capacity_wh is not None:
+        limit_wh = min(limit_wh, max(0, capacity_wh))
+    return limit_wh * (100 + ENERGY_TOLERANCE_PERCENT) // 100

@@ -1,0 +1,1 @@
+"""Bills, and the usage that they price."""

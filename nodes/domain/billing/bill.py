@@ -1,0 +1,212 @@
+"""Bills. Their amounts never change: a correction is a credit, which cancels a bill, and a new bill."""
+
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from typing import Annotated
+
+from nodes.domain.fields import (
+    IN_MEMORY,
+    Currency,
+    Layout,
+    Millis,
+    PointId,
+    PriceMinor,
+    ReservationId,
+    SessionId,
+    Value,
+)
+from nodes.domain.frozen import statically_frozen
+from nodes.domain.ids import NODE_ID_PATTERN
+from nodes.domain.tariffs.pricing import Line, TaxAmount
+from nodes.domain.tariffs.pricing.periods import State
+
+BILL_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\.b[1-9][0-9]{0,14}$"
+BillId = Annotated[str, Value(example="server1.b17", pattern=BILL_ID_PATTERN)]
+
+
+def bill_id(node: str, number: int) -> str:
+    """Return the id of a node's bill."""
+    return f"{node}.b{number}"
+
+
+def number_of(identifier: str) -> int:
+    """Return a bill's number, from its id."""
+    return int(identifier.rpartition(".b")[2])
+
+
+class BillKind(StrEnum):
+    """A credit has the data of the bill that it cancels, with energy and amounts negated."""
+
+    BILL = "bill"
+    CREDIT = "credit"
+
+
+class BillCause(StrEnum):
+    """Why a bill was issued, and the credit before it."""
+
+    SESSION = "session"
+    WAIT = "wait"
+    """The station has not reported the session's end in time."""
+    NO_SHOW = "no-show"
+    CANCELLATION = "cancellation"
+    LATE_REPORT = "late-report"
+    CORRECTION = "correction"
+    REFUND = "refund"
+    ASSIGNMENT = "assignment"
+
+
+@statically_frozen
+class BillPeriod:
+    """A time in which no price changed. Power and current, least and most, are given if the tariff depends on them."""
+
+    start_s: int
+    duration_s: int
+    state: State
+    energy_wh: int
+    power_w: tuple[str, ...] | None = None
+    current_a: tuple[str, ...] | None = None
+
+
+@statically_frozen
+class Place:
+    """A point as it was when a charge was first billed."""
+
+    name: str
+    address: str | None
+    lat: float | None
+    lon: float | None
+    connector: str | None
+    max_power_w: int
+    station_id: str | None
+    company: Annotated[str | None, Layout(since=10)] = None
+
+
+@statically_frozen
+class Corrections:
+    """All that operators have changed about a charge. It holds for its later bills, too."""
+
+    energy_wh: int | None = None
+    """Billed in place of the meter's."""
+    assigned_wh: int = 0
+    """Billed in addition to the meter's."""
+    driver_id: str | None = None
+    refund_minor: int = 0
+    """With taxes."""
+    is_free: bool = False
+    """Whether all is refunded."""
+
+    def billed_wh(self, metered_wh: int) -> int:
+        """Return the energy to bill."""
+        return metered_wh + self.assigned_wh if self.energy_wh is None else self.energy_wh
+
+    def more(self, assigned_wh: int) -> "Corrections":
+        """Return the corrections after further energy was assigned."""
+        energy_wh = None if self.energy_wh is None else self.energy_wh + assigned_wh
+        return replace(self, energy_wh=energy_wh, assigned_wh=self.assigned_wh + assigned_wh)
+
+
+@statically_frozen
+class Correction:
+    """What an operator changes about a bill, and why."""
+
+    reason: str
+    energy_wh: int | None = None
+    driver_id: str | None = None
+    refund_minor: int = 0
+    is_free: bool = False
+
+    def added_to(self, earlier: Corrections) -> Corrections:
+        """Return the corrections after this one."""
+        return Corrections(
+            earlier.energy_wh if self.energy_wh is None else self.energy_wh,
+            earlier.assigned_wh,
+            self.driver_id or earlier.driver_id,
+            earlier.refund_minor + self.refund_minor,
+            earlier.is_free or self.is_free,
+        )
+
+
+@dataclass(slots=True, kw_only=True)
+class Bill:
+    """What a driver pays for a session, for an unused reservation, or for energy that an operator has assigned.
+
+    A draft has the number 0. Issuing it sets id, number, cause, time, operator and reason.
+    """
+
+    id: BillId = ""
+    number: Annotated[int, Value("counts the node's bills and credits, without gaps", 17)] = 0
+    kind: BillKind = BillKind.BILL
+    cause: BillCause = BillCause.SESSION
+    session_id: SessionId | None = None
+    reservation_id: ReservationId | None = None
+    point_id: PointId
+    site_id: str | None
+    driver_id: str
+    id_tag: str | None = None
+    tariff_id: Annotated[str | None, Value("the tariff's version; null: only `price_per_kwh_minor` counts")]
+    price_per_kwh_minor: PriceMinor
+    time_zone: str | None
+    currency: Currency
+    started_ms: Millis
+    ended_ms: Millis
+    issued_ms: Millis = 0
+    energy_wh: int = 0
+    excl_minor: int = 0
+    incl_minor: int = 0
+    """This and the one before: the totals with and without taxes, in the currency's minor unit."""
+    credits: BillId | None = None
+    replaces: BillId | None = None
+    issued_by: Annotated[str | None, Value("the operator; null: the node", "support")] = None
+    reason: str | None = None
+    periods: tuple[BillPeriod, ...] = ()
+    lines: tuple[Line, ...] = ()
+    taxes: tuple[TaxAmount, ...] = ()
+    place: Place
+    corrections: Corrections | None = None
+    has_net_prices: Annotated[bool, Value("whether the lines' unit prices are without taxes")] = False
+    session_seq: Annotated[int | None, Value("`seq` of the session's state that was priced", 18)] = None
+
+
+@statically_frozen
+class DueBill:
+    """A session that is over and waits for its bill, or for the check whether its bill still holds."""
+
+    id: SessionId
+    due_ms: Millis
+    awaits_station: bool
+    is_deleted: Annotated[bool, IN_MEMORY] = False
+
+
+@statically_frozen
+class BillQuery:
+    """Which of a node's bills to read, newest first. The times are those of issue, unless ``is_by_end``."""
+
+    from_ms: int | None = None
+    until_ms: int | None = None
+    is_by_end: bool = False
+    driver_id: str | None = None
+    id_tag: str | None = None
+    point_id: str | None = None
+    site_id: str | None = None
+    session_id: str | None = None
+    number: int | None = None
+    is_current: bool = False
+    """Neither credits nor the bills that they cancel."""
+    is_oldest_first: bool = False
+    after: tuple[int, int] | None = None
+    """Time and number of the last bill of the page before."""
+    limit: int = 1
+    driver_contains: str | None = None
+    """A part of the driver's name, whatever its case and accents."""
+
+
+@statically_frozen
+class BillTotals:
+    """The numbers of bills and credits in a currency, and their sums."""
+
+    currency: str
+    bills: int
+    credits: int
+    energy_wh: int
+    excl_minor: int
+    incl_minor: int

@@ -1,0 +1,259 @@
+"""What a session has used and what that costs: its energy over time, and when its vehicle was idle or paused.
+
+A session keeps what was reported (``curve``, ``states``). That a vehicle asks for nothing is only a claim: stations report
+the same of a car that is offered too little, or sleeps after a pause. So the meter has to agree, and in doubt the time is a
+pause, which costs no idle fee. ``docs/reference/pricing_rules.md`` has the rules.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from itertools import pairwise
+from operator import itemgetter
+
+from nodes.domain.amounts import ENERGY_TOLERANCE_PERCENT, MS_PER_HOUR
+from nodes.domain.point import Point
+from nodes.domain.session import OF_BAY, OF_CLOCK, OF_LINK, OF_SITE, OF_VEHICLE, ChargeState, Session, SessionStatus
+from nodes.domain.stations.transaction_rules import BY_DRIVER, NOT_RESERVED
+from nodes.domain.tariffs.pricing import Priced, Tariff, Usage, idle_fee_from_ms, price_usage, reservation_usage
+
+_Span = tuple[int, int]
+"""From and until before, in milliseconds."""
+_Curve = Sequence[tuple[int, int]]
+
+_SHORTEST_IDLE_MS = 60_000
+"""Stations report an idle car for some seconds when it starts, and before it is unplugged."""
+_REACTION_MS = 60_000
+"""For how long a car may go on charging under a lower limit."""
+_CHARGED_WH = 100
+"""Energy that shows a car to be awake, and able to use what it is offered."""
+_STANDBY_W = 100
+_STANDBY_WH = 20
+"""These two: what a meter may count while a car only waits."""
+_AC_MAX_W = 44_000
+_AC_V, _DC_V = 230, 400
+"""Voltages by which a current is estimated, at points up to and above ``_AC_MAX_W``."""
+_FAILURES = ("PowerLoss", "Reboot", "HardReset", "SoftReset", "ImmediateReset", "GroundFault", "OvercurrentFault")
+"""OCPP's reasons for a stop that say that the station has failed, or was restarted."""
+LEAVES_CABLE = BY_DRIVER - {"EVDisconnected"}
+"""OCPP's reasons for a stop after which the driver is to pull the cable."""
+_TIME = itemgetter(0)
+
+
+def usage_of(session: Session, until_ms: int | None = None) -> Usage:
+    """Return what a session has used. One that goes on counts until ``until_ms``, or else until its last reading."""
+    until_ms = until_ms and until_ms - (session.lag_ms or 0)  # by the station's clock
+    start_ms, stop_ms = session.started_ms, _end_ms(session, until_ms)
+    curve = _whole_curve(session, stop_ms)
+    parked = _spans(session, OF_BAY, ChargeState.PARKED, max(stop_ms, until_ms or 0, session.last_of(OF_BAY)[0]))
+    end_ms = max([stop_ms, *(until for _, until in _long(parked))])
+    if end_ms > stop_ms:
+        curve.append((end_ms, session.energy_wh))
+    reserved = None if session.reserved_ms is None else (min(session.reserved_ms, start_ms), start_ms, False)
+
+    # 1. What was reported. A session that is over for its point only completes its energy.
+    claimed = _spans(session, OF_VEHICLE, ChargeState.IDLE, stop_ms)
+    withheld = _spans(session, OF_VEHICLE, ChargeState.PAUSED, end_ms)
+    limited = _spans(session, OF_SITE, ChargeState.LIMITED, end_ms)
+    offline = _spans(session, OF_LINK, ChargeState.OFFLINE, end_ms)
+    over = [] if session.ended_ms is None or session.reason == NOT_RESERVED else [(session.ended_ms, end_ms)]
+
+    # 2. Idle: what remains of the claims without the time that isn't the driver's fault, or isn't known.
+    quiet = _quiet(_without(claimed, _merged([*limited, *offline, *over])), curve, session.max_power_w)
+    lowered_ms = (at_ms for at_ms, state in session.states if state == ChargeState.LOWERED)
+    disturbed_ms = sorted([*(until for _, until in (*withheld, *limited)), *lowered_ms])
+    idle = list(_after_charging(_long(quiet), disturbed_ms, curve))
+    if parked:  # the driver has stopped, so the car needn't show that it is full
+        parked = _quiet(((since, min(until, end_ms)) for since, until in parked), curve, session.max_power_w)
+        idle = _long(_merged([*idle, *_without(parked, offline)]))
+
+    # 3. Paused: all other time in which nothing flowed by what was reported.
+    resting = _quiet([*withheld, *limited, *over, *_long(claimed), (stop_ms, end_ms)], curve, session.max_power_w)
+    skipped = _spans(session, OF_CLOCK, ChargeState.SKIPPED, end_ms)
+    idle = _without(idle, skipped)
+    return Usage(start_ms, end_ms, curve, idle, _without(_merged(resting + skipped), idle), reserved)
+
+
+def billed_states(session: Session, now_ms: int) -> list[tuple[int, ChargeState]]:
+    """Return the states of a session under a tariff as they are billed, each with its beginning. Others have none."""
+    if session.tariff_id is None:
+        return []
+    usage = usage_of(session, now_ms)
+    charging = _without([(usage.start_ms, usage.end_ms)], _merged([*usage.idle, *usage.paused]))
+    by_state = zip(OF_VEHICLE, (charging, usage.idle, usage.paused), strict=True)
+    return sorted((since_ms, state) for state, spans in by_state for since_ms, _ in spans)
+
+
+def priced_without_energy(session: Session, tariff: Tariff) -> Priced | None:
+    """Return the price of a session that has ended without energy; None: it is free, as a refused card's is.
+
+    Its reservation costs what a cancellation at plug-in would, or what a no-show does if no car has come. It is free if the
+    point has failed.
+    """
+    if session.reserved_ms is None or session.reason in ("fault", "point-retired") or session.stop_reason in _FAILURES:
+        return None
+    until_ms = session.ended_ms or 0 if session.is_awaited else session.started_ms
+    usage = reservation_usage(min(session.reserved_ms, session.started_ms), until_ms, session.is_awaited)
+    due = price_usage(tariff, usage, session.time_zone or "UTC")
+    return due if due.incl_minor else None
+
+
+def is_running(session: Session) -> bool:
+    """Whether a session's time counts: it is active, or its station charges although the point wasn't free."""
+    return session.ended_ms is None or (session.is_open and session.reason == NOT_RESERVED)
+
+
+def may_stay_parked(session: Session, point: Point) -> bool:
+    """Whether a session pays an idle fee if its car stays plugged in: the driver or the car has just stopped the charge."""
+    is_stopped = session.reason == "driver" and session.stop_reason in LEAVES_CABLE
+    was_parked = any(state == ChargeState.PARKED for _, state in session.states)
+    return is_stopped and not was_parked and pays_for_idling(session, point)
+
+
+def pays_for_idling(session: Session, point: Point) -> bool:
+    """Whether a session has charged under a tariff with an idle fee."""
+    return session.tariff_id is not None and session.energy_wh > 0 and _tariff(session, point).has_idle_fee
+
+
+def priced(session: Session, tariff: Tariff, until_ms: int | None = None) -> Priced:
+    """Return the price of a session's usage, as if it were valid and had energy."""
+    return price_usage(tariff, usage_for(tariff, session, until_ms), session.time_zone or "UTC")
+
+
+def cost_of(session: Session, point: Point, now_ms: int) -> int:
+    """Return the gross cost of a session under a tariff at that time, in the currency's minor unit."""
+    if session.status is SessionStatus.INVALID:
+        return 0
+    tariff = _tariff(session, point)
+    is_used = session.status is SessionStatus.ACTIVE or session.energy_wh
+    due = priced(session, tariff, now_ms) if is_used else priced_without_energy(session, tariff)
+    return 0 if due is None else due.incl_minor
+
+
+def as_of(session: Session, point: Point, now_ms: int) -> Session:
+    """Return a session with its cost at that time: under a tariff, that grows between two reports."""
+    if session.tariff_id is None or not (is_running(session) or session.is_parked):
+        return session
+    return replace(session, cost_minor=cost_of(session, point, now_ms))
+
+
+def idle_times(session: Session, point: Point, now_ms: int) -> tuple[int | None, int | None]:
+    """Return since when the vehicle of a session under a tariff is idle, and from when that costs money if it stays so."""
+    has_been_idle = is_running(session) and any(state == ChargeState.IDLE for _, state in session.states)
+    if not (has_been_idle or session.is_parked):
+        return None, None
+    tariff = _tariff(session, point)
+    usage = usage_for(tariff, session, now_ms + _SHORTEST_IDLE_MS)
+    if not usage.idle or usage.idle[-1][1] < usage.end_ms:
+        return None, None
+    return usage.idle[-1][0], idle_fee_from_ms(tariff, usage, session.time_zone or "UTC")
+
+
+def _tariff(session: Session, point: Point) -> Tariff:
+    assert session.tariff_id is not None
+    return point.tariffs.tariff(session.tariff_id)
+
+
+def usage_for(tariff: Tariff, session: Session, until_ms: int | None) -> Usage:
+    """Return the usage, with currents if the tariff depends on them. They follow from the energy, which all stations send."""
+    usage = usage_of(session, until_ms)
+    if not tariff.needs_current:
+        return usage
+    volts = _AC_V if session.max_power_w <= _AC_MAX_W else _DC_V
+    currents = [
+        (from_ms, (to_wh - from_wh) * MS_PER_HOUR // (volts * max(1, to_ms - from_ms)))
+        for (from_ms, from_wh), (to_ms, to_wh) in pairwise(usage.curve)
+    ]
+    return usage._replace(currents=currents)
+
+
+def _end_ms(session: Session, until_ms: int | None) -> int:
+    read_ms = session.curve[-1][0] if session.curve else None
+    if session.ended_ms is None or is_running(session):
+        end_ms = max(until_ms or session.metered_ms or 0, read_ms or 0)
+    elif session.station_id is None:
+        end_ms = session.ended_ms
+    else:  # its stop, or without one its last reading: the end at the node is by another clock
+        end_ms = read_ms or session.metered_ms or 0
+    return max(session.started_ms, end_ms)
+
+
+def _whole_curve(session: Session, end_ms: int) -> list[tuple[int, int]]:
+    """Return the curve from 0 at the start to the session's energy at the end. A later reading corrects higher ones."""
+    start_ms, total_wh = session.started_ms, session.energy_wh
+    points = list(session.curve)
+    last_ms, last_wh = points[-1] if points else (start_ms, 0)
+    if last_wh != total_wh:
+        points.append((max(session.metered_ms or start_ms, last_ms), total_wh))
+    backwards = [(end_ms, total_wh)]
+    for at_ms, energy_wh in reversed(points):
+        later_ms, later_wh = backwards[-1]
+        if (inside_ms := max(at_ms, start_ms + 1)) < later_ms:
+            backwards.append((inside_ms, min(energy_wh, later_wh)))
+    return [(start_ms, 0), *reversed(backwards)]
+
+
+def _spans(session: Session, track: Sequence[ChargeState], state: ChargeState, end_ms: int) -> list[_Span]:
+    """Return when a track had a state, within the session."""
+    steps = [*(each for each in session.states if each[1] in track), (end_ms, "")]
+    found = ((since, until) for (since, held), (until, _) in pairwise(steps) if held == state)
+    return _merged((max(since, session.started_ms), min(until, end_ms)) for since, until in found)
+
+
+def _quiet(spans: Iterable[_Span], curve: _Curve, max_power_w: int) -> list[_Span]:
+    """Return the spans without the time between two readings whose energy can't all have flowed outside them."""
+    most_w = max_power_w * (100 + ENERGY_TOLERANCE_PERCENT) // 100
+    quiet = []
+    for since_ms, until_ms in _merged((max(since, curve[0][0]), until) for since, until in spans):
+        first = bisect_right(curve, since_ms, key=_TIME) - 1
+        flowing = []
+        for (from_ms, from_wh), (to_ms, to_wh) in pairwise(curve[first : bisect_left(curve, until_ms, key=_TIME) + 1]):
+            inside_ms = min(to_ms, until_ms) - max(from_ms, since_ms)
+            possible = _STANDBY_W * inside_ms + most_w * (to_ms - from_ms - inside_ms)
+            if (to_wh - from_wh - _STANDBY_WH) * MS_PER_HOUR > possible:
+                flowing.append((from_ms, to_ms))
+        quiet += _without([(since_ms, until_ms)], flowing)
+    return quiet
+
+
+def _after_charging(spans: Iterable[_Span], disturbed_ms: Sequence[int], curve: _Curve) -> Iterator[_Span]:
+    """Yield the spans before which the car has charged since it was last disturbed, or had finished already."""
+    finished_wh = None
+    for since_ms, until_ms in spans:
+        first = bisect_left(curve, since_ms, key=_TIME)
+        energy_wh = curve[first if curve[first][0] <= until_ms else first - 1][1]
+        before_wh = 0
+        if count := bisect_right(disturbed_ms, since_ms):
+            settled = bisect_left(curve, disturbed_ms[count - 1] + _REACTION_MS, key=_TIME)
+            before_wh = curve[min(settled, len(curve) - 1)][1]
+        if energy_wh - before_wh > _CHARGED_WH or (finished_wh is not None and energy_wh - finished_wh <= _CHARGED_WH):
+            finished_wh = energy_wh
+            yield since_ms, until_ms
+
+
+def _long(spans: Iterable[_Span]) -> list[_Span]:
+    return [(since, until) for since, until in spans if until - since >= _SHORTEST_IDLE_MS]
+
+
+def _merged(spans: Iterable[_Span]) -> list[_Span]:
+    """Return the spans in order, without empty ones, and as one where they touch."""
+    merged: list[_Span] = []
+    for since_ms, until_ms in sorted(each for each in spans if each[0] < each[1]):
+        if merged and since_ms <= merged[-1][1]:
+            merged[-1] = merged[-1][0], max(merged[-1][1], until_ms)
+        else:
+            merged.append((since_ms, until_ms))
+    return merged
+
+
+def _without(spans: Iterable[_Span], others: Sequence[_Span]) -> list[_Span]:
+    """Return what remains of the spans outside the others, which are in order and don't overlap."""
+    left = []
+    for span in spans:
+        since_ms, until_ms = span
+        near = others[bisect_right(others, since_ms, key=itemgetter(1)) : bisect_left(others, until_ms, key=_TIME)]
+        for other_since_ms, other_until_ms in near:
+            left.append((since_ms, other_since_ms))
+            since_ms = other_until_ms
+        left.append((since_ms, until_ms))
+    return [(since, until) for since, until in left if since < until]

@@ -1,0 +1,91 @@
+"""Rules for an operator's changes to a point: correct it, retire it, and bring it back."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from nodes.domain.amounts import minor_digits
+from nodes.domain.charging_rules import stopped
+from nodes.domain.commands import ChangePoint
+from nodes.domain.events import Event, PointChanged, ReservationReleased
+from nodes.domain.point import Connector, Point, PointSpec
+from nodes.domain.refusals import PointInvalid, Refusal
+from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.tariffs import rules
+
+RETIRED = "point-retired"
+"""Why a reservation or session has ended."""
+
+
+def completed(point: Point, spec: PointSpec, now_ms: int) -> PointSpec:
+    """Return settings with what the node sets: the tariff in force, and the company's name."""
+    spec = rules.with_tariff_in_force(point, spec, now_ms)
+    return spec if spec.company == point.tariffs.company else replace(spec, company=point.tariffs.company)
+
+
+def change(point: Point, command: ChangePoint, now_ms: int) -> Sequence[Event] | Refusal:
+    """Change the settings. Reservations and a running session keep their price, currency and power."""
+    was_retired = point.spec.retired_ms is not None
+    is_retired = was_retired if command.retired is None else command.retired
+    if is_retired and command.maintenance is False:
+        return PointInvalid("maintenance: a retired point can't be in service; bring it back with retired: false")
+    try:
+        spec = _corrected(point, command)
+    except (ValueError, TypeError) as error:
+        return PointInvalid(str(error))
+    maintenance, retired_ms = point.maintenance, point.spec.retired_ms  # a points file knows neither
+    if is_retired != was_retired:
+        maintenance, retired_ms = is_retired, now_ms if is_retired else None
+    if command.maintenance is not None:
+        maintenance = command.maintenance
+    spec = completed(point, replace(spec, retired_ms=retired_ms), now_ms)
+    if spec == point.spec and maintenance == point.maintenance:
+        return []
+    return [*(_cleared(point, now_ms) if is_retired else ()), PointChanged(spec, maintenance, point.fault)]
+
+
+def released(reservation: Reservation, now_ms: int) -> ReservationReleased:
+    """Return the event that cancels a reservation of a retired point, free of charge."""
+    return ReservationReleased(reservation.id, ReservationStatus.CANCELED, min(now_ms, reservation.end_ms), RETIRED)
+
+
+def _cleared(point: Point, now_ms: int) -> list[Event]:
+    """Return the end of the running session, which is billed, and of all reservations.
+
+    A trip's stop in doubt stays, because only the trip's decision may end it. It is cancelled when it is confirmed.
+    """
+    session = point.session
+    ended: list[Event] = [] if session is None else [stopped(session, session.energy_wh, now_ms, RETIRED)]
+    held = (point.reservations[entry.reservation_id] for entry in point.calendar)
+    return ended + [released(each, now_ms) for each in held if each.status is ReservationStatus.RESERVED]
+
+
+def _corrected(point: Point, command: ChangePoint) -> PointSpec:
+    """Return the settings with the command's values. Raises ``ValueError`` naming the field."""
+    spec = before = point.spec if command.spec is None else command.spec
+    if command.connector is not None and (command.connector or None) != spec.connector:
+        spec = replace(
+            spec, connector=Connector(command.connector) if command.connector else None, connector_label=None
+        )
+    spec = replace(
+        spec,
+        name=spec.name if command.name is None else command.name,
+        location=replace(spec.location, **dict(command.location or ())),  # type: ignore[arg-type] # typed by name
+        max_power_w=spec.max_power_w if command.max_power_w is None else command.max_power_w,
+        connector_label=spec.connector_label if command.connector_label is None else command.connector_label or None,
+        currency=command.currency or spec.currency,
+        terms=replace(spec.terms, **dict(command.terms)),
+        time_zone=spec.time_zone if command.time_zone is None else command.time_zone,
+    )
+    spec = rules.with_choice(point, spec, command.tariff, command.price_per_kwh_minor)
+    if spec.currency != before.currency:
+        _check_currency(point, spec, before.currency, has_new_price=command.price_per_kwh_minor is not None)
+    return spec
+
+
+def _check_currency(point: Point, spec: PointSpec, former: str, *, has_new_price: bool) -> None:
+    """Raise ``ValueError`` if the point's tariff is in another currency, or its own price would be another amount."""
+    if reason := rules.why_not_in_force(point.tariffs, point.id, spec, point.tariffs.site_of(point.id)):
+        raise ValueError(f"currency: {reason}; give a price or another tariff with it")
+    keeps_price = not has_new_price and spec.own_price_minor != rules.NO_OWN_PRICE
+    if keeps_price and minor_digits(spec.currency) != minor_digits(former):
+        raise ValueError(f"currency: {spec.currency} has other decimals than {former}; give the price with it")

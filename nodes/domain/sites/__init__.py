@@ -1,0 +1,1 @@
+"""Sites, and the power that their points are allotted."""

@@ -1,0 +1,169 @@
+"""A site: charging points of one node that share a grid connection, through a tree of circuits."""
+
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Annotated
+
+from nodes.domain.fields import (
+    IN_MEMORY,
+    INTERNAL,
+    MAX_POWER_W,
+    Layout,
+    Millis,
+    Name,
+    PointId,
+    TariffName,
+    TimeZone,
+    Value,
+)
+from nodes.domain.ids import POINT_ID_PATTERN
+
+MIN_CURRENT_A = 6
+"""The least current that a car can be offered (IEC 61851-1)."""
+MAX_SITES = 2_000
+MAX_SITE_POWER_W = 1_000_000_000
+MAX_CURRENT_A = 100_000
+
+SiteId = Annotated[str, Value(example="server1.depot", pattern=POINT_ID_PATTERN)]
+LimitW = Annotated[int, Value("watts, on all phases together", 100_000, maximum=MAX_SITE_POWER_W)]
+LimitA = Annotated[float, Value("amperes on each phase", 63, maximum=MAX_CURRENT_A)]
+MinPowerW = Annotated[int, Value("watts: a car gets this or more, or nothing; 0: any rate", 4_140, maximum=MAX_POWER_W)]
+TimeOfDay = Annotated[str, Value("HH:MM in the site's time zone", "17:00")]
+
+
+class Phase(StrEnum):
+    """A phase of the grid."""
+
+    L1 = "L1"
+    L2 = "L2"
+    L3 = "L3"
+
+
+class Weekday(StrEnum):
+    """A day of the week."""
+
+    MON = "mon"
+    TUE = "tue"
+    WED = "wed"
+    THU = "thu"
+    FRI = "fri"
+    SAT = "sat"
+    SUN = "sun"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Circuit:
+    """A fuse or cable behind the grid connection. It has a limit in watts, in amperes, or both."""
+
+    name: Name
+    parent: Annotated[str | None, Value("the circuit that feeds it; none: the grid connection")] = None
+    limit_w: LimitW | None = None
+    limit_a: LimitA | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SitePoint:
+    """How a charging point is wired."""
+
+    point_id: PointId
+    circuit: Annotated[str | None, Value("the circuit that feeds it; none: the grid connection")] = None
+    phases: Annotated[tuple[Phase, ...], Value("the grid's phase at each of its pins")] = tuple(Phase)
+    reserved_w: Annotated[int, Value("watts that a car gets without the node's grant", 0, maximum=MAX_POWER_W)] = 0
+    min_power_w: MinPowerW | None = None
+    """None: the site's."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ScheduledLimit:
+    """A lower limit of the grid connection in some hours of each week. If it ends before it starts, it ends a day later."""
+
+    days: Annotated[tuple[Weekday, ...], Value("the days on which it starts")] = tuple(Weekday)
+    start: TimeOfDay
+    end: TimeOfDay
+    limit_w: LimitW | None = None
+    limit_a: LimitA | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CurveStep:
+    """A step of a weekly curve. It holds until the next one starts."""
+
+    days: tuple[Weekday, ...] = tuple(Weekday)
+    start: TimeOfDay
+    power_w: Annotated[int, Value("watts, evenly on the three phases", 12_000, maximum=MAX_SITE_POWER_W)]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Meter:
+    """A meter whose values are pushed to the node. The firm limit is what the points may always take together."""
+
+    max_age_s: Annotated[int, Value("seconds for which a value counts", 600, minimum=300, maximum=3_600)] = 600
+    """Power that depends on a value ends 120 s before the value does, for the stations' clocks and reaction."""
+    firm_limit_w: LimitW | None = None
+    firm_limit_a: LimitA | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class MeterValue:
+    """What everything but the charging points takes from the grid connection; negative: a surplus. Never stored."""
+
+    at_ms: Millis
+    power_w: float
+    currents_a: tuple[float, ...] | None = None
+    """On L1, L2 and L3. None: the power is spread evenly."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class GridLimit:
+    """A lower limit of the grid connection for some time, as grid operators set one."""
+
+    name: str
+    start_ms: Millis
+    end_ms: Millis
+    limit_w: LimitW | None = None
+    limit_a: LimitA | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Price:
+    """What the site pays for energy, until the next price starts."""
+
+    start_ms: Millis
+    price: Annotated[float, Value("per kWh, in the currency; may be negative", 0.31)]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Site:
+    """Charging points that share a grid connection. ``limit_w`` and ``limit_a`` are the connection's: one or both."""
+
+    id: SiteId
+    name: Name
+    time_zone: TimeZone | None = None
+    """Of ``schedule``, ``load`` and ``solar``, which need one."""
+    voltage_v: Annotated[int, Value("volts between a phase and neutral", 230, minimum=100, maximum=1_000)] = 230
+    limit_w: LimitW | None = None
+    limit_a: LimitA | None = None
+    circuits: tuple[Circuit, ...] = ()
+    points: tuple[SitePoint, ...] = ()
+    scheduler: Annotated[str, Value("a built-in scheduler, or one that the node was started with", "fair")] = "fair"
+    period_s: Annotated[int, Value("seconds between decisions", 60, minimum=1, maximum=3_600)] = 60
+    min_power_w: MinPowerW | None = None
+    """None: 6 A on each of a point's phases."""
+    schedule: tuple[ScheduledLimit, ...] = ()
+    load: Annotated[tuple[CurveStep, ...], Value("the most that the building takes from the connection")] = ()
+    solar: Annotated[tuple[CurveStep, ...], Value("the least that the building generates")] = ()
+    meter: Meter | None = None
+    prices: tuple[Price, ...] = ()
+    grid_limits: tuple[GridLimit, ...] = ()
+    """Not part of the definition: they stay when that is replaced."""
+    file_digest: Annotated[str | None, INTERNAL] = None
+    """Of the entry of the points file that it was last imported from."""
+    tariff: Annotated[TariffName | None, Layout(since=9)] = None
+    """That of its points which have none of their own."""
+    is_deleted: Annotated[bool, IN_MEMORY] = False
+    """Makes the store delete the row."""
+
+    def min_power_of(self, point: SitePoint) -> int:
+        """Return the least power, in watts, that a car at the point can be given other than none."""
+        stated_w = self.min_power_w if point.min_power_w is None else point.min_power_w
+        return MIN_CURRENT_A * self.voltage_v * len(point.phases) if stated_w is None else stated_w

@@ -1,0 +1,1 @@
+"""Stations, cards, transactions and meter readings."""

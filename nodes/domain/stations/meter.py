@@ -1,0 +1,174 @@
+"""Energy from the register of a station's meter, which begins at any value and may be reset, misread, or reported late.
+
+Samples give the energy while a charge runs (``with_register``). Its start and stop decide the bill (``with_stop``), because
+some firmware counts samples on another scale. ``docs/reference/meter_readings.md`` has the rules as a table.
+"""
+
+from dataclasses import replace
+
+from nodes.domain.amounts import cost_minor, energy_limit_wh
+from nodes.domain.frozen import replaced
+from nodes.domain.session import Session
+
+_CHARGE_WH = 100_000
+"""What a car may take at once. It is believed even if the times say that it can't be: a station's clock may be wrong."""
+_STEP_WH = 25_000
+"""What is believed between two readings of a station whose clock runs."""
+_LIFETIME_WH = 10**9
+"""More than a connector delivers in its life. Below that, a start in kWh explains samples that are 1,000 times as high, too."""
+_POWER_W = 50_000
+"""More than AC chargers deliver. A point's power may be entered too low, and what was delivered is billed."""
+_JITTER_WH = 20
+"""By how much samples in Wh or hundredths of a kWh may differ from a register that stands still."""
+_CLOCK_MS = 60_000
+"""How much longer a step may have taken than its times say: stations round them."""
+
+
+def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
+    """Return the session after a sample. One that is older than the last one changes nothing; but if a register that was
+    never reset shows more, the reading is newer, and a clock was set back.
+
+    A register that goes back was reset, and counts from 0 again; but stations also report a single 0 between right values,
+    or correct a reading by a little. A jump isn't billed: ``implausible_wh`` shows it until the next reading, which either
+    returns to the old scale or counts on from the new one.
+    """
+    last_wh, last_ms = session.meter_stop_wh, _last_ms(session)
+    if last_wh is None:  # the first reading
+        return replace(session, metered_ms=at_ms, meter_start_wh=register_wh, meter_stop_wh=register_wh)
+    if register_wh >= _LIFETIME_WH and 0 <= register_wh / 1_000 - last_wh < _CHARGE_WH:
+        register_wh //= 1_000  # watt-hours that are labelled as kWh
+    if register_wh == last_wh:
+        # Kept now and then, or else the jump that is believed would grow while a full car stands idle
+        is_due = _deliverable_wh(session, at_ms - last_ms) > _STEP_WH and at_ms - last_ms > _CLOCK_MS
+        return replace(session, metered_ms=at_ms) if is_due else session
+    if at_ms < last_ms:
+        if register_wh < last_wh or session.meter_peak_wh is not None:
+            return session
+        at_ms = last_ms
+    step_wh, rise_wh = _step_limit_wh(session, at_ms - last_ms), register_wh - last_wh
+    energy_wh, peak_wh = session.energy_wh, session.meter_peak_wh
+    if (
+        last_wh == 0 and peak_wh is None
+    ):  # after a start at 0, a large value is more likely the total register than energy
+        step_wh = min(step_wh, max(_STEP_WH, _deliverable_wh(session, at_ms - last_ms)))
+    is_jump = last_wh == 0 or rise_wh > _deliverable_wh(session, at_ms - last_ms)
+    if peak_wh is not None and is_jump and 0 <= register_wh - peak_wh <= step_wh:
+        energy_wh, peak_wh = max(0, energy_wh - last_wh) + register_wh - peak_wh, None  # it had not been reset
+    elif (since_jump_wh := _since_jump_wh(session, register_wh, step_wh)) is not None:
+        energy_wh += since_jump_wh
+    elif rise_wh > step_wh:
+        return replace(session, implausible_wh=rise_wh)
+    elif rise_wh > 0:
+        energy_wh += rise_wh
+    elif register_wh > last_wh // 2:
+        energy_wh = max(0, energy_wh + rise_wh)  # corrected
+    elif register_wh > step_wh:  # it can't have counted that far since a reset
+        return replace(session, implausible_wh=register_wh)
+    else:
+        energy_wh, peak_wh = energy_wh + register_wh, last_wh  # reset
+    return _with_reading(session, energy_wh, at_ms, register_wh, peak_wh)
+
+
+def with_stop(session: Session, at_ms: int, stop_wh: int) -> Session:
+    """Return the session after the register of its stop. If stop minus start isn't plausible, the samples decide."""
+    start_wh, last_wh = session.meter_start_wh, session.meter_stop_wh
+    if start_wh is None or last_wh is None:
+        return with_register(session, at_ms, stop_wh)
+    at_ms = max(at_ms, _last_ms(session))
+    if _has_not_moved(session, stop_wh):
+        return _with_reading(session, 0, at_ms, stop_wh, None)
+    if _is_plausible_stop(session, at_ms, stop_wh):
+        return _with_reading(session, stop_wh - start_wh, at_ms, stop_wh, None)
+    if stop_wh < last_wh or stop_wh == start_wh:
+        # The stop was not read, or it counts from 0: from the start, or from a reset. Either way the larger figure was delivered.
+        counts_from_0 = stop_wh < start_wh and stop_wh <= last_wh // 2
+        if counts_from_0 and stop_wh > _charge_limit_wh(session, at_ms):
+            return replace(session, implausible_wh=stop_wh, metered_ms=at_ms)
+        energy_wh = max(session.energy_wh, stop_wh) if counts_from_0 else session.energy_wh
+        return _with_reading(session, energy_wh, at_ms, stop_wh, last_wh)
+    read = replace(with_register(session, at_ms, stop_wh), metered_ms=at_ms)
+    if start_wh == 0 and read.meter_stop_wh == stop_wh > read.energy_wh:
+        return replace(read, meter_start_wh=stop_wh - read.energy_wh)  # the start had not been read
+    return read
+
+
+def with_energy(session: Session, energy_wh: int) -> Session:
+    """Return the session with that energy, and what it costs."""
+    return replaced(session, energy_wh=energy_wh, cost_minor=cost_minor(energy_wh, session.price_per_kwh_minor))
+
+
+def continues(session: Session, at_ms: int, register_wh: int, *, by_the_clock: bool) -> bool:
+    """Whether a register may follow a session's last reading or, on another scale than the samples, its start.
+
+    ``by_the_clock``: the time between them must suffice. Otherwise the station's clock may stand still.
+    """
+    limit = _deliverable_wh if by_the_clock else _step_limit_wh
+    start_wh, last_wh = session.meter_start_wh, session.meter_stop_wh
+    if start_wh is None or last_wh is None:
+        return not by_the_clock
+    if 0 <= register_wh - last_wh <= limit(session, at_ms - _last_ms(session)):
+        return True
+    is_other_scale = last_wh - start_wh != session.energy_wh
+    return is_other_scale and 0 <= register_wh - start_wh <= limit(session, at_ms - session.started_ms)
+
+
+def _has_not_moved(session: Session, stop_wh: int) -> bool:
+    """Whether a stop is the start's register but for jitter, and the samples have counted no more than their rounding."""
+    start_wh, last_wh = session.meter_start_wh or 0, session.meter_stop_wh or 0
+    unit_wh = next((each for each in (1_000, 100) if last_wh % each == 0), _JITTER_WH)
+    is_rounding = session.energy_wh < unit_wh and abs(last_wh - start_wh) < unit_wh
+    return start_wh // 2 < stop_wh <= start_wh <= stop_wh + max(unit_wh, 100) and is_rounding
+
+
+def _is_plausible_stop(session: Session, at_ms: int, stop_wh: int) -> bool:
+    """Whether stop minus start is the session's energy."""
+    assert session.meter_start_wh is not None and session.meter_stop_wh is not None
+    start_wh, sampled_wh = session.meter_start_wh, session.energy_wh
+    if stop_wh <= start_wh:  # after a power failure, stations repeat the start or send 0
+        has_charged = 0 < sampled_wh <= _deliverable_wh(session, at_ms - session.started_ms)
+        return stop_wh == start_wh and not has_charged
+    shown_wh = session.meter_stop_wh + (session.implausible_wh or 0)
+    is_untimed = at_ms - session.started_ms < _CLOCK_MS and stop_wh <= _CHARGE_WH
+    if start_wh == 0 and stop_wh >= shown_wh > sampled_wh and not is_untimed:
+        return False  # the stop is on the scale of the samples, and the start isn't: it had not been read
+    if sampled_wh and session.meter_stop_wh == start_wh + sampled_wh:  # the samples are on the scale of the start
+        return stop_wh - session.meter_stop_wh <= _step_limit_wh(session, at_ms - _last_ms(session))
+    return stop_wh - start_wh <= max(_charge_limit_wh(session, at_ms), sampled_wh + _STEP_WH)
+
+
+def _since_jump_wh(session: Session, register_wh: int, step_wh: int) -> int | None:
+    """Return how far a register has counted on from the jump before it; None if there was none, or it hasn't."""
+    if session.implausible_wh is None or session.meter_stop_wh is None:
+        return None
+    is_up = register_wh > session.meter_stop_wh
+    since_wh = register_wh - session.implausible_wh - (session.meter_stop_wh if is_up else 0)
+    return since_wh if 0 <= since_wh <= step_wh else None
+
+
+def _with_reading(session: Session, energy_wh: int, at_ms: int, register_wh: int, peak_wh: int | None) -> Session:
+    read = with_energy(session, energy_wh)  # a copy
+    read.implausible_wh, read.metered_ms = None, at_ms
+    read.meter_stop_wh, read.meter_peak_wh = register_wh, peak_wh
+    return read
+
+
+def _last_ms(session: Session) -> int:
+    return session.started_ms if session.metered_ms is None else session.metered_ms
+
+
+def _deliverable_wh(session: Session, duration_ms: int) -> int:
+    """Return what the point can deliver in that time."""
+    return energy_limit_wh(max(_POWER_W, 2 * session.max_power_w), max(0, duration_ms) + _CLOCK_MS)
+
+
+def _step_limit_wh(session: Session, duration_ms: int) -> int:
+    """Return the largest rise that is believed between two readings. Within a minute, the station's clock may stand still."""
+    if duration_ms < _CLOCK_MS:
+        return _CHARGE_WH
+    longest_wh = max(_CHARGE_WH, energy_limit_wh(2 * session.max_power_w, duration_ms + _CLOCK_MS))
+    return min(max(_STEP_WH, _deliverable_wh(session, duration_ms)), longest_wh)
+
+
+def _charge_limit_wh(session: Session, at_ms: int) -> int:
+    """Return the most that is believed of a whole charge."""
+    return max(_CHARGE_WH, _step_limit_wh(session, at_ms - session.started_ms))

@@ -1,0 +1,110 @@
+"""The readings and signed values of a session, and which of them are kept. No bill depends on them."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from nodes.domain.session import Session
+from nodes.domain.stations.meter import with_register
+from nodes.domain.stations.ocmf import SignedValue
+
+READINGS_MAX = 5_000
+"""Of a session: three days at one a minute. As many again are kept at ``_SPARSE_MS``, and then only that of its stop."""
+_SPARSE_MS = 900_000
+SIGNED_MAX = 200
+"""Signed samples of a session. As many again may be of its beginning or end."""
+
+
+class Reading(NamedTuple):
+    """What was measured at one moment. None: it wasn't sent."""
+
+    at_ms: int
+    register_wh: int | None = None
+    """As the meter shows it. Without a station: the energy since the session's start."""
+    power_w: int | None = None
+    current_ma: int | None = None
+    """The sum over the phases."""
+    soc: int | None = None
+    """State of charge in percent."""
+
+    def over(self, earlier: "Reading") -> "Reading":
+        """Return it with the values that only an earlier report of the same moment has."""
+        return Reading(
+            self.at_ms, *(old if new is None else new for new, old in zip(self[1:], earlier[1:], strict=True))
+        )
+
+
+class Series:
+    """Chooses the readings of one session that are written, in the order of their arrival."""
+
+    __slots__ = ("_count", "_last", "_repeat", "_signed_count", "session_id")
+
+    def __init__(self, session: Session) -> None:
+        self.session_id = session.id
+        # After a restart, the point's events since the session's first one stand for the readings that it has.
+        self._count = max(0, session.seq - int(session.id.rpartition("-")[2]))
+        self._signed_count = 0
+        self._last = Reading(session.started_ms, session.meter_start_wh)  # the session's row has it
+        self._repeat: Reading | None = None
+
+    def kept(self, readings: Iterable[Reading], *, is_end: bool) -> list[Reading]:
+        """Return those to write. Of a run of equal readings these are the first and, once it is over, the last: a car that
+        stands full costs no writes.
+        """
+        kept: list[Reading] = []
+        reading = None
+        for reading in readings:
+            last = self._last
+            is_later = reading.at_ms > last.at_ms
+            if reading[1:] == last[1:] and reading.at_ms >= last.at_ms:
+                self._repeat = reading if is_later else self._repeat
+                continue
+            if self._count >= READINGS_MAX:
+                self._repeat = None
+                if self._count >= 2 * READINGS_MAX or reading.at_ms < last.at_ms + _SPARSE_MS:
+                    continue
+            if reading.at_ms >= last.at_ms:
+                if self._repeat is not None:
+                    kept.append(self._repeat)
+                    self._count += 1
+                self._last, self._repeat = reading, None
+            kept.append(reading)
+            self._count += 1
+        if is_end and reading is not None and reading not in kept[-1:]:
+            kept.append(reading)
+        return kept
+
+    def kept_signed(self, values: Iterable[SignedValue]) -> Iterator[SignedValue]:
+        """Yield the signed values to write."""
+        for value in values:
+            if self._signed_count < (SIGNED_MAX if value.is_sample else 2 * SIGNED_MAX):
+                self._signed_count += 1
+                yield value
+
+
+def with_energies(session: Session, stored: Sequence[Reading]) -> list[tuple[Reading, int | None]]:
+    """Return a session's readings from its start, each with the energy up to it. None: the register is missing or implausible."""
+    start_wh = 0 if session.station_id is None else session.meter_start_wh
+    readings = list(stored)
+    if start_wh is not None and not (readings and readings[0].at_ms <= session.started_ms):
+        readings.insert(0, Reading(session.started_ms, start_wh))
+    if start_wh is None:
+        return [(each, None) for each in readings]
+    stop_wh = start_wh + session.energy_wh
+    if session.station_id is None or session.meter_stop_wh == stop_wh:
+        return [
+            (each, wh - start_wh if (wh := each.register_wh) is not None and start_wh <= wh <= stop_wh else None)
+            for each in readings
+        ]
+    # The register was reset or has jumped: count as the bill did.
+    read = replace(session, energy_wh=0, implausible_wh=None, metered_ms=None, meter_peak_wh=None)
+    read.meter_stop_wh = start_wh
+    found: list[tuple[Reading, int | None]] = []
+    for each in readings:
+        if each.register_wh is not None:
+            read = with_register(read, each.at_ms, each.register_wh)
+        if each is readings[-1] and each.register_wh == session.meter_stop_wh:
+            found.append((each, session.energy_wh))
+        else:
+            found.append((each, read.energy_wh if read.meter_stop_wh == each.register_wh else None))
+    return found

@@ -1,0 +1,1 @@
+"""Tariffs: their versions, which one applies, and what a charge costs under it."""

@@ -1,0 +1,149 @@
+"""A node's company, named tariffs and groups of drivers. Each change of these two makes a new version, which never changes."""
+
+import json
+from bisect import bisect_left
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from functools import lru_cache
+
+from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX, Millis
+from nodes.domain.sites.site import Site
+from nodes.domain.tariffs.pricing import Tariff, next_price_change_ms, price_now_minor, read_tariff, write_tariff
+
+
+@dataclass(frozen=True, slots=True)
+class Company:
+    """A node's company. Each of its points has a copy of the name, which so reaches every node."""
+
+    id: str
+    """The node's."""
+    name: str | None = None
+    file_name: str | None = None
+    """The name that the points file gave last, so that reading an unchanged file changes nothing."""
+
+
+MAX_TARIFFS = 5_000
+"""Of one node, and as many groups. A public register has about a thousand prices."""
+MAX_GROUP_DRIVERS = 20_000
+"""Each change of a group stores all its drivers."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TariffVersion:
+    """A tariff as it was from ``created_ms`` until its next version."""
+
+    id: str
+    """Such as ``server1.standard.v3``."""
+    name: str
+    version: int
+    definition: str | None
+    """The tariff as JSON text. None: it was deleted."""
+    groups: tuple[tuple[str, str], ...] = ()
+    """Groups, each with the id of the version that its drivers pay by instead. A driver's first group counts."""
+    short_form: str | None = None
+    """The JSON text that it was made of, if that is in the short form: people edit it, and nothing is priced by it."""
+    created_ms: Millis
+    created_by: str | None = None
+    file_digest: str | None = None
+    """Of the entry of the points file that it was last imported from."""
+
+    @property
+    def tariff(self) -> Tariff:
+        """The tariff of a version that isn't a deletion."""
+        assert self.definition is not None, f"{self.id} is a deletion"
+        return _parsed(self.definition)
+
+
+def definition_of(tariff: Tariff) -> str:
+    """Return a tariff as it is stored: in the form of OCPI 2.3.0."""
+    return json.dumps(write_tariff(tariff), separators=(",", ":"))
+
+
+@lru_cache(maxsize=2 * MAX_TARIFFS)
+def _parsed(definition: str) -> Tariff:
+    reading = read_tariff(json.loads(definition))
+    assert reading.tariff is not None, f"a stored tariff can't be read: {reading.problems}"
+    return reading.tariff
+
+
+def name_in(tariff_id: str) -> str:
+    """Return the tariff's name in the id of a version."""
+    return tariff_id.split(".")[1]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class GroupVersion:
+    """The drivers of a group from ``created_ms`` until its next version."""
+
+    id: str
+    name: str
+    version: int
+    drivers: tuple[str, ...] | None
+    """Sorted. None: the group was deleted."""
+    created_ms: Millis
+    created_by: str | None = None
+    file_digest: str | None = None
+
+    def __contains__(self, driver_id: str) -> bool:
+        drivers = self.drivers or ()
+        index = bisect_left(drivers, driver_id)
+        return index < len(drivers) and drivers[index] == driver_id
+
+
+class Catalog:
+    """The versions that a node's rules can read: the last of each name, and older ones that bookings in memory name."""
+
+    __slots__ = ("_prices", "company", "groups", "last", "site_of", "versions")
+
+    def __init__(self, versions: Iterable[TariffVersion] = (), groups: Iterable[GroupVersion] = ()) -> None:
+        self.versions: dict[str, TariffVersion] = {}
+        """By id."""
+        self.last: dict[str, TariffVersion] = {}
+        """By name, deletions included."""
+        self.groups = {group.name: group for group in groups}
+        """The last version of each, deletions included."""
+        self.company: str | None = None
+        """The name of the node's company."""
+        self.site_of: Callable[[str], Site | None] = lambda _point_id: None
+        self._prices: dict[tuple[str, str | None, int], tuple[int, int, int]] = {}
+        for version in versions:
+            self.add(version)
+
+    def add(self, version: TariffVersion) -> None:
+        """Make a version known, new or old."""
+        self.versions[version.id] = version
+        if version.name not in self.last or self.last[version.name].version < version.version:
+            self.last[version.name] = version
+            self._prices.clear()
+
+    def tariff(self, tariff_id: str) -> Tariff:
+        """Return the tariff of a version that is in memory."""
+        return self.versions[tariff_id].tariff
+
+    def current(self, name: str) -> TariffVersion | None:
+        """Return the version in force of a tariff, if it exists."""
+        version = self.last.get(name)
+        return None if version is None or version.definition is None else version
+
+    def all_current(self) -> list[TariffVersion]:
+        """Return the versions in force, sorted by name."""
+        return [version for _, version in sorted(self.last.items()) if version.definition is not None]
+
+    def group(self, name: str) -> GroupVersion | None:
+        """Return a group as it is now, if it exists."""
+        group = self.groups.get(name)
+        return None if group is None or group.drivers is None else group
+
+    def price_minor(self, tariff_id: str, at_ms: int, zone: str | None, power_w: int) -> int:
+        """Return the gross price of a kWh at a time."""
+        return min(MAX_PRICE_MINOR, price_now_minor(self.tariff(tariff_id), at_ms, zone, power_w))
+
+    def present_price(self, tariff_id: str, now_ms: int, zone: str | None, power_w: int) -> tuple[int, int]:
+        """Return ``price_minor`` and until when it holds. Cached, because a point asks after each of its messages."""
+        key = tariff_id, zone, power_w
+        from_ms, price_minor, until_ms = self._prices.get(key, (0, 0, 0))
+        if not from_ms <= now_ms < until_ms:
+            price_minor = self.price_minor(tariff_id, now_ms, zone, power_w)
+            until_ms = next_price_change_ms(self.tariff(tariff_id), now_ms, zone, power_w) or MS_MAX
+            self._prices[key] = now_ms, price_minor, until_ms
+        return price_minor, until_ms

@@ -1,0 +1,176 @@
+"""Reads values of plain data, and collects what is wrong with them, each with its place."""
+
+import difflib
+import re
+from collections.abc import Callable, Collection, Iterator
+from fractions import Fraction
+from typing import Any, NamedTuple, TypeAlias
+
+from nodes.domain.tariffs.pricing.calendar import parse_day, parse_instant
+
+MAX_NUMBER = 10**9
+_MAX_REMARKS = 100
+_DECIMAL = re.compile(r"[-+]?([0-9]{1,10}([.,][0-9]{1,20})?|[.,][0-9]{1,20})")
+_TIME = re.compile(r"([0-9]{1,2})(?::([0-5][0-9])(?::00)?)?")
+Path: TypeAlias = tuple[str | int, ...]
+
+
+class Remark(NamedTuple):
+    """A problem or a warning."""
+
+    path: Path
+    """The keys and indices from the root."""
+    message: str
+    on_key: bool = False
+    """Whether it is about the last key, not its value."""
+
+    def __str__(self) -> str:
+        place = "".join(f"[{step}]" if isinstance(step, int) else f".{step}" for step in self.path).removeprefix(".")
+        return f"{place}: {self.message}" if place else self.message
+
+
+class Remarks:
+    """The remarks about one document. ``is_foreign``: it is another company's, so its reader can't correct it."""
+
+    def __init__(self, is_foreign: bool) -> None:
+        self.is_foreign = is_foreign
+        self.problems: list[Remark] = []
+        self.warnings: list[Remark] = []
+
+
+class Field:
+    """A value at a place. A missing one and null are alike. Its methods return ``None`` for these, and after a problem."""
+
+    def __init__(self, value: Any, path: Path, remarks: Remarks) -> None:
+        self.value = value
+        self.path = path
+        self.remarks = remarks
+
+    def __getitem__(self, key: str) -> "Field":
+        return Field(self.value.get(key) if isinstance(self.value, dict) else None, (*self.path, key), self.remarks)
+
+    def __bool__(self) -> bool:
+        return self.value is not None
+
+    def refuse(self, message: str, *, on_key: bool = False) -> None:
+        """Note a problem."""
+        if len(self.remarks.problems) < _MAX_REMARKS:
+            self.remarks.problems.append(Remark(self.path, message, on_key))
+
+    def warn(self, message: str, *, on_key: bool = False) -> None:
+        """Note a warning."""
+        if len(self.remarks.warnings) < _MAX_REMARKS:
+            self.remarks.warnings.append(Remark(self.path, message, on_key))
+
+    def object_to(self, message: str, outcome: str) -> None:
+        """Refuse it in an operator's own document; in a foreign one, warn and say how it is read."""
+        if self.remarks.is_foreign:
+            self.warn(f"{message}; {outcome}")
+        else:
+            self.refuse(message)
+
+    def expected(self, what: str) -> None:
+        """Refuse the value."""
+        kinds = {dict: "a mapping", list: "a list" if self.value else "an empty list", type(None): "nothing"}
+        self.refuse(f"expected {what}, found {kinds.get(type(self.value)) or repr(self.value)[:60]}")
+
+    def required(self) -> "Field":
+        """Refuse it if it is missing."""
+        if not self:
+            self.refuse("is required")
+        return self
+
+    def has_keys(self, known: Collection[str]) -> bool:
+        """Whether it is a mapping. Objects to other keys; a misspelt one would change a price, and is always refused."""
+        if not isinstance(self.value, dict):
+            if self:
+                self.expected("a mapping")
+            return False
+        missing = [key for key in known if key not in self.value]
+        for key in [str(key)[:60] for key in self.value if key not in known][:_MAX_REMARKS]:
+            near = difflib.get_close_matches(key.lower(), missing, 1, 0.85 if self.remarks.is_foreign else 0.6)
+            if near:
+                self[key].refuse(f"unknown key; did you mean {near[0]!r}?", on_key=True)
+            elif self.remarks.is_foreign:
+                self[key].warn("unknown key, which is ignored", on_key=True)
+            else:
+                self[key].refuse(f"unknown key; expected one of {', '.join(known)}", on_key=True)
+        return True
+
+    def items(self, most: int, least: int = 0) -> Iterator["Field"]:
+        """Yield the items of a list."""
+        if isinstance(self.value, list) and least <= len(self.value) <= most:
+            for index, value in enumerate(self.value):
+                item = Field(value, (*self.path, index), self.remarks)
+                if item.required():
+                    yield item
+        elif isinstance(self.value, list) and len(self.value) > most:
+            self.refuse(f"expected at most {most:,} items, found {len(self.value):,}")
+        elif self:
+            self.expected("a list with at least one item" if least else "a list")
+
+    def number(self, least: int = -MAX_NUMBER, most: int = MAX_NUMBER) -> Fraction | None:
+        """Return a number as it was written, also as text with a decimal point or comma."""
+        value = self.value
+        if isinstance(value, str) and _DECIMAL.fullmatch(value.strip()):
+            value = float(value.replace(",", "."))
+        if type(value) in (int, float) and least <= value <= most:
+            return Fraction(repr(value))
+        if type(value) in (int, float):
+            self.expected(f"a number from {least:,} to {most:,}")
+        elif self:
+            self.expected("a number without a unit or currency, such as 0.25")
+        return None
+
+    def whole(self) -> int | None:
+        """Return a whole number of at least 0."""
+        number = self.number(0)
+        if number is not None and number.denominator != 1:
+            self.expected("a whole number")
+        return None if number is None else int(number)
+
+    def text(self, most_chars: int) -> str | None:
+        """Return one line of text."""
+        if (
+            isinstance(self.value, str)
+            and 0 < len(line := " ".join(self.value.split())) <= most_chars
+            and line.isprintable()
+        ):
+            return line
+        if self:
+            self.expected(f"text of 1 to {most_chars} printable characters")
+        return None
+
+    def choice(self, choices: Collection[str]) -> str | None:
+        """Return one of these words, whatever its case."""
+        for choice in choices:
+            if isinstance(self.value, str) and self.value.upper() == choice.upper():
+                return choice
+        if self:
+            self.expected(f"one of {', '.join(choices)}")
+        return None
+
+    def time_of_day(self) -> int | None:
+        """Return the seconds since midnight of ``22:00``, ``6:30`` or ``22``."""
+        parts = _TIME.fullmatch(str(self.value).strip())
+        if parts and (time_s := int(parts[1]) * 3600 + int(parts[2] or 0) * 60) <= 24 * 3600:
+            return time_s
+        if self:
+            is_number = type(self.value) is int  # YAML 1.1 reads 22:00 as 1320, which may as well mean 13:20
+            self.expected(f'a time of day such as "22:00"{", in quotes" if is_number else ""}')
+        return None
+
+    def day(self) -> int | None:
+        """Return a date as days since 1970."""
+        return self._parsed(parse_day, "a date such as 2026-12-24")
+
+    def instant(self) -> int | None:
+        """Return a time as seconds since 1970."""
+        return self._parsed(parse_instant, "a time such as 2026-12-24T18:00:00Z")
+
+    def _parsed(self, parse: Callable[[str], int], what: str) -> int | None:
+        try:
+            return parse(str(self.value)) if self else None
+        except ValueError:
+            self.expected(what)
+            return None

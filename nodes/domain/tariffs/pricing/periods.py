@@ -1,0 +1,274 @@
+"""Cuts what happened at a point into periods, in each of which no price changes (docs/reference/pricing_rules.md)."""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Iterator, Sequence
+from fractions import Fraction
+from itertools import accumulate, pairwise
+from math import ceil
+from typing import Literal, NamedTuple, TypeAlias
+
+from nodes.domain.amounts import MS_PER_HOUR
+from nodes.domain.tariffs.pricing.calendar import clock_cuts, local_seconds
+from nodes.domain.tariffs.pricing.tariff import DAY_S, Bounds, Component, Dimension, Moment, Number, Tariff
+
+State: TypeAlias = Literal["reserved", "expired", "charging", "paused", "grace", "idle"]
+RESERVED_STATES = ("reserved", "expired")
+TIME_DIMENSIONS: dict[str, Dimension] = {
+    "reserved": "TIME",
+    "expired": "TIME",
+    "charging": "TIME",
+    "idle": "PARKING_TIME",
+}
+"""What prices the time of a period, by its state. Time in the other states is free."""
+
+
+class Usage(NamedTuple):
+    """What a driver has used. Times are milliseconds since 1970."""
+
+    start_ms: int
+    end_ms: int
+    curve: Sequence[tuple[int, int]] = ()
+    """Times, and the Wh since the start. The last one has the session's energy."""
+    idle: Sequence[tuple[int, int]] = ()
+    """From and until when the vehicle asked for no power."""
+    paused: Sequence[tuple[int, int]] = ()
+    """From and until when the station gave none."""
+    reserved: tuple[int, int, bool] | None = None
+    """From and until when the point was kept for the driver, and whether the reservation expired."""
+    currents: Sequence[tuple[int, Number | float]] = ()
+    """Times, and the amperes from then on, summed over the phases."""
+    has_session: bool = True
+
+
+class Period(NamedTuple):
+    """A time that is priced as at its start."""
+
+    start_s: int
+    duration_s: int
+    state: State
+    energy_wh: Number = 0
+    """Whole, except in another company's CDR."""
+    power_w: tuple[Number, Number] | None = None
+    """The least and the most, if the tariff depends on it."""
+    current_a: tuple[Number, Number] | None = None
+    tariff: Tariff | None = None
+    """In a CDR with several tariffs, this period's."""
+
+
+def simple_usage(start_ms: int, charge_ms: int, idle_ms: int, energy_wh: int, reserved_ms: int = 0) -> Usage:
+    """Return a charge at constant power, with a reservation before it and idle time after it."""
+    full_ms = start_ms + charge_ms
+    reserved = (start_ms - reserved_ms, start_ms, False) if reserved_ms else None
+    idle = ((full_ms, full_ms + idle_ms),) if idle_ms else ()
+    return Usage(start_ms, full_ms + idle_ms, ((full_ms, energy_wh),), idle, (), reserved)
+
+
+def reservation_usage(from_ms: int, until_ms: int, is_expired: bool) -> Usage:
+    """Return a reservation that no session followed."""
+    return Usage(until_ms, until_ms, reserved=(from_ms, until_ms, is_expired), has_session=False)
+
+
+def periods_of(tariff: Tariff, usage: Usage, zone: str | None) -> tuple[Period, ...]:
+    """Return the periods of a usage: a new one begins where the state or a price changes."""
+    periods: list[Period] = []
+    if usage.reserved is not None:
+        from_ms, until_ms, is_expired = usage.reserved
+        from_s, until_s = from_ms // 1000, max(from_ms, until_ms) // 1000
+        cuts = pairwise([from_s, *sorted(_time_cuts(tariff, from_s, until_s, zone)), until_s])
+        state: State = "expired" if is_expired else "reserved"
+        periods += _joined(tariff, [Period(at_s, next_s - at_s, state) for at_s, next_s in cuts], zone)
+    if usage.has_session:
+        periods += _joined(tariff, list(_session_periods(tariff, usage, zone)), zone)
+    return tuple(periods)
+
+
+def moments_of(tariff: Tariff, periods: Iterable[Period], zone: str | None) -> Iterator[tuple[Period, Moment]]:
+    """Yield each period with its first moment. The durations of a reservation and of its session count separately."""
+    starts_s: dict[bool, int] = {}
+    energy_wh: Number = 0
+    for period in periods:
+        duration_s = period.start_s - starts_s.setdefault(period.state in RESERVED_STATES, period.start_s)
+        local_s = local_seconds(period.tariff or tariff, period.start_s, zone)
+        yield period, Moment(local_s, energy_wh, duration_s, period.power_w, period.current_a)
+        energy_wh += period.energy_wh
+
+
+def idle_fee_from_ms(tariff: Tariff, usage: Usage, zone: str | None) -> int | None:
+    """Return when the idle time that lasts until the usage's end began or will begin to cost, if within a day."""
+    since_ms = min((start for start, end in _united(usage.idle) if start <= usage.end_ms <= end), default=None)
+    if since_ms is None or not tariff.has_idle_fee:
+        return None
+    end_ms = usage.end_ms + (tariff.idle_grace_s + DAY_S) * 1000
+    staying = usage._replace(end_ms=end_ms, idle=(*usage.idle, (since_ms, end_ms)))
+    for period, moment in moments_of(tariff, periods_of(tariff, staying, zone), zone):
+        if period.state == "idle" and period.start_s >= since_ms // 1000:
+            found = tariff.match("PARKING_TIME", moment)
+            if found is not None and found[1].price > 0:
+                return period.start_s * 1000
+    return None
+
+
+def _time_cuts(tariff: Tariff, from_s: int, until_s: int, zone: str | None) -> set[int]:
+    durations_s = _whole_bounds(each.duration_s for _, each in tariff.elements)
+    cuts = {from_s + each_s for each_s in durations_s if from_s + each_s < until_s}
+    return cuts.union(clock_cuts(tariff, from_s, until_s, zone))
+
+
+def _whole_bounds(bounds: Iterable[Bounds]) -> set[int]:
+    return {ceil(bound) for pair in bounds for bound in pair if bound}
+
+
+def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator[Period]:
+    """Yield a period between every two times at which a price may change."""
+    usage = usage._replace(end_ms=max(usage.start_ms, usage.end_ms))
+    meter = _Meter(usage)
+    start_s, end_s = meter.start_s, meter.end_s
+    states = _states(usage, tariff.idle_grace_s)
+    samples = sorted(usage.currents, key=lambda each: each[0]) if tariff.needs_current else []
+    currents = [(at_ms // 1000, Fraction(str(amperes))) for at_ms, amperes in samples]
+
+    times_s = _time_cuts(tariff, start_s, end_s, zone).union(at_s for at_s, _ in (*states, *currents))
+    if tariff.needs_power:
+        times_s.update(at_ms // 1000 for at_ms in meter.times_ms)
+    cuts = {(at_s, meter.energy_wh(at_s)) for at_s in times_s if start_s < at_s < end_s}
+    for bound_wh in _whole_bounds(each.energy_wh for _, each in tariff.elements):
+        if bound_wh <= meter.total_wh:
+            cuts.add((meter.second_of(bound_wh), bound_wh))
+    first, last = (start_s, 0), (end_s, meter.total_wh)
+
+    for (at_s, from_wh), (next_s, until_wh) in pairwise([first, *sorted(cuts - {first, last}), last]):
+        state = states[bisect_right(states, at_s, key=lambda each: each[0]) - 1][1]
+        period = Period(at_s, next_s - at_s, state, until_wh - from_wh)
+        if tariff.needs_power:
+            power_w = meter.power_w(at_s) if state == "charging" else 0
+            period = period._replace(power_w=(power_w, power_w))
+        if currents:
+            index = max(0, bisect_right(currents, at_s, key=lambda each: each[0]) - 1)
+            current_a = currents[index][1] if state == "charging" else 0
+            period = period._replace(current_a=(current_a, current_a))
+        yield period
+
+
+def _states(usage: Usage, grace_s: int) -> list[tuple[int, State]]:
+    """Return the second at which each state begins."""
+    start_s, end_s = usage.start_ms // 1000, usage.end_ms // 1000
+    idle = _edges((start // 1000, end // 1000) for start, end in usage.idle)
+    paused = _edges((start // 1000, end // 1000) for start, end in usage.paused)
+    changes: list[tuple[int, State]] = []
+    for at_s in sorted(each for each in {start_s, *idle, *paused} if start_s <= each < end_s):
+        state: State = (
+            "paused" if bisect_right(paused, at_s) % 2 else "idle" if bisect_right(idle, at_s) % 2 else "charging"
+        )
+        if not changes or changes[-1][1] != state:
+            changes.append((at_s, state))
+    states: list[tuple[int, State]] = []
+    for (at_s, state), (next_s, _) in pairwise([*changes, (end_s, "charging")]):
+        free_s = grace_s if state == "idle" else 0
+        if free_s:
+            states.append((at_s, "grace"))
+        if at_s + free_s < next_s:
+            states.append((at_s + free_s, state))
+    return states or [(start_s, "charging")]
+
+
+def _united(intervals: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
+    """Return intervals in order, with those that touch or overlap as one."""
+    united: list[tuple[int, int]] = []
+    for start, end in sorted(intervals):
+        if united and start <= united[-1][1]:
+            united[-1] = (united[-1][0], max(end, united[-1][1]))
+        elif start <= end:
+            united.append((start, end))
+    return united
+
+
+def _edges(intervals: Iterable[tuple[int, int]]) -> list[int]:
+    """Return starts and ends in turn: a time is within an interval if an odd number of them is at or before it."""
+    return [edge for interval in _united(intervals) for edge in interval]
+
+
+class _Meter:
+    """The energy at any second. Between two readings it rises evenly while the vehicle charges."""
+
+    def __init__(self, usage: Usage) -> None:
+        self.start_s = usage.start_ms // 1000
+        self.end_s = usage.end_ms // 1000
+        self.times_ms = list(
+            accumulate((min(at_ms, usage.end_ms) for at_ms, _ in usage.curve), max, initial=usage.start_ms)
+        )
+        falling_wh = accumulate((max(0, energy_wh) for _, energy_wh in reversed(usage.curve)), min)
+        self._energies_wh = [0, *reversed(list(falling_wh))]
+        self.total_wh = self._energies_wh[-1]
+        self._stops = _united([*usage.idle, *usage.paused])
+        self._stopped_ms = list(accumulate((end - start for start, end in self._stops), initial=0))
+
+    def energy_wh(self, at_s: int) -> int:
+        """Return the energy before a second."""
+        if at_s <= self.start_s:
+            return 0
+        index = bisect_right(self.times_ms, at_s * 1000)
+        if at_s >= self.end_s or index == len(self.times_ms):
+            return self.total_wh
+        from_ms, until_ms = self.times_ms[index - 1 : index + 1]
+        from_wh, until_wh = self._energies_wh[index - 1 : index + 1]
+        if whole_ms := self._charging_ms(from_ms, until_ms):
+            return from_wh + (until_wh - from_wh) * self._charging_ms(from_ms, at_s * 1000) // whole_ms
+        return from_wh + (until_wh - from_wh) * (at_s * 1000 - from_ms) // (until_ms - from_ms)
+
+    def second_of(self, energy_wh: int) -> int:
+        """Return the second at whose beginning or within which the meter reaches that energy."""
+        at_s = self.start_s + bisect_left(range(self.start_s, self.end_s), energy_wh, key=self.energy_wh)
+        return at_s if self.energy_wh(at_s) == energy_wh else max(self.start_s, at_s - 1)
+
+    def power_w(self, at_s: int) -> int:
+        """Return the mean power between the readings around a second."""
+        index = bisect_right(self.times_ms, at_s * 1000 + 999)
+        if index == len(self.times_ms):
+            return 0
+        charging_ms = self._charging_ms(self.times_ms[index - 1], self.times_ms[index])
+        energy_wh = self._energies_wh[index] - self._energies_wh[index - 1]
+        return energy_wh * MS_PER_HOUR // charging_ms if charging_ms else 0
+
+    def _charging_ms(self, from_ms: int, until_ms: int) -> int:
+        return until_ms - from_ms - self._stopped_before(until_ms) + self._stopped_before(from_ms)
+
+    def _stopped_before(self, at_ms: int) -> int:
+        begun = bisect_left(self._stops, (at_ms,))
+        return self._stopped_ms[begun] - max(0, self._stops[begun - 1][1] - at_ms) if begun else 0
+
+
+def matches_of(tariff: Tariff, state: State, moment: Moment) -> list[tuple[int, Component] | None]:
+    """Return what prices a period's energy, its time and its fee."""
+    dimensions: tuple[Dimension | None, ...] = ("ENERGY", TIME_DIMENSIONS.get(state), "FLAT")
+    holding = tariff.holding(moment)
+    return [tariff.first(dimension, holding, state) if dimension else None for dimension in dimensions]
+
+
+def _joined(tariff: Tariff, periods: list[Period], zone: str | None) -> list[Period]:
+    """Join neighbours that the same elements price, unless a bound of power or current is between them."""
+    if len(periods) == 1:
+        return periods
+    joined: list[Period] = []
+    before = None
+    powers_w = sorted({bound for _, each in tariff.elements for bound in each.power_w if bound})
+    currents_a = sorted({bound for _, each in tariff.elements for bound in each.current_a if bound})
+    for period, moment in moments_of(tariff, periods, zone):
+        power_band = period.power_w and bisect_right(powers_w, period.power_w[0])
+        current_band = period.current_a and bisect_right(currents_a, period.current_a[0])
+        prices = (period.state, power_band, current_band, matches_of(tariff, period.state, moment))
+        if prices == before:
+            last = joined[-1]
+            joined[-1] = last._replace(
+                duration_s=last.duration_s + period.duration_s,
+                energy_wh=last.energy_wh + period.energy_wh,
+                power_w=_spanning(last.power_w, period.power_w),
+                current_a=_spanning(last.current_a, period.current_a),
+            )
+        else:
+            joined.append(period)
+        before = prices
+    return joined
+
+
+def _spanning(one: tuple[Number, Number] | None, other: tuple[Number, Number] | None) -> tuple[Number, Number] | None:
+    return (min(one[0], other[0]), max(one[1], other[1])) if one and other else None

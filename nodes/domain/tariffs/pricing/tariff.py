@@ -1,0 +1,285 @@
+"""A tariff, with the structure of OCPI's, and which of its components applies at a moment."""
+
+from bisect import bisect_right
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from fractions import Fraction
+from functools import cached_property, lru_cache
+from itertools import accumulate
+from operator import attrgetter, xor
+from typing import Literal, NamedTuple, TypeAlias
+
+from nodes.domain.amounts import minor_digits
+
+Number: TypeAlias = int | Fraction
+Dimension: TypeAlias = Literal["ENERGY", "TIME", "PARKING_TIME", "FLAT"]
+KINDS = {"ENERGY": "energy", "TIME": "time", "PARKING_TIME": "idle", "FLAT": "start"}
+"""Our words for OCPI's dimensions."""
+DAY_S = 86_400
+WEEKDAYS = ("MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY", "SUNDAY")
+
+
+class Tax(NamedTuple):
+    """A tax, as a percentage of the net price, or of the gross price, as Brazil's ICMS is."""
+
+    name: str
+    percent: Fraction
+    is_of_gross: bool = False
+
+
+class Component(NamedTuple):
+    """The price of one dimension."""
+
+    dimension: Dimension
+    price: Fraction
+    """Per kWh, per hour or once; net or gross, as the tariff says."""
+    taxes: tuple[Tax, ...] = ()
+    step: int = 1
+    """In Wh or seconds; 0 for no rounding."""
+
+    @property
+    def tax_percent(self) -> Number:
+        """What its taxes add, in percent of the net price."""
+        stated = sum(tax.percent for tax in self.taxes)
+        of_gross = sum(tax.percent for tax in self.taxes if tax.is_of_gross)
+        return Fraction(100 * stated, 100 - of_gross) if of_gross else stated
+
+
+class Bounds(NamedTuple):
+    """The values from ``low`` up to, but without, ``high``. ``None`` is no bound."""
+
+    low: Number | None = None
+    high: Number | None = None
+
+    def contains(self, least: Number, most: Number) -> bool:
+        """Whether all values from ``least`` to ``most`` are within."""
+        return (self.low is None or least >= self.low) and (self.high is None or most < self.high)
+
+
+UNBOUNDED = Bounds()
+
+
+class Moment(NamedTuple):
+    """What restrictions are tested against."""
+
+    local_s: int
+    """Seconds since 1970 on the location's clock."""
+    energy_wh: Number = 0
+    duration_s: int = 0
+    power_w: tuple[Number, Number] | None = None
+    """The least and the most, if known."""
+    current_a: tuple[Number, Number] | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Restrictions:
+    """When an element applies. All must hold."""
+
+    from_s: int = 0
+    """Local time of day."""
+    until_s: int = DAY_S
+    """Before ``from_s`` if it wraps past midnight."""
+    weekdays: tuple[int, ...] = ()
+    """Monday is 0; empty for all."""
+    days: Bounds = UNBOUNDED
+    """Local dates, as days since 1970."""
+    energy_wh: Bounds = UNBOUNDED
+    duration_s: Bounds = UNBOUNDED
+    power_w: Bounds = UNBOUNDED
+    current_a: Bounds = UNBOUNDED
+    reservation: str | None = None
+
+    @property
+    def has_hours(self) -> bool:
+        """Whether it depends on the time of day."""
+        return (self.from_s, self.until_s) != (0, DAY_S)
+
+
+UNRESTRICTED = Restrictions()
+
+
+class Element(NamedTuple):
+    """Components that apply under the same restrictions; at most one for each dimension."""
+
+    components: tuple[Component, ...]
+    restrictions: Restrictions = UNRESTRICTED
+
+
+class Limit(NamedTuple):
+    """The least or most that a session costs. At least one of the amounts is given."""
+
+    net: Fraction | None
+    gross: Fraction | None
+
+
+@dataclass(frozen=True)
+class Tariff:
+    """What a charge costs. ``read_tariff`` makes one."""
+
+    currency: str
+    elements: tuple[Element, ...]
+    tax_included: str = "NO"
+    """``YES``, ``NO`` or ``N/A``."""
+    min_price: Limit | None = None
+    max_price: Limit | None = None
+    idle_grace_s: int = 0
+    """The free beginning of each time in which the vehicle asks for no power."""
+    valid_from_s: int | None = None
+    valid_until_s: int | None = None
+    texts: tuple[tuple[str, str], ...] = ()
+    """Language and text, for drivers."""
+    other_members: str = "{}"
+    """JSON of OCPI's members that change no price, such as ``energy_mix``."""
+    idle_max: Fraction | None = None
+    """The most that a session pays for idle time; net or gross, as its prices are."""
+
+    @cached_property
+    def components(self) -> tuple[Component, ...]:
+        """Those of all elements."""
+        return tuple(component for element in self.elements for component in element.components)
+
+    @cached_property
+    def needs_time_zone(self) -> bool:
+        """Whether a price depends on the local time or date."""
+        return any(each.has_hours or each.weekdays or each.days != UNBOUNDED for _, each in self.elements)
+
+    @cached_property
+    def needs_power(self) -> bool:
+        """Whether a price depends on the power."""
+        return any(each.power_w != UNBOUNDED for _, each in self.elements)
+
+    @cached_property
+    def needs_current(self) -> bool:
+        """Whether a price depends on the current."""
+        return any(each.current_a != UNBOUNDED for _, each in self.elements)
+
+    @cached_property
+    def needs_curve(self) -> bool:
+        """Whether a total can depend on when the energy flowed."""
+        return any(each != Restrictions(reservation=each.reservation) for _, each in self.elements)
+
+    @cached_property
+    def has_idle_fee(self) -> bool:
+        """Whether a vehicle that asks for no power may have to pay for its time."""
+        return any(each.dimension == "PARKING_TIME" and each.price > 0 for each in self.components)
+
+    @cached_property
+    def idle_tax_percent(self) -> Number:
+        """What taxes add to its first price of idle time."""
+        return next((each.tax_percent for each in self.components if each.dimension == "PARKING_TIME"), 0)
+
+    @cached_property
+    def prices_reservations(self) -> bool:
+        """Whether a reservation may cost something."""
+        return any(each.reservation and any(part.price for part in parts) for parts, each in self.elements)
+
+    @cached_property
+    def time_unit(self) -> tuple[str, int]:
+        """The unit to show prices of time in, and its seconds: minutes, unless such a price has endless decimals."""
+        hourly = (each.price for each in self.components if each.dimension in ("TIME", "PARKING_TIME"))
+        return ("min", 60) if all((price * 10**6 / 60).denominator == 1 for price in hourly) else ("h", 3600)
+
+    def is_valid_at(self, at_ms: int) -> bool:
+        """Whether a session may begin under this tariff then."""
+        return Bounds(self.valid_from_s, self.valid_until_s).contains(at_ms // 1000, at_ms // 1000)
+
+    def match(self, dimension: Dimension, moment: Moment, state: str = "charging") -> tuple[int, Component] | None:
+        """Return the component that prices a dimension in a period of that state, after the index of its element."""
+        return self.first(dimension, self.holding(moment), state)
+
+    def holding(self, moment: Moment) -> int:
+        """Return the elements whose restrictions hold at a moment, as one bit for each."""
+        return self._index.holding(moment) if self.needs_curve else -1
+
+    def first(self, dimension: Dimension, holding: int, state: str) -> tuple[int, Component] | None:
+        """As ``match``, among the elements of ``holding``."""
+        for reservation in _RESERVATIONS_BY_STATE.get(state, (None,)):
+            elements, components = self._candidates.get((dimension, reservation), (0, {}))
+            if found := elements & holding:
+                index = (found & -found).bit_length() - 1
+                return index, components[index]
+        return None
+
+    def net_and_gross(self, amount: Fraction, tax_percent: Number) -> tuple[Fraction, Fraction]:
+        """Return both values of an amount in this tariff's prices."""
+        if not tax_percent:
+            return amount, amount
+        factor = Fraction(100 + tax_percent, 100)
+        return (amount / factor, amount) if self.tax_included == "YES" else (amount, amount * factor)
+
+    def gross_price(self, component: Component) -> Fraction:
+        """Return what a driver pays for a unit."""
+        return self.net_and_gross(component.price, component.tax_percent)[1]
+
+    @cached_property
+    def _candidates(self) -> dict[tuple[Dimension, str | None], tuple[int, dict[int, Component]]]:
+        """By dimension and kind of reservation: the set of elements with such a price, and each one's component."""
+        found: dict[tuple[Dimension, str | None], dict[int, Component]] = {}
+        for index, (components, restrictions) in enumerate(self.elements):
+            for component in components:
+                found.setdefault((component.dimension, restrictions.reservation), {})[index] = component
+        return {key: (sum(1 << index for index in components), components) for key, components in found.items()}
+
+    @cached_property
+    def _index(self) -> "_Index":
+        return _Index([restrictions for _, restrictions in self.elements])
+
+
+class _Axis:
+    """Which elements hold at each value of one quantity. A set of elements is a number with one bit for each."""
+
+    def __init__(self, bounds: Iterable[Bounds]) -> None:
+        """Bounds whose ``low`` is above their ``high`` wrap around, as hours do at midnight."""
+        lowest = self.unbounded = 0
+        changes: dict[Number, int] = {}
+        for index, (low, high) in enumerate(bounds):
+            lowest |= (low is None or (high is not None and low > high)) << index
+            self.unbounded |= (low is None and high is None) << index
+            for edge in (low, high):
+                if edge is not None:
+                    changes[edge] = changes.get(edge, 0) ^ 1 << index
+        self._edges = sorted(changes)
+        self._sets = list(accumulate(map(changes.__getitem__, self._edges), xor, initial=lowest))
+
+    def at(self, value: Number) -> int:
+        return self._sets[bisect_right(self._edges, value)]
+
+    def over(self, span: tuple[Number, Number] | None) -> int:
+        """Return those that hold from the least to the most. A bound of an unknown quantity doesn't."""
+        return self.at(span[0]) & self.at(span[1]) if span else self.unbounded
+
+
+class _Index:
+    """Finds the elements whose restrictions hold by binary search: testing 500 for each period of a month takes seconds."""
+
+    def __init__(self, restrictions: Sequence[Restrictions]) -> None:
+        self._hours = _Axis(Bounds(each.from_s, each.until_s) for each in restrictions)
+        self._days, self._energy, self._duration, self._power, self._current = (
+            _Axis(map(attrgetter(name), restrictions))
+            for name in ("days", "energy_wh", "duration_s", "power_w", "current_a")
+        )
+        self._weekdays = [
+            sum((day in (each.weekdays or [day])) << index for index, each in enumerate(restrictions))
+            for day in range(7)
+        ]
+
+    def holding(self, moment: Moment) -> int:
+        day, time_s = divmod(moment.local_s, DAY_S)
+        by_clock = self._hours.at(time_s) & self._weekdays[weekday_of(day)] & self._days.at(day)
+        by_use = self._energy.at(moment.energy_wh) & self._duration.at(moment.duration_s)
+        return by_clock & by_use & self._power.over(moment.power_w) & self._current.over(moment.current_a)
+
+
+_RESERVATIONS_BY_STATE = {"reserved": ("RESERVATION",), "expired": ("RESERVATION_EXPIRES", "RESERVATION")}
+
+
+def weekday_of(day: int) -> int:
+    """Return the weekday of a day since 1970, which began on a Thursday."""
+    return (day + 3) % 7
+
+
+@lru_cache(maxsize=256)
+def simple_tariff(price_per_kwh_minor: int, currency: str) -> Tariff:
+    """Return the tariff that has only a gross price per kWh."""
+    energy = Component("ENERGY", Fraction(price_per_kwh_minor, 10 ** minor_digits(currency)))
+    return Tariff(currency, (Element((energy,)),), "YES")

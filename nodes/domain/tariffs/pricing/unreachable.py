@@ -1,0 +1,88 @@
+"""Compares the hours of a tariff's elements: which prices can never apply, and which go on until midnight."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from math import inf
+
+from nodes.domain.tariffs.pricing.tariff import (
+    DAY_S,
+    UNRESTRICTED,
+    Bounds,
+    Component,
+    Element,
+    Restrictions,
+    weekday_of,
+)
+
+_DAY_MIN = 24 * 60
+_Ranges = tuple[float, ...]
+
+
+def unreachable(elements: Sequence[Element]) -> Iterator[tuple[int, str]]:
+    """Yield the index of each element with such a price, and the reason."""
+    earlier: dict[tuple[str, str | None], dict[_Ranges, int]] = {}
+    """By dimension and reservation: the minutes of the week that have a price, for each combination of bounds."""
+    for index, (components, each) in enumerate(elements):
+        minutes, ranges = _minutes_of_week(each), _ranges(each)
+        if not minutes:
+            if each.weekdays and each.from_s != each.until_s:
+                yield index, "never applies: none of its weekdays is between its dates"
+            continue
+        for component in components:
+            priced = earlier.setdefault((component.dimension, each.reservation), {})
+            covering = [other for bounds, other in priced.items() if all(map(float.__le__, bounds, ranges))]
+            left = minutes
+            for other in covering:
+                left &= ~other
+            # OCPI advises a last element without restrictions, even where the others leave no gap.
+            is_fallback = each == UNRESTRICTED and not any(
+                other.restrictions == each and _has(other, component.dimension) for other in elements[:index]
+            )
+            if not left and not is_fallback:
+                yield index, f"its {component.dimension} price never applies: an earlier one always matches first"
+            elif component.dimension == "PARKING_TIME" and (each.power_w.low or each.current_a.low):
+                yield index, "its PARKING_TIME price never applies: an idle vehicle takes no power"
+            elif each.reservation and (each.energy_wh.low or any((*each.power_w, *each.current_a))):
+                yield (
+                    index,
+                    f"its {component.dimension} price never applies: a reservation has no energy, power or current",
+                )
+            priced[ranges] = priced.get(ranges, 0) | minutes
+
+
+def with_last_minute(elements: Sequence[Element]) -> tuple[Element, ...]:
+    """Return the elements with ``23:59`` read as midnight, as many operators mean it, unless another prices that minute."""
+    taken: dict[tuple[str, str | None], int] = defaultdict(int)
+    for components, each in elements:
+        for component in components:
+            taken[component.dimension, each.reservation] |= _minutes_of_week(each)
+
+    def extended(components: tuple[Component, ...], each: Restrictions) -> Restrictions:
+        minute = _minutes_of_week(replace(each, from_s=each.until_s, until_s=DAY_S))
+        is_open = any(minute & ~taken[part.dimension, each.reservation] for part in components)
+        return replace(each, until_s=DAY_S) if is_open else each
+
+    return tuple(
+        Element(parts, extended(parts, each) if each.until_s == DAY_S - 60 else each) for parts, each in elements
+    )
+
+
+def _has(element: Element, dimension: str) -> bool:
+    return any(each.dimension == dimension for each in element.components)
+
+
+def _ranges(each: Restrictions) -> _Ranges:
+    """Return lower and negated upper bounds: restrictions contain others if none of these numbers is greater."""
+    bounds: tuple[Bounds, ...] = (each.days, each.energy_wh, each.duration_s, each.power_w, each.current_a)
+    return tuple(float(value) for low, high in bounds for value in (low or 0, -inf if high is None else -high))
+
+
+def _minutes_of_week(each: Restrictions) -> int:
+    """Return a bit for each minute of the week in which the restrictions may hold."""
+    start, end = each.from_s // 60, each.until_s // 60
+    day = (1 << end) - (1 << start) if start <= end else (1 << _DAY_MIN) - (1 << start) + (1 << end) - 1
+    weekdays = set(each.weekdays or range(7))
+    if each.days.low is not None and each.days.high is not None:
+        weekdays &= {weekday_of(date) for date in range(int(each.days.low), int(each.days.high))[:7]}
+    return sum(day << weekday * _DAY_MIN for weekday in weekdays)

@@ -1,0 +1,131 @@
+"""Rules for tariffs: which one is in force at a point, and which one a driver pays by."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import NamedTuple
+
+from nodes.domain.point import Point, PointSpec
+from nodes.domain.sites.site import Site
+from nodes.domain.tariffs.catalog import Catalog, GroupVersion, name_in
+from nodes.domain.tariffs.pricing import Tariff, gap
+
+NO_TARIFF = "none"
+"""As a point's ``tariff``: its own price per kWh holds, even if its site has a tariff."""
+NO_OWN_PRICE = -1
+"""As ``own_price_minor``: the point was given only a tariff."""
+
+
+class Offer(NamedTuple):
+    """What a driver would pay by."""
+
+    price_per_kwh_minor: int
+    currency: str
+    tariff_id: str | None = None
+    time_zone: str | None = None
+    group: str | None = None
+
+
+def offer(
+    catalog: Catalog,
+    spec: PointSpec,
+    driver_id: str | None,
+    at_ms: int,
+    groups: Mapping[str, GroupVersion] | None = None,
+) -> Offer:
+    """Return what a driver pays by at a point with these settings; the price per kWh is that at ``at_ms``.
+
+    ``groups``: as they were at an earlier time; None: as they are.
+    """
+    if spec.tariff_id is None:
+        return Offer(spec.price_per_kwh_minor, spec.currency)
+    groups = catalog.groups if groups is None else groups
+    choices = catalog.versions[spec.tariff_id].groups
+    group, tariff_id = next(
+        (each for each in choices if driver_id and driver_id in groups.get(each[0], ())), (None, spec.tariff_id)
+    )
+    price_minor = catalog.price_minor(tariff_id, at_ms, spec.time_zone, spec.max_power_w)
+    return Offer(price_minor, spec.currency, tariff_id, spec.time_zone, group)
+
+
+def assigned(spec: PointSpec, site: Site | None) -> str | None:
+    """Return the name of a point's tariff. One without a price of its own keeps the tariff that its site had."""
+    name = spec.tariff or (None if site is None else site.tariff)
+    if name is None and spec.own_price_minor == NO_OWN_PRICE and spec.tariff_id is not None:
+        return name_in(spec.tariff_id)
+    return None if name == NO_TARIFF else name
+
+
+def zone_of(spec: PointSpec, site: Site | None) -> str | None:
+    """Return a point's time zone, or else its site's."""
+    return spec.time_zone or (None if site is None else site.time_zone)
+
+
+def misfit(name: str, tariff: Tariff, point_id: str, currency: str, zone: str | None) -> str | None:
+    """Return why a point with that currency and time zone can't have a tariff, if so."""
+    if tariff.currency != currency:
+        return f"the tariff {name} is in {tariff.currency}, but {point_id} has the currency {currency}"
+    if zone is None and tariff.needs_time_zone:
+        return f"the tariff {name} has local times, so {point_id} needs a time_zone, such as America/Recife"
+    return None
+
+
+def why_not_in_force(catalog: Catalog, point_id: str, spec: PointSpec, site: Site | None) -> str | None:
+    """Return why the tariff that a point is assigned, or that of one of its groups, can't be in force there, if so."""
+    name = assigned(spec, site)
+    if name is None:
+        return None
+    version = catalog.current(name)
+    if version is None:
+        return f"there is no tariff {name}"
+    for each in (version, *(catalog.versions[tariff_id] for _, tariff_id in version.groups)):
+        if reason := misfit(each.name, each.tariff, point_id, spec.currency, zone_of(spec, site)):
+            return reason
+    return None
+
+
+def gap_warnings(catalog: Catalog, name: str | None, max_power_w: int, now_ms: int) -> list[str]:
+    """Return when a tariff, or that of one of its groups, gives energy away at a point with that power."""
+    version = catalog.current(name or "")
+    versions = () if version is None else (version, *(catalog.versions[each] for _, each in version.groups))
+    return [f"tariff {each.name}: {text}" for each in versions if (text := gap(each.tariff, now_ms, max_power_w))]
+
+
+def with_tariff_in_force(point: Point, spec: PointSpec, now_ms: int) -> PointSpec:
+    """Return settings with the version that is in force and its present price, or else with the point's own price.
+
+    A tariff that doesn't fit changes nothing. That happens while a points file is imported, tariffs before points.
+    """
+    catalog, site = point.tariffs, point.tariffs.site_of(point.id)
+    name = assigned(spec, site)
+    own_minor = spec.price_per_kwh_minor if spec.own_price_minor is None else spec.own_price_minor
+    if name is None:
+        if spec.own_price_minor in (None, NO_OWN_PRICE):
+            return spec
+        return replace(spec, price_per_kwh_minor=own_minor, own_price_minor=None, tariff_id=None)
+    if why_not_in_force(catalog, point.id, spec, site) is not None:
+        return spec
+    tariff_id, zone = catalog.last[name].id, zone_of(spec, site)
+    price_minor, _ = catalog.present_price(tariff_id, now_ms, zone, spec.max_power_w)
+    return replace(
+        spec, price_per_kwh_minor=price_minor, own_price_minor=own_minor, tariff_id=tariff_id, time_zone=zone
+    )
+
+
+def with_choice(point: Point, spec: PointSpec, tariff: str | None, price_minor: int | None) -> PointSpec:
+    """Return settings with an operator's new tariff or price per kWh. A price alone replaces any tariff.
+
+    Raises ``ValueError`` naming the field if the tariff can't be in force.
+    """
+    site = point.tariffs.site_of(point.id)
+    if price_minor is not None:
+        spec = replace(spec, price_per_kwh_minor=price_minor, own_price_minor=None, tariff_id=None)
+        if tariff is None and spec.tariff != NO_TARIFF:
+            tariff = "" if site is None or site.tariff is None else NO_TARIFF
+    if tariff is None:
+        return spec
+    spec = replace(spec, tariff=tariff or None)
+    if spec.own_price_minor == NO_OWN_PRICE and assigned(replace(spec, tariff_id=None), site) is None:
+        raise ValueError("tariff: the point has no price of its own; give price_per_kwh_minor instead")
+    if reason := why_not_in_force(point.tariffs, point.id, spec, site):
+        raise ValueError(f"tariff: {reason}")
+    return spec

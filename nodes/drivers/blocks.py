@@ -1,0 +1,276 @@
+"""Which drivers and devices are blocked at this node, and how the other nodes learn of it.
+
+Every node passes its notices on to each process of the nodes that they are for, so one that was down needs any one peer.
+Without notices nothing is sent, and no timer runs.
+"""
+
+import asyncio
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+
+import orjson
+
+from nodes.actors.node_actor import NodeActor
+from nodes.cluster.gossip.view import NodeView, View
+from nodes.domain.cluster import NodeState
+from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveNow, StartReservation
+from nodes.domain.drivers import LEEWAY_MS, NOTICES_AT_ONCE, DriverNotice
+from nodes.domain.history.erasure import name_digest
+from nodes.drivers import queries
+from nodes.errors import DriverBlocked, NodeBusy, Unauthenticated
+from nodes.ports import Clock
+from nodes.requests.principal import Principal, Role
+from nodes.requests.request import Ask, CallApi, PlanTrip, Request
+from nodes.util.tasks import end
+
+NOTICES_PATH = "/v1/driver-notices"
+_NOTICES_MAX = 50_000
+"""About 1 kB each."""
+_RETRY_S = 2.0
+_BEGINNINGS = (Reserve, ReserveNow, PlugIn, PrepareStop, PlanTrip)
+"""Not a station's transaction: what it has delivered is billed."""
+
+
+def driver_subject(driver_id: str) -> str:
+    """Return what notices call a driver."""
+    return f"driver:{name_digest(driver_id)}"
+
+
+def erasure_subject(driver_id: str) -> str:
+    """Return what notices call a driver's erasure."""
+    return f"erasure:{name_digest(driver_id)}"
+
+
+def device_subject(invitation_id: str) -> str:
+    """Return what notices call an invitation and its device."""
+    return f"device:{invitation_id}"
+
+
+class Blocks:
+    """The notices that count at this node: in memory, and durable before anybody is told."""
+
+    def __init__(self, node_actor: NodeActor, view: View, clock: Clock, ask: Ask) -> None:
+        self.notices: dict[str, DriverNotice] = {}
+        self.texts: set[str] = set()
+        """Those of the notices."""
+        self.observers: list[Callable[[], None]] = []
+        """Called when somebody has been blocked or unblocked."""
+        self.erasing: set[str] = set()
+        """Hashes of the names that this node is erasing. They are blocked meanwhile."""
+        self._node_actor = node_actor
+        self._view = view
+        self._clock = clock
+        self._ask = ask
+        self._latest: dict[str, DriverNotice] = {}
+        """By subject."""
+        self._delivered: dict[str, tuple[int, set[str]]] = {}
+        """By node: its epoch, and the notices that this process of it has."""
+        self._spreading: asyncio.Task[None] | None = None
+        self._is_due = False
+        self._is_running = False
+        last_change_ms = max((point.updated_ms for point in node_actor.points()), default=0)
+        self._down_ms = last_change_ms - LEEWAY_MS, clock.now_ms() + LEEWAY_MS
+        """When the node may have been down before this process started, by another node's clock."""
+        for notice in node_actor.recovered(queries.load).notices:
+            self._index(notice)
+
+    def is_blocked(self, driver_id: str) -> bool:
+        """Whether a driver is blocked."""
+        if not self._latest:
+            return False
+        digest = name_digest(driver_id)
+        block, erasure = self._latest.get(f"driver:{digest}"), self._past(f"erasure:{digest}")
+        is_blocked = block is not None and block.is_blocked and (erasure is None or erasure.at_ms < block.at_ms)
+        return is_blocked or digest in self.erasing
+
+    def erasure_of(self, driver_id: str) -> DriverNotice | None:
+        """Return the last notice that erases a driver of this name."""
+        return self._past(erasure_subject(driver_id)) if self._latest else None
+
+    def is_erased(self, driver_id: str, issued_ms: int) -> bool:
+        """Whether a token or an invitation of that time is of a driver who has been erased since."""
+        erasure = self.erasure_of(driver_id)
+        return erasure is not None and issued_ms <= erasure.at_ms
+
+    def forget_name(self, driver_id: str | None, until_ms: int) -> None:
+        """Take an erased driver's name out of the notices up to a time."""
+        for notice in list(self.notices.values()):
+            if driver_id is not None and notice.driver_id == driver_id and notice.at_ms < until_ms:
+                self._save(replace(notice, driver_id=None))
+
+    def is_signed_out(self, invitation_id: str) -> bool:
+        """Whether an invitation is withdrawn, or its device signed out."""
+        return self._blocks(device_subject(invitation_id))
+
+    def check_driver(self, driver_id: str) -> None:
+        """Raise ``DriverBlocked`` if a driver is."""
+        if not self.is_blocked(driver_id):
+            return
+        block = self._latest.get(driver_subject(driver_id))
+        if block is not None and block.driver_id is None and name_digest(driver_id) not in self.erasing:
+            self._save(replace(block, driver_id=driver_id))  # so that operators see every block that has an effect
+        raise DriverBlocked("an operator has blocked this driver")
+
+    def check_principal(self, principal: Principal) -> None:
+        """Raise ``DriverBlocked`` or ``Unauthenticated`` if a valid token no longer counts."""
+        if not self._latest:
+            return
+        if principal.role is Role.DRIVER:
+            if self.is_erased(principal.sub, principal.issued_ms):
+                raise Unauthenticated("this token is no longer valid; ask the operator for a new invitation")
+            self.check_driver(principal.sub)
+        if principal.device is not None and self.is_signed_out(principal.device):
+            raise Unauthenticated("this device has been signed out")
+
+    def check_request(self, request: Request) -> None:
+        """Raise ``DriverBlocked`` if a request books or starts for a blocked driver, whoever sends it."""
+        if not self._latest:
+            return
+        action = request.action
+        if isinstance(action, _BEGINNINGS):
+            self.check_driver(action.driver_id)
+        elif (
+            isinstance(action, (StartReservation, MoveReservation))
+            and (point := self._node_actor.point(request.point_id)) is not None
+        ):
+            held = point.reservations.get(action.reservation_id)
+            if held is not None and action.driver_id in (None, held.driver_id):  # others don't learn that it exists
+                self.check_driver(held.driver_id)
+
+    def next_ms(self, subject: str) -> int:
+        """Return the time of a new notice: after the last one, also if another node's clock is ahead."""
+        related = (self._past(f"{kind}:{subject.partition(':')[2]}") for kind in ("driver", "device", "erasure"))
+        return max([self._clock.now_ms(), *(each.at_ms + 1 for each in related if each is not None)])
+
+    def is_ahead(self, at_ms: int) -> bool:
+        """Whether a date is further in the future than another node's clock can explain."""
+        return at_ms > self._clock.now_ms() + LEEWAY_MS
+
+    def ended_ms(self, grant_id: str, expires_ms: int) -> int | None:
+        """Return when a grant expired or was signed out; None: it is valid."""
+        if self.is_signed_out(grant_id):
+            return min(expires_ms, self._latest[device_subject(grant_id)].at_ms)
+        return expires_ms if expires_ms <= self._clock.now_ms() else None
+
+    def may_be_late(self, at_ms: int, ended_ms: int) -> bool:
+        """Whether this node was down at a notice's date, or its grant has ended while it was on its way."""
+        return self._down_ms[0] <= at_ms <= self._down_ms[1] or self._clock.now_ms() < ended_ms + LEEWAY_MS
+
+    async def take(self, notices: Iterable[DriverNotice]) -> None:
+        """Keep those of verified notices that are new. Returns when that is durable."""
+        is_changed = False
+        try:
+            for notice in notices:
+                if not notice.is_for(self._node_actor.config.node_id):
+                    continue
+                self._supersede_future(notice)
+                known = self.notices.get(notice.id)
+                if known is not None and _order(known) >= _order(notice):
+                    continue
+                lifts = self._blocks(notice.subject) and not notice.is_blocked
+                if known is None and len(self.notices) >= _NOTICES_MAX and not lifts:
+                    raise NodeBusy(f"this node has {_NOTICES_MAX} blocks, sign-outs and erasures, which is its limit")
+                self._save(replace(notice, driver_id=notice.driver_id or (known.driver_id if known else None)))
+                is_changed = True
+        finally:
+            if is_changed:
+                self.wake()
+                for observer in self.observers:
+                    observer()
+        await self._node_actor.journal.flushed()
+
+    async def deliver(self, notice: DriverNotice) -> list[str]:
+        """Keep a notice, and send it to the nodes that are up. Returns those that don't have it yet."""
+        await self.take([notice])
+        peers = [each for each in self._peers() if notice.is_for(each.node_id)]
+        await asyncio.gather(*(self._send(each, [notice.text]) for each in peers if _may_be_up(each)))
+        return sorted(each.node_id for each in peers if notice.text not in self._has(each))
+
+    def start(self) -> None:
+        """Begin to pass notices on."""
+        self._is_running = True
+        self.wake()
+
+    def wake(self, _changed: NodeView | None = None) -> None:
+        """Pass notices on, because there is a new one, or a node's state has changed."""
+        self._is_due = True
+        if self._is_running and self.notices and (self._spreading is None or self._spreading.done()):
+            self._spreading = asyncio.get_running_loop().create_task(self._spread())
+
+    async def stop(self) -> None:
+        """Send no more."""
+        self._is_running = False
+        if self._spreading is not None:
+            await end(self._spreading)
+
+    async def _spread(self) -> None:
+        while self._is_due:
+            self._is_due = False
+            peers = [each for each in self._peers() if each.state is NodeState.ALIVE]
+            if not all(await asyncio.gather(*map(self._send_missing, peers))):
+                self._is_due = True
+                await self._clock.sleep_s(_RETRY_S)
+
+    async def _send_missing(self, peer: NodeView) -> bool:
+        has = self._has(peer)
+        texts = [each.text for each in self.notices.values() if each.text not in has and each.is_for(peer.node_id)]
+        for start in range(0, len(texts), NOTICES_AT_ONCE):
+            if not await self._send(peer, texts[start : start + NOTICES_AT_ONCE]):
+                return False
+        return True
+
+    async def _send(self, peer: NodeView, texts: list[str]) -> bool:
+        """Returns whether the node has responded. What it can't verify is sent again at the next occasion."""
+        has, call = self._has(peer), CallApi("POST", NOTICES_PATH, {"items": texts})
+        answer = await self._ask(Request(peer.node_id, call, timeout_ms=self._node_actor.config.limits.list_ms))
+        refused = orjson.loads(answer.body).get("refused") if answer.status == 200 else None
+        if isinstance(refused, list):
+            has.update(text for place, text in enumerate(texts) if place not in refused)
+        return isinstance(refused, list)
+
+    def _has(self, peer: NodeView) -> set[str]:
+        known = self._delivered.get(peer.node_id)
+        if known is None or known[0] != peer.epoch:
+            known = self._delivered[peer.node_id] = peer.epoch, set()
+        return known[1]
+
+    def _peers(self) -> list[NodeView]:
+        return [each for each in self._view.nodes.values() if each.state is not NodeState.REMOVED]
+
+    def _blocks(self, subject: str) -> bool:
+        latest = self._latest.get(subject)
+        return latest is not None and latest.is_blocked
+
+    def _past(self, subject: str) -> DriverNotice | None:
+        latest = self._latest.get(subject)
+        return None if latest is None or self.is_ahead(latest.at_ms) else latest
+
+    def _supersede_future(self, new: DriverNotice) -> None:
+        """Date stored notices about the same subject before a new one, if they are dated in the future.
+
+        Version 0.3.0 took such dates. The notice is in force until an operator decides again.
+        """
+        if new.subject in self._latest and self._past(new.subject) is None:
+            del self._latest[new.subject]
+            for stored in [notice for notice in self.notices.values() if notice.subject == new.subject]:
+                self._save(replace(stored, at_ms=min(stored.at_ms, new.at_ms - 1)))
+
+    def _save(self, notice: DriverNotice) -> None:
+        self._index(notice)
+        self._node_actor.journal.register(notice)
+
+    def _index(self, notice: DriverNotice) -> None:
+        if notice.id in self.notices:
+            self.texts.discard(self.notices[notice.id].text)
+        self.texts.add(notice.text)
+        self.notices[notice.id] = notice
+        self._latest[notice.subject] = max(notice, self._latest.get(notice.subject, notice), key=_order)
+
+
+def _may_be_up(peer: NodeView) -> bool:
+    return peer.state not in (NodeState.DEAD, NodeState.LEFT)
+
+
+def _order(notice: DriverNotice) -> tuple[int, bool]:
+    """Of two notices of one moment, the block counts."""
+    return notice.at_ms, notice.is_blocked

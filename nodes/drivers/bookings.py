@@ -1,0 +1,111 @@
+"""Lists a driver's reservations, sessions and trips on all nodes.
+
+Only the owners know them, so every node is asked, within a time limit. The result names the nodes that did not
+respond.
+
+Pages are newest first, by the owners' clocks, and the cursor is a position in that order. So later pages omit items that were
+created meanwhile, and newer items of a node that was missing from an earlier page.
+"""
+
+from dataclasses import dataclass, replace
+from functools import partial
+from heapq import nlargest
+
+import orjson
+
+from nodes.actors.node_actor import NodeActor
+from nodes.cluster.fan_out import FanOut, Question
+from nodes.cluster.gossip.view import View
+from nodes.config import Limits
+from nodes.domain.billing.usage import as_of
+from nodes.domain.ids import owner_of
+from nodes.domain.reservation import Reservation
+from nodes.domain.session import Session
+from nodes.ports import Clock, DriverBooking, Store
+from nodes.requests.principal import Caller
+from nodes.requests.request import Ask, BookingKind, ReadBookings
+from nodes.responses.answer import Answer
+from nodes.responses.record_json import Json, reservation_json, session_json
+from nodes.store.queries import list_bookings
+from nodes.trips.answers import trip_json
+
+_MADE_MS = {BookingKind.RESERVATIONS: "created_ms", BookingKind.SESSIONS: "started_ms", BookingKind.TRIPS: "created_ms"}
+"""The member that holds the time of creation, which never changes."""
+
+PageCursor = tuple[int, str]
+"""A position in the list: time of creation, and id."""
+
+
+@dataclass(frozen=True, slots=True)
+class BookingsPage:
+    """A page, and the nodes that are missing in it."""
+
+    items: list[Json]
+    following: PageCursor | None
+    """The position to continue from; None: this is the last page."""
+    missing: list[Json]
+    """The nodes without a response, each with the problem."""
+
+    @property
+    def cursor(self) -> str | None:
+        """The cursor of the next page."""
+        return None if self.following is None else f"{self.following[0]}_{self.following[1]}"
+
+    def answer(self) -> Answer:
+        """Return the page as a response."""
+        return Answer(200, orjson.dumps({"items": self.items, "next_cursor": self.cursor, "missing": self.missing}))
+
+
+class DriverBookings:
+    """Lists reservations, sessions and trips, newest first."""
+
+    def __init__(self, node_actor: NodeActor, store: Store, view: View, clock: Clock, limits: Limits, ask: Ask) -> None:
+        """``ask`` sends a request to the node that it is for."""
+        self._node_actor = node_actor
+        self._store = store
+        self._clock = clock
+        self._fan_out = FanOut(replace(node_actor.config, limits=limits), view, clock, ask)
+        """Of their own, so that operators' long lists can't keep drivers from their bookings."""
+
+    async def own(self, query: ReadBookings) -> BookingsPage:
+        """Return a page of what is on this node and durable. Raises ``RequestError`` or ``StoreError``."""
+        with self._node_actor.count_request():
+            found = await self._store.read(list_bookings, replace(query, limit=query.limit + 1))
+        items = [self._json(each) for each in found[: query.limit]]
+        return BookingsPage(items, _cursor(query.kind, items[-1]) if len(found) > query.limit else None, [])
+
+    def _json(self, booking: DriverBooking) -> Json:
+        if isinstance(booking, Reservation):
+            return reservation_json(booking, self._node_actor.point(booking.point_id))
+        if not isinstance(booking, Session):
+            return trip_json(booking)
+        point = self._node_actor.point(booking.point_id)
+        return session_json(booking if point is None else as_of(booking, point, self._clock.now_ms()))
+
+    async def everywhere(self, query: ReadBookings, caller: Caller | None) -> BookingsPage:
+        """Return a page of what is on all nodes, or on those that the caller's token is for. Raises ``RequestError`` or
+        ``StoreError`` if this node cannot list its own.
+        """
+        question = Question(caller, partial(self.own, query), lambda _node_id: query, partial(_page_from, query))
+        gathered = await self._fan_out.gather(self._fan_out.nodes_of(caller), question)
+        pages, position = gathered.parts.values(), partial(_cursor, query.kind)
+        items = nlargest(query.limit + 1, (item for page in pages for item in page.items), key=position)
+        has_more = len(items) > query.limit or any(page.following for page in pages)
+        following = position(items[query.limit - 1]) if has_more and len(items) >= query.limit else None
+        return BookingsPage(items[: query.limit], following, gathered.missing)
+
+
+def _page_from(query: ReadBookings, node_id: str, body: Json) -> BookingsPage | None:
+    """Return another node's page, if its items belong to that node, to the requested driver and to the requested page."""
+    if not isinstance(body["items"], list):
+        return None
+    for item in body["items"]:
+        position = _cursor(query.kind, item)
+        is_on_page = type(position[0]) is int and (query.before is None or position < query.before)
+        if not is_on_page or owner_of(item["id"]) != node_id or query.driver_id not in (None, item["driver_id"]):
+            return None
+    return BookingsPage(body["items"], body.get("next_cursor") and _cursor(query.kind, body["items"][-1]), [])
+
+
+def _cursor(kind: BookingKind, item: Json) -> PageCursor:
+    return item[_MADE_MS[kind]], item["id"]

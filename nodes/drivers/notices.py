@@ -1,0 +1,144 @@
+"""Notices as text: writing and verifying them, and fetching those that a node has missed while it was down.
+
+A notice says when it was signed, but whoever has an old token can write any date. So a grant that has ended signs nothing,
+except what honest nodes deliver late (``Notices._check_late``).
+"""
+
+import asyncio
+import logging
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import Annotated
+
+from pydantic import BaseModel, Field, ValidationError
+
+from nodes.auth.authenticator import Authenticator
+from nodes.auth.grants import SEPARATOR, Authority, Signed, check_source, is_witnessed, read_chain, read_signed
+from nodes.cluster.gossip.view import View
+from nodes.domain.drivers import LEEWAY_MS, DriverNotice
+from nodes.domain.fields import MS_MAX
+from nodes.drivers.blocks import NOTICES_PATH, Blocks, device_subject
+from nodes.errors import RequestError, Unauthenticated
+from nodes.ports import Peers
+from nodes.requests.principal import Role
+from nodes.requests.request import CallApi, Request
+
+CARDS_MAX = 20
+"""In an erasure's notice, whose length is limited. Each node also finds the cards that are registered there."""
+
+_log = logging.getLogger(__name__)
+
+
+class _Statement(Signed):
+    subject: str = Field(pattern=r"^(driver|device|erasure):[0-9a-f]{32}$")
+    is_blocked: bool
+    at_ms: int = Field(ge=0, le=MS_MAX)
+    cards: tuple[Annotated[str, Field(pattern=r"^[0-9a-f]{16}$")], ...] | None = Field(None, max_length=CARDS_MAX)
+
+
+class NoticePage(BaseModel):
+    """Notices that count at the node that asks."""
+
+    items: list[str]
+    next_cursor: int | None
+
+
+class Notices:
+    """Converts between notices and their texts. Without an ``authenticator`` they aren't signed."""
+
+    def __init__(self, blocks: Blocks, authenticator: Authenticator | None) -> None:
+        self._blocks = blocks
+        self._authenticator = authenticator
+
+    def write(
+        self, subject: str, authority: Authority | None, *, is_blocked: bool, cards: tuple[str, ...] = ()
+    ) -> DriverNotice:
+        """Return a new notice."""
+        said = _Statement(
+            subject=subject, is_blocked=is_blocked, at_ms=self._blocks.next_ms(subject), cards=cards or None
+        )
+        if authority is None or self._authenticator is None:
+            return _notice(said, said.model_dump_json(exclude_none=True), None)
+        grant = read_chain(authority.chain, self._authenticator.keys(), self._authenticator.cluster)
+        return _notice(said, authority.sign(said, self._authenticator.own_key()), grant.nodes)
+
+    async def receive(self, texts: Sequence[str], sender: str | None, *, is_fetched: bool = False) -> list[int]:
+        """Keep another node's notices, durably. Returns the places of those that don't count."""
+        verified, refused = [], []
+        for place, text in enumerate(texts):
+            if text in self._blocks.texts:
+                continue
+            await asyncio.sleep(0)  # up to six signatures each
+            try:
+                verified.append(self._not_ahead(self._read(text, sender, is_fetched)))
+            except (Unauthenticated, ValidationError) as error:
+                reason = error if isinstance(error, Unauthenticated) else "it is malformed"
+                _log.warning(
+                    "a block, sign-out or erasure that %s has passed on is ignored: %s", sender or "a node", reason
+                )
+                refused.append(place)
+        await self._blocks.take(verified)
+        return refused
+
+    async def catch_up(self, view: View, peers: Peers, node_id: str, timeout_ms: int) -> None:
+        """Fetch the notices of the configured peers, before this node serves. Those that don't respond send them later."""
+
+        async def fetch(peer_id: str, url: str) -> None:
+            cursor: int | None = 0
+            with suppress(RequestError, ValidationError, TimeoutError):
+                async with asyncio.timeout(timeout_ms / 1000):
+                    while cursor is not None:
+                        call = CallApi("GET", f"{NOTICES_PATH}?for={node_id}&cursor={cursor}")
+                        answer = await peers.ask(peer_id, url, Request(peer_id, call), timeout_ms)
+                        page = NoticePage.model_validate_json(answer.body)
+                        await self.receive(page.items, peer_id, is_fetched=True)
+                        cursor = page.next_cursor
+
+        await asyncio.gather(*(fetch(each.node_id, each.url) for each in view.nodes.values() if each.url is not None))
+
+    def _read(self, text: str, sender: str | None, is_fetched: bool) -> DriverNotice:
+        """Return another node's notice if it counts. Raises ``Unauthenticated`` or ``ValidationError``."""
+        if self._authenticator is None:
+            return _notice(_Statement.model_validate_json(text), text, None)
+        keys, (chain, _, signed) = self._authenticator.keys(), text.rpartition(SEPARATOR)
+        grant = read_chain(chain, keys, self._authenticator.cluster)
+        said = read_signed(_Statement, signed, grant)
+        check_source(signed, said, grant, keys, sender)
+        if grant.role is not Role.OPERATOR and said.subject != device_subject(grant.jti):
+            raise Unauthenticated("a driver's device can only sign itself out")
+        if said.subject.startswith("device:") and not said.is_blocked:
+            raise Unauthenticated("a device that is signed out stays so")
+        if not grant.was_valid(said.at_ms):
+            raise Unauthenticated("it is dated when the operator's token wasn't valid")
+        if (ended_ms := self._blocks.ended_ms(grant.jti, grant.exp * 1000)) is not None:
+            self._check_late(said, ended_ms, is_fetched or is_witnessed(signed, said, grant, keys))
+        return _notice(said, text, grant.nodes)
+
+    def _not_ahead(self, notice: DriverNotice) -> DriverNotice:
+        if self._blocks.is_ahead(notice.at_ms):
+            raise Unauthenticated("it is dated in the future; check the clocks")
+        return notice
+
+    def _check_late(self, said: _Statement, ended_ms: int, is_attested: bool) -> None:
+        """Raise ``Unauthenticated`` unless a notice counts although its token has expired or was signed out.
+
+        A node that the token was for must stand behind it: as its witness or, because version 0.3.0 has none, as the peer
+        that this node has asked for it. That is enough for a block, which an operator can lift. An erasure or the end of a
+        block also needs a reason for being late that this node knows by itself.
+        """
+        is_in_time = said.at_ms <= ended_ms + LEEWAY_MS
+        if not (is_attested and is_in_time and (said.is_blocked or self._blocks.may_be_late(said.at_ms, ended_ms))):
+            raise Unauthenticated("the operator's token has expired, or is signed out")
+
+
+def _notice(said: _Statement, text: str, node_ids: frozenset[str] | None) -> DriverNotice:
+    nodes = tuple(sorted(node_ids or ()))
+    return DriverNotice(
+        id=" ".join((said.subject, *nodes)),
+        subject=said.subject,
+        is_blocked=said.is_blocked,
+        at_ms=said.at_ms,
+        nodes=nodes,
+        text=text,
+        cards=said.cards or (),
+    )

@@ -1,0 +1,56 @@
+"""Reads invitations, notices, and the names of drivers."""
+
+from collections.abc import Collection, Iterator
+from heapq import nsmallest
+from typing import NamedTuple
+
+from sqlalchemy import Connection, Table
+from sqlmodel import col, func, select
+
+from nodes.domain.drivers import DEVICE_S, DriverNotice, DriverQuery, Invitation
+from nodes.domain.history.erasure import UNKNOWN_DRIVER
+from nodes.ports import Start
+from nodes.store.models import BillRow, DriverNoticeRow, InvitationRow, ReservationRow, SessionRow
+from nodes.store.queries import records
+from nodes.util.names import folded
+
+
+class Loaded(NamedTuple):
+    """The invitations are by id, oldest first."""
+
+    invitations: dict[str, Invitation]
+    notices: list[DriverNotice]
+
+
+def load(start: Start) -> Loaded:
+    """Return the invitations that haven't expired, and the notices except those about devices that have."""
+    connection, now_ms = start.connection, start.now_ms
+    unexpired = select(InvitationRow).where(InvitationRow.expires_ms > now_ms).order_by(col(InvitationRow.expires_ms))
+    invitations = records(connection, Invitation, unexpired)
+    is_needed = ~col(DriverNoticeRow.subject).startswith("device:") | (DriverNoticeRow.at_ms > now_ms - DEVICE_S * 1000)
+    return Loaded(
+        {invitation.id: invitation for invitation in invitations if not invitation.is_over(now_ms)},
+        records(connection, DriverNotice, select(DriverNoticeRow).where(is_needed)),
+    )
+
+
+def list_drivers(connection: Connection, query: DriverQuery, others: Collection[str]) -> list[str]:
+    """Return a page of the names in bookings and bills, and of ``others``."""
+    booked = {
+        name for model in (ReservationRow, SessionRow, BillRow) for name in driver_names(connection, model.__table__)
+    }
+    names = {name for name in booked if not name.startswith(UNKNOWN_DRIVER)}.union(others)
+    part, like = folded(query.part or ""), None if query.like is None else folded(query.like)
+    after = ("", "") if query.after is None else (folded(query.after), query.after)
+    places = ((folded(name), name) for name in names)
+    wanted = (place for place in places if place > after and part in place[0] and like in (None, place[0]))
+    return [name for _, name in nsmallest(query.limit, wanted)]
+
+
+def driver_names(connection: Connection, table: Table) -> Iterator[str]:
+    """Yield a table's drivers, with one look into its index for each: ``distinct`` would read all history."""
+    first = func.min(table.c.driver_id)
+    names = select(first.label("name")).cte("names", recursive=True)
+    following = select(first).where(table.c.driver_id > names.c.name).scalar_subquery()
+    names = names.union_all(select(following).where(names.c.name.is_not(None)))
+    yield from connection.scalars(select(names.c.name).where(names.c.name.is_not(None)))

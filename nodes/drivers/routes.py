@@ -1,0 +1,330 @@
+"""``/v1/drivers``, and their invitations, devices and blocks."""
+
+from collections import Counter, defaultdict
+from dataclasses import replace
+from functools import partial
+from itertools import islice
+from typing import Annotated, Any
+
+import orjson
+from fastapi import APIRouter, Path, Query, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.middleware.caller import asked_hosts, asked_prefix, caller_of, check_node, coordinator_of, is_tls
+from nodes.api.operations import EVERYBODY, NODES, OPERATORS, Operations
+from nodes.api.parameters import AskedNode
+from nodes.api.request_handler import RequestHandler, ok, read_headers
+from nodes.api.routes.sign_in import with_cookie
+from nodes.api.schemas.fields import DriverId, NodeId
+from nodes.auth.grants import Authority
+from nodes.cluster.fan_out import Question, api_get
+from nodes.domain.drivers import DriverQuery, Invitation
+from nodes.domain.ids import is_node_id
+from nodes.drivers import queries
+from nodes.drivers.blocks import NOTICES_PATH, device_subject, driver_subject
+from nodes.drivers.invitations import Invitations
+from nodes.drivers.notices import NoticePage, Notices
+from nodes.drivers.schemas import (
+    BlockBody,
+    DriverList,
+    InvitationAnswer,
+    InvitationBody,
+    NoticeAnswer,
+    NoticesBody,
+    OpeningAnswer,
+    OpeningBody,
+    ReceiptAnswer,
+)
+from nodes.errors import InvitationInvalid
+from nodes.node import Node
+from nodes.requests.principal import Caller
+from nodes.requests.request import CallApi, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import problem
+from nodes.util.long_work import paced
+from nodes.util.names import folded
+
+_DevicePath = Annotated[
+    str,
+    Path(alias="id", max_length=100, pattern=r"^[a-z0-9-]+\.[0-9a-f]{32}$", examples=[f"server1.{'9f86d081' * 4}"]),
+]
+_SIMILAR_MAX = 20
+_NOTICES_PAGE = 500
+
+
+def drivers_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("drivers")
+    node = handler.node
+    invitations = Invitations(node.actor, node.clock, node.drivers, handler.authenticator)
+    notices = Notices(node.drivers, handler.authenticator)
+    _add_list_and_inviting(api, handler, invitations)
+    _add_opening(api, handler, invitations)
+    _add_blocking(api, handler, invitations, notices)
+    _add_passing_on(api, handler, notices)
+    return api.router
+
+
+def _add_list_and_inviting(api: Operations, handler: RequestHandler, invitations: Invitations) -> None:
+    node, limits = handler.node, handler.node.config.limits
+
+    @api.get("/v1/drivers", "listDrivers", "List the drivers, with their devices", OPERATORS, DriverList)
+    async def list_drivers(
+        http: HttpRequest,
+        q: Annotated[str | None, Query(max_length=100, description="only names that contain this")] = None,
+        like: Annotated[DriverId | None, Query(description="only names that equal this")] = None,
+        asked: Annotated[NodeId | None, Query(alias="node", description="only this node's; default: all")] = None,
+        cursor: Annotated[DriverId | None, Query(description="`next_cursor` of the previous page")] = None,
+        limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
+    ) -> Response:
+        """Names are sorted and compared without case and accents: `marcia` finds `Márcia`."""
+        query = DriverQuery(limit, q, like, cursor)
+        is_of_all = asked is None and read_headers(http).forwarded_by is None
+
+        async def answer() -> Answer:
+            if not is_of_all:
+                return ok(await own_drivers(node, invitations, query))
+            return ok(await all_drivers(node, invitations, query, caller_of(http)))
+
+        return await handler.answer_at(http, asked, answer, is_public=is_of_all)
+
+    @api.post(
+        "/v1/invitations",
+        "inviteDriver",
+        "Invite a driver by a link that works once",
+        OPERATORS,
+        InvitationAnswer,
+        "similar-name",
+        "driver-blocked",
+    )
+    async def invite_driver(http: HttpRequest, body: InvitationBody, asked: AskedNode = None) -> Response:
+        """The link can be used for 7 days. It signs one device in for 180 days, at the nodes that the operator's token is
+        for. `similar-name` lists the known names as `similar`: send one of them, or `is_new`.
+        """
+        caller, page_url = caller_of(http), body.page_url or _own_page(http)
+
+        async def answer() -> Answer:
+            authority = authority_of(handler, http)
+            if not body.is_new:
+                page = await all_drivers(node, invitations, DriverQuery(_SIMILAR_MAX, like=body.driver_id), caller)
+                if (similar := [each["id"] for each in page["items"]]) and body.driver_id not in similar:
+                    detail = f"there is a driver {similar[0]}; invite that one, or say that {body.driver_id} is new"
+                    return problem(PROBLEM_TYPES["similar-name"], detail, similar=similar)
+            by = None if caller is None else caller.principal
+            invitation, code = await invitations.create(body.driver_id, by, authority)
+            url, nodes = f"{page_url}#/invite/{code}", None if by is None or by.nodes is None else sorted(by.nodes)
+            link = {"driver_id": body.driver_id, "url": url, "qr": _qr_code(url), "nodes": nodes}
+            return ok(device_json(node.id, invitation) | link)
+
+        forwarded = body.model_dump() | {"page_url": page_url}
+        response = await handler.answer_at(http, asked or handler.callers_node(http), answer, forwarded)
+        response.headers["Cache-Control"] = "no-store"
+        return response
+
+
+def _add_opening(api: Operations, handler: RequestHandler, invitations: Invitations) -> None:
+    node = handler.node
+
+    @api.post(
+        "/v1/invitations/open",
+        "openInvitation",
+        "Read an invitation, or sign in with it",
+        EVERYBODY,
+        OpeningAnswer,
+        "invitation-invalid",
+        "invitation-used",
+        "driver-blocked",
+    )
+    async def open_invitation(http: HttpRequest, body: OpeningBody) -> Response:
+        """With `accept`, the response sets the cookie of `POST /v1/session`. The node that has the invitation must be up."""
+        home, token, left_s = body.code.partition(".")[0], "", 0
+
+        async def answer() -> Answer:
+            nonlocal token, left_s
+            if home != node.id and (not is_node_id(home) or home not in node.view.nodes):
+                raise InvitationInvalid("this link is incomplete, or of another network")
+            if home == node.id:
+                node.check_history()
+                found = await _open(invitations, body) | {"authentication": handler.authenticator is not None}
+            else:
+                request = Request(
+                    home, CallApi("POST", "/v1/invitations/open", body.model_dump(), handler.authenticator is not None)
+                )
+                told = await node.handle(request, forwarded_by=read_headers(http).forwarded_by)
+                if told.status != 200:
+                    return told
+                found = orjson.loads(told.body)
+            # Only the node that sets the cookie gets the token in the body, where a page's scripts could read it.
+            if coordinator_of(http) is None:
+                token = str(found.pop("token", None) or "")
+            if token and handler.authenticator is not None:
+                expires_ms = handler.authenticator.principal(token).expires_ms or 0
+                left_s = (expires_ms - node.clock.now_ms()) // 1000
+            return ok(found)
+
+        response = await handler.answer(http, answer)
+        if left_s > 0:
+            response.headers["Set-Cookie"] = with_cookie(http, token, left_s).headers["Set-Cookie"]
+        response.headers["Cache-Control"] = "no-store"
+        return response
+
+
+def _add_blocking(api: Operations, handler: RequestHandler, invitations: Invitations, notices: Notices) -> None:
+    node = handler.node
+
+    @api.delete(
+        "/v1/devices/{id}",
+        "signOutDevice",
+        "Sign a device out, or withdraw its invitation",
+        OPERATORS,
+        NoticeAnswer,
+        "unknown-device",
+    )
+    async def sign_out_device(http: HttpRequest, device_id: _DevicePath, asked: AskedNode = None) -> Response:
+        """At all nodes of the operator's token. Its event streams end within a second."""
+        home, _, invitation_id = device_id.partition(".")
+
+        async def answer() -> Answer:
+            # Only its own node can tell that there is none, and a lost phone must be signed out while that is down.
+            if home == node.id and invitations.find(invitation_id) is None:
+                return problem(PROBLEM_TYPES["unknown-device"], f"{home} has no such device or invitation")
+            notice = notices.write(device_subject(invitation_id), authority_of(handler, http), is_blocked=True)
+            return ok({"pending": await node.drivers.deliver(notice)})
+
+        return await handler.answer_at(http, asked or handler.callers_node(http), answer)
+
+    @api.post("/v1/blocks", "blockDriver", "Block a driver, or end a block", OPERATORS, NoticeAnswer)
+    async def block_driver(http: HttpRequest, body: BlockBody, asked: AskedNode = None) -> Response:
+        """At all nodes of the operator's token. The driver's tokens, devices and cards are refused, event streams end within
+        a second, and nobody can book or start for them. Reservations and a running charge stay until an operator ends them.
+        """
+
+        async def answer() -> Answer:
+            notice = notices.write(driver_subject(body.driver_id), authority_of(handler, http), is_blocked=body.blocked)
+            return ok({"pending": await node.drivers.deliver(replace(notice, driver_id=body.driver_id))})
+
+        return await handler.answer_at(http, asked or handler.callers_node(http), answer, body.model_dump())
+
+
+def _add_passing_on(api: Operations, handler: RequestHandler, notices: Notices) -> None:
+    node = handler.node
+
+    @api.post(
+        NOTICES_PATH,
+        "takeNotices",
+        "Pass on blocks and sign-outs (between nodes)",
+        NODES,
+        ReceiptAnswer,
+        is_forwarded=False,
+    )
+    async def take_notices(http: HttpRequest, body: NoticesBody) -> Response:
+        """Each counts by its operator's signature, whichever node brings it."""
+
+        async def answer() -> Answer:
+            return ok({"refused": await notices.receive(body.items, coordinator_of(http))})
+
+        return await handler.answer_at(http, None, answer)
+
+    @api.get(
+        NOTICES_PATH, "listNotices", "List blocks and sign-outs (between nodes)", NODES, NoticePage, is_forwarded=False
+    )
+    async def list_notices(
+        http: HttpRequest,
+        asker: Annotated[NodeId, Query(alias="for", description="the node that asks", examples=["server2"])],
+        cursor: Annotated[int, Query(ge=0, le=10**9)] = 0,
+    ) -> Response:
+        """A node asks before it serves. They have hashes in place of drivers' names."""
+        check_node(http, asker)
+
+        async def answer() -> Answer:
+            page = list(islice(node.drivers.notices.values(), cursor, cursor + _NOTICES_PAGE))
+            following = cursor + _NOTICES_PAGE if len(page) == _NOTICES_PAGE else None
+            return ok({"items": [each.text for each in page if each.is_for(asker)], "next_cursor": following})
+
+        return await handler.answer_at(http, None, answer)
+
+
+async def _open(invitations: Invitations, body: OpeningBody) -> dict[str, Any]:
+    if body.accept:
+        invitation, token = await invitations.accept(body.code, body.key, body.device)
+    else:
+        invitation, token = invitations.open(body.code, body.key), None
+    return {"role": invitation.role, "sub": invitation.holder, "expires_ms": invitation.expires_ms, "token": token}
+
+
+def authority_of(handler: RequestHandler, http: HttpRequest) -> Authority | None:
+    """Return what signs the caller's invitations and notices; None: the node has no keys."""
+    caller = caller_of(http)
+    return None if caller is None or handler.authenticator is None else handler.authenticator.authority(caller)
+
+
+def _own_page(http: HttpRequest) -> str:
+    headers = http.scope["headers"]
+    scheme, host = "https" if is_tls(headers, http.scope["scheme"]) else "http", next(iter(asked_hosts(headers)), b"")
+    return f"{scheme}://{host[:255].decode('latin-1')}{asked_prefix(headers)}/ui/"
+
+
+def _qr_code(url: str) -> list[str]:
+    import segno
+
+    return ["".join(map(str, row)) for row in segno.make_qr(url, error="m").matrix]
+
+
+Json = dict[str, Any]
+
+
+def device_json(node_id: str, invitation: Invitation) -> Json:
+    """Return a ``DeviceAnswer``."""
+    return {
+        "id": f"{node_id}.{invitation.id}",
+        "name": invitation.device,
+        "invited_ms": invitation.created_ms,
+        "invited_by": invitation.created_by,
+        "signed_in_ms": invitation.used_ms,
+        "expires_ms": invitation.use_by_ms if invitation.used_ms is None else invitation.expires_ms,
+    }
+
+
+async def own_drivers(node: Node, invitations: Invitations, query: DriverQuery) -> Json:
+    """Return a ``DriverList`` of this node."""
+    cards: Counter[str] = Counter()
+    async for card in paced(node.stations.registry.cards.values(), 5_000):
+        cards[card.driver_id] += 1
+    devices = defaultdict(list)
+    async for invitation in invitations.of_drivers():
+        devices[invitation.holder].append(invitation)
+    others = {*cards, *devices, *(each.driver_id for each in node.drivers.notices.values() if each.driver_id)}
+    others.update(*(group.drivers or () for group in node.tariffs.catalog.groups.values()))
+    with node.actor.count_request():
+        names = await node.store.read_long(queries.list_drivers, replace(query, limit=query.limit + 1), others)
+    items = [
+        {
+            "id": name,
+            "blocked": node.drivers.is_blocked(name),
+            "cards": cards[name],
+            "devices": [device_json(node.id, each) for each in devices.get(name, ())],
+        }
+        for name in names[: query.limit]
+    ]
+    return {"items": items, "next_cursor": names[query.limit - 1] if len(names) > query.limit else None, "missing": []}
+
+
+async def all_drivers(node: Node, invitations: Invitations, query: DriverQuery, caller: Caller | None) -> Json:
+    """Return a ``DriverList`` of the nodes that the caller's token is for."""
+    call = api_get("/v1/drivers", limit=query.limit, q=query.part or None, like=query.like, cursor=query.after)
+    own = partial(own_drivers, node, invitations, query)
+    question = Question(caller, own, call, lambda _node_id, body: DriverList.model_validate(body).model_dump())
+    gathered = await node.fan_out.gather(node.fan_out.nodes_of(caller), question)
+    merged: dict[str, Json] = {}
+    has_more = False
+    for page in gathered.parts.values():
+        has_more |= page["next_cursor"] is not None
+        for item in page["items"]:
+            if (first := merged.setdefault(item["id"], item)) is not item:
+                first["blocked"] |= item["blocked"]
+                first["cards"] = max(first["cards"], item["cards"])  # a card is usually saved at every node
+                first["devices"] += item["devices"]
+    items = sorted(merged.values(), key=lambda item: (folded(item["id"]), item["id"]))[: query.limit]
+    following = items[-1]["id"] if items and (has_more or len(merged) > query.limit) else None
+    return {"items": items, "next_cursor": following, "missing": gathered.missing}

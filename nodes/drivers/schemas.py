@@ -1,0 +1,105 @@
+"""Requests and responses about drivers, their invitations, devices and blocks."""
+
+from typing import Annotated
+
+from pydantic import Field
+
+from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, Text
+from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+from nodes.domain.drivers import NOTICES_AT_ONCE
+
+
+class DeviceAnswer(AnswerModel):
+    """An invitation and, once it is used, the device that it has signed in."""
+
+    id: str = Field(examples=["server1.9f86d081884c7d659a2feaa0c55ad015"])
+    name: str | None = Field(description="what the device calls itself", examples=["Android, Chrome"])
+    invited_ms: Millis
+    invited_by: str | None
+    signed_in_ms: Millis | None = Field(description="null: the link has not been used yet")
+    expires_ms: Millis = Field(description="of the link; once it is used, of the device's access")
+
+
+class DriverAnswer(AnswerModel):
+    """Somebody who has a booking, a card, a group, an invitation or a block."""
+
+    id: DriverId
+    blocked: bool
+    cards: int = Field(description="how many, at the node that has the most")
+    devices: list[DeviceAnswer]
+
+
+class DriverList(AnswerModel):
+    """A page of drivers, by name."""
+
+    items: list[DriverAnswer]
+    next_cursor: str | None
+    missing: list[MissingAnswer]
+
+
+class InvitationBody(Body):
+    """Whom to invite."""
+
+    driver_id: DriverId
+    is_new: bool = Field(False, description="true: also if the name differs from a known one only in case or accents")
+    page_url: Annotated[str, Field(max_length=300, pattern=r"^https?://[!-\"$-~]+$")] | None = Field(
+        None,
+        description="the web client's address, as the driver reaches it; default: `/ui/` of the node that is asked",
+    )
+
+
+class InvitationAnswer(DeviceAnswer):
+    """A new invitation. Its link can't be read again."""
+
+    driver_id: DriverId
+    url: str
+    qr: list[str] = Field(description="the link's QR code without its margin: rows of 0 (light) and 1 (dark)")
+    nodes: list[NodeId] | None = Field(description="where the driver may book: the operator's nodes; null: all")
+
+
+class OpeningBody(Body):
+    """An invitation's code."""
+
+    code: str = Field(max_length=2_200, pattern=r"^[!-~]+$", description="what follows `#/invite/` in the link")
+    accept: bool = Field(False, description="true: sign in, which uses the link up; false: only say whom it is for")
+    key: Annotated[str, Field(min_length=16, max_length=128, pattern=r"^[!-~]+$")] | None = Field(
+        None, description="random text; with the same one, a device that has lost the response may ask again"
+    )
+    device: Annotated[Text, Field(max_length=60)] | None = Field(None, description="a name that operators see")
+
+
+class OpeningAnswer(AnswerModel):
+    """Whom an invitation signs in, and until when."""
+
+    role: str
+    sub: str
+    expires_ms: Millis
+    authentication: bool = Field(description="false: the nodes have no keys, so the name is all that the device needs")
+
+
+class BlockBody(Body):
+    """Whom to block or unblock."""
+
+    driver_id: DriverId
+    blocked: bool
+
+
+class NoticeAnswer(AnswerModel):
+    """The decision is durable, and in force at all of the operator's nodes but the pending ones."""
+
+    pending: list[NodeId] = Field(description="nodes that didn't confirm it; they get it when they are back")
+
+
+class NoticesBody(Body):
+    """Blocks and sign-outs, as their operators have signed them."""
+
+    items: list[Annotated[str, Field(max_length=3_200, pattern=r"^[ -~]+$")]] = Field(max_length=NOTICES_AT_ONCE)
+
+
+class ReceiptAnswer(AnswerModel):
+    """The notices are durable, except the refused ones."""
+
+    __module__ = (
+        "nodes.api.schemas._drivers"  # two models have this name, so their released names in OpenAPI include the module
+    )
+    refused: list[int] = Field(description="the places of those whose signature doesn't count here")

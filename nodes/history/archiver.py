@@ -1,0 +1,267 @@
+"""Archives a node's old history and removes it from the database, one file after the other, in small steps.
+
+A file has a day's events, the readings of the sessions that these closed, and the stations' events up to then. Its content and
+name follow from the database alone, so every attempt makes the same file, in any process and on any disk:
+
+1. Write a hidden draft, and sync it.
+2. Commit. A process that was replaced meanwhile, and may have missed rows, fails here.
+3. Rename the draft, and sync its folder.
+4. Commit that the file exists. After a kill before this, the next process begins again at 1.
+5. Delete its rows. Each step commits how far it got.
+"""
+
+import asyncio
+import logging
+import re
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+from nodes.config import NodeConfig
+from nodes.domain.history.retention import Period, PeriodQuery, Piece, Removal, RetentionState, Rows, summary
+from nodes.errors import ConfigError, StoreCorrupt, StoreUnreadable
+from nodes.history import queries
+from nodes.history.archive_folder import ArchiveFolder, Draft
+from nodes.ports import Clock, Store
+from nodes.store.journal import Journal
+from nodes.store.schema_version import SCHEMA_VERSION
+from nodes.util.backoff import backoff
+from nodes.util.tasks import end
+
+_log = logging.getLogger(__name__)
+
+_DAY_MS = 86_400_000
+
+
+class Archiver:
+    """Does nothing unless the node has ``keep_history_s`` and ``archive``."""
+
+    def __init__(self, config: NodeConfig, journal: Journal, store: Store, clock: Clock) -> None:
+        self.folder = None if config.archive is None else ArchiveFolder(config.archive, config.node_id, journal.epoch)
+        self.state = RetentionState(id=config.node_id, clock_ms=clock.now_ms())
+        """The stored one, once the first round has begun."""
+        self.failure: str | None = None
+        """Why the archive can't be written."""
+        self.removed: Counter[str] = Counter()
+        """Rows by table, in this process."""
+        self.backlog_s = 0.0
+        """Since when the oldest period is due."""
+        self._limits = config.limits
+        self._keep_ms = (config.keep_history_s or 0) * 1000
+        self._period_ms = min(_DAY_MS, self._keep_ms)  # shorter only in the laboratory
+        self._journal = journal
+        self._store = store
+        self._clock = clock
+        self._task: asyncio.Task[None] | None = None
+        self._is_started = self._is_loaded = False
+        self._pauses = 0
+
+    def start(self) -> None:
+        """Begin to work in the background."""
+        self._is_started = True
+        self._resume()
+
+    def halt(self) -> None:
+        """Change nothing more."""
+        self._is_started = False
+        self._interrupt()
+
+    async def stop(self) -> None:
+        """Halt, and wait for the task."""
+        task = self._task
+        self.halt()
+        if task is not None:
+            await end(task)
+
+    @contextmanager
+    def paused(self) -> Iterator[None]:
+        """Give up the unfinished file, and begin none within the context: for whoever changes old rows."""
+        self._pauses += 1
+        self._interrupt()
+        try:
+            yield
+        finally:
+            self._pauses -= 1
+            self._resume()
+
+    def _resume(self) -> None:
+        if self._is_started and not self._pauses and self._keep_ms and self.folder is not None:
+            self._task = asyncio.get_running_loop().create_task(self._work(self.folder))
+
+    def _interrupt(self) -> None:
+        if self._task is not None:
+            self._task.cancel()
+            self._task = None
+
+    async def _work(self, folder: ArchiveFolder) -> None:
+        failed_reads = 0
+        while True:
+            try:
+                await self._round(folder)
+                self.failure, failed_reads = None, 0
+            except StoreUnreadable:
+                await self._clock.sleep_s(backoff(*self._limits.read_retry_s, failed_reads))
+                failed_reads += 1
+                continue
+            except OSError as error:
+                failure = f"{folder.root}: {error.strerror or error}"
+                if failure != self.failure:
+                    _log.error("the archive cannot be written, so no history is removed: %s", failure)
+                self.failure = failure
+                with suppress(OSError):
+                    await folder.run(folder.prepare)  # frees the draft's space
+            except Exception as error:  # noqa: BLE001 - such as an unreadable row: the node serves on, with an alert
+                self.failure = f"{type(error).__name__}, see the log"
+                _log.exception("old history cannot be archived")
+            await self._wait()
+
+    async def _round(self, folder: ArchiveFolder) -> None:
+        """Archive and remove all that is due."""
+        if not self._is_loaded:
+            stored = await self._store.read(queries.find_retention)
+            self._is_loaded = True
+            await self._save(stored or self.state)
+        while True:
+            period = await self._due_period()
+            await folder.run(folder.prepare)
+            if self.state.removed_ver < self.state.archived_ver:
+                await self._remove()
+            elif period is not None:
+                await self._archive(folder, period)
+            else:
+                return
+
+    async def _due_period(self) -> Period | None:
+        """Return the period to archive next, if there is one and the clock is believed."""
+        now_ms, jump_ms = self._clock.now_ms(), self._limits.clock_jump_s * 1000
+        state = self.state.at(now_ms, jump_ms)
+        if state != self.state:
+            if state.jumped_ms is not None:
+                times = _utc(state.clock_ms), _utc(now_ms), _utc(now_ms + jump_ms)
+                _log.warning("the time has jumped from %s to %s: no history is archived before %s", *times)
+            await self._save(state)
+        if state.jumped_ms is not None:
+            return None
+        old_ms = now_ms - self._keep_ms
+        query = PeriodQuery(state.archived_ver, self._period_ms, old_ms, now_ms + jump_ms, self._limits.archive_events)
+        period = await self._store.read_long(queries.find_old_period, query)
+        self.backlog_s = 0.0 if period is None else (old_ms - period.until_ms) / 1000
+        return period
+
+    async def _archive(self, folder: ArchiveFolder, period: Period) -> None:
+        node_id, start, draft = self.state.id, _utc(period.from_ms), folder.new_draft()
+        vers = f"{period.first_ver:012}-{period.last_ver:012}"
+        name = f"{node_id}/{start:%Y}/{node_id}-{start:%Y-%m-%d}-{vers}.jsonl.gz"
+        await folder.run(draft.create)
+        station_event_id = await self._write(folder, draft, period)
+        await folder.run(draft.finish)
+        await folder.run(folder.sync, draft)
+        await self._save(self.state)
+        await folder.run(folder.publish, draft, name)
+        archived = replace(self.state, file=name, archived_ver=period.last_ver, until_ms=period.until_ms)
+        await self._save(replace(archived, station_event_id=station_event_id))
+        self.failure = None
+        _log.info("archived history in %s", folder.root / name)
+
+    async def _write(self, folder: ArchiveFolder, draft: Draft, period: Period) -> int:
+        """Write all lines of a file. Return the id of its last event of a station, or 0."""
+        head = {"export": "archive", "schema_version": SCHEMA_VERSION, "node": self.state.id, **period._asdict()}
+        await folder.run(draft.add, [head])
+        ver, station_event_id, count = period.first_ver - 1, 0, 0
+        while ver < period.last_ver:
+            events, readings = await self._piece(ver, period.last_ver)
+            lines = _lines("journal", events) + _lines("reading", [row for rows in readings.values() for row in rows])
+            await folder.run(draft.add, lines)
+            ver, count = events[-1]["ver"], count + len(lines)
+        while rows := await self._station_events(station_event_id, period.until_ms):
+            await folder.run(draft.add, _lines("station_event", rows))
+            station_event_id, count = rows[-1]["id"], count + len(rows)
+        await folder.run(draft.add, [{"end": "archive", "rows": count}])
+        return station_event_id
+
+    async def _remove(self) -> None:
+        """Delete the rows of the last file. They are found as they were for it: closed sessions get no more readings."""
+        state, after_id = self.state, 0
+        while after_id < state.station_event_id and (rows := await self._station_events(after_id, state.until_ms)):
+            archived = tuple((row["id"], row["last_ms"]) for row in rows if row["id"] <= state.station_event_id)
+            after_id = rows[-1]["id"]
+            await self._journal.flushed(self._journal.register(Removal(f"station {after_id}", station_events=archived)))
+            self.removed["station_event"] += len(archived)
+        while (ver := self.state.removed_ver) < state.archived_ver:
+            events, readings = await self._piece(ver, state.archived_ver)
+            last_ver = events[-1]["ver"]
+            for session_id, rows in readings.items():
+                self._journal.register(summary(session_id, rows, state.file))
+            self._journal.register(Removal(f"journal {ver}", (ver + 1, last_ver), tuple(readings)))
+            await self._save(replace(state, removed_ver=last_ver))
+            self.removed.update(journal=len(events), reading=sum(map(len, readings.values())))
+
+    async def _piece(self, after_ver: int, last_ver: int) -> Piece:
+        await self._clock.sleep_s(self._limits.history_pause_ms / 1000)
+        piece = await self._store.read_long(queries.read_piece, after_ver + 1, last_ver, self._limits.history_step_rows)
+        if not piece.events:
+            raise StoreCorrupt("journal", f"the events after ver {after_ver} are missing")
+        return piece
+
+    async def _station_events(self, after_id: int, until_ms: int) -> Rows:
+        await self._clock.sleep_s(self._limits.history_pause_ms / 1000)
+        return await self._store.read_long(
+            queries.list_old_station_events, after_id, until_ms, self._limits.history_step_rows
+        )
+
+    async def _save(self, state: RetentionState) -> None:
+        """Commit a state, together with what was registered since the last ``await``."""
+        self.state = state
+        await self._journal.flushed(self._journal.register(state))
+
+    async def _wait(self) -> None:
+        """Wait for the next round, by both kinds of time: the civil one may run faster, or be set back."""
+        wait_ms, is_due = min(self._limits.archive_check_s * 1000, self._period_ms), asyncio.Event()
+        timers = (
+            self._clock.call_at_ms(self._clock.now_ms() + wait_ms, is_due.set),
+            self._clock.call_later_s(wait_ms / 1000, is_due.set),
+        )
+        try:
+            await is_due.wait()
+        finally:
+            for timer in timers:
+                timer.cancel()
+
+
+def _lines(table: str, rows: Rows) -> Rows:
+    return [{"table": table, "row": row} for row in rows]
+
+
+def _utc(at_ms: int) -> datetime:
+    return datetime.fromtimestamp(at_ms // 1000, UTC)
+
+
+_DAY_S = 86_400
+_UNITS_S = {"s": 1, "h": 3_600, "d": _DAY_S, "w": 7 * _DAY_S, "y": 365 * _DAY_S}
+"""Without ``m``, which some read as minutes and some as months."""
+_KEEP_S_MAX = 1_000 * _UNITS_S["y"]
+
+
+def parse_keep_history(text: str, *, may_be_short: bool = False) -> int:
+    """Return a time such as ``400d`` in seconds. ``may_be_short``: in the laboratory. Raises ``ConfigError``."""
+    match = re.fullmatch(r"([0-9]{1,12}) ?([shdwy])", text.strip().lower())
+    if match is None:
+        raise ConfigError(f"--keep-history: expected a whole number and h, d, w or y, such as 400d, got {text[:100]!r}")
+    keep_s = int(match[1]) * _UNITS_S[match[2]]
+    if not (1 if may_be_short else _DAY_S) <= keep_s <= _KEEP_S_MAX:
+        raise ConfigError(
+            f"--keep-history: expected 1d to 1000y, got {text!r}. To keep everything, leave the option out"
+        )
+    return keep_s
+
+
+def archive_folder(archive: Path | None, data: Path | None) -> Path:
+    """Return the archive's folder. ``data``: that of SQLite; None with PostgreSQL. Raises ``ConfigError``."""
+    if archive is not None:
+        return archive.absolute()
+    if data is None:
+        raise ConfigError("--keep-history with --database-url needs --archive: a folder that outlasts this process")
+    return data.absolute() / "archive"

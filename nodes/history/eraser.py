@@ -1,0 +1,280 @@
+"""Carries out erasures at one node, in the background.
+
+Every step can be repeated, so after a crash an erasure begins again:
+
+1. The driver is blocked, and their reservations are cancelled. What can't be ended is waited for.
+2. They are taken out of memory, so that nothing writes them again, and then out of the tables.
+3. The stations drop their cards; until then the node keeps these, without the name.
+4. The store removes the old copies of their rows from its files.
+"""
+
+import asyncio
+import logging
+from collections.abc import Callable
+from contextlib import AbstractContextManager, ExitStack, nullcontext
+from dataclasses import replace
+
+from nodes.actors.node_actor import NodeActor
+from nodes.billing.issuer import BillIssuer
+from nodes.domain.commands import Cancel, ReportFault
+from nodes.domain.drivers import DriverNotice
+from nodes.domain.history.erasure import Erasure, Person, card_digest
+from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.session import Session
+from nodes.drivers.blocks import Blocks
+from nodes.drivers.queries import load as load_drivers
+from nodes.errors import StoreError, StoreUnreadable
+from nodes.history import personal_data, queries
+from nodes.ports import Clock, Store
+from nodes.requests.request import Ask, Request
+from nodes.stations.erasure import erase_at_stations
+from nodes.stations.gateway import StationGateway
+from nodes.store.batch import REWRITTEN
+from nodes.tariffs.catalog import TariffCatalog
+from nodes.trips.service import Trips
+from nodes.util.backoff import backoff
+from nodes.util.tasks import end
+
+_CLOCKS_MS = 60_000
+"""How far the clocks of nodes may differ, as for tokens."""
+_POLL_S = (1.0, 10.0)
+"""The first and the longest pause. The first lets requests in flight end, and the notice's second: tokens count in seconds."""
+_WAITS = {ReservationStatus.PENDING: "trip", ReservationStatus.RESERVED: "reservation"}
+
+_log = logging.getLogger(__name__)
+
+
+class Eraser:
+    """A node's erasures. Without any that is unfinished, no timer runs."""
+
+    def __init__(
+        self,
+        node_actor: NodeActor,
+        store: Store,
+        clock: Clock,
+        ask: Ask,
+        random_bytes: Callable[[int], bytes],
+        *,
+        blocks: Blocks,
+        stations: StationGateway,
+        tariffs: TariffCatalog,
+        issuer: BillIssuer,
+        trips: Trips,
+        rewrite_faults: Callable[[Callable[[str], str]], None],
+        pause_archiving: Callable[[], AbstractContextManager[object]],
+    ) -> None:
+        self._node_actor = node_actor
+        self._journal = node_actor.journal
+        self._store = store
+        self._clock = clock
+        self._ask = ask
+        self._random_bytes = random_bytes
+        self._blocks = blocks
+        self._stations = stations
+        self._tariffs = tariffs
+        self._issuer = issuer
+        self._trips = trips
+        self._rewrite_faults = rewrite_faults
+        self._pause_archiving = pause_archiving
+        self._paused = ExitStack()
+        self._started_ms = clock.now_ms()
+        self._erasures = {each.id: each for each in node_actor.recovered(queries.load)}
+        self._waits: dict[str, list[str]] = {}
+        self._wiped: set[str] = set()
+        """Erasures that wait for stations, and of which nothing else is left in the files."""
+        self._task: asyncio.Task[None] | None = None
+        self._is_running = False
+        self._rounds = 0
+        for erasure in self._erasures.values():
+            stations.registry.erased_cards.update(erasure.card_digests if erasure.secret is None else ())
+        self.on_notices()
+
+    def on_notices(self) -> None:
+        """Begin the erasures of new notices, in their transaction."""
+        for notice in self._blocks.notices.values():
+            if notice.is_erasure and _id_of(notice) not in self._erasures:
+                # If this process has started since, all that it has taken is of a new driver.
+                is_late = self._started_ms > notice.at_ms
+                until_ms = min(notice.at_ms + _CLOCKS_MS, self._started_ms) if is_late else notice.at_ms + _CLOCKS_MS
+                secret = self._random_bytes(16).hex()
+                self._save(Erasure(id=_id_of(notice), until_ms=until_ms, card_digests=notice.cards, secret=secret))
+                self._rounds = 0
+        self._hold()
+        is_idle = self._task is None or self._task.done()
+        if self._is_running and is_idle and self._unfinished():
+            self._task = asyncio.get_running_loop().create_task(self._run())
+
+    def start(self) -> None:
+        """Go on with the unfinished erasures."""
+        self._is_running = True
+        self.on_notices()
+
+    def halt(self) -> None:
+        """Change nothing more."""
+        self._is_running = False
+        if self._task is not None:
+            self._task.cancel()
+
+    async def stop(self) -> None:
+        """As ``halt``, and wait until the task has ended."""
+        self.halt()
+        if self._task is not None:
+            await end(self._task)
+
+    def progress(self, notice: DriverNotice) -> tuple[int | None, list[str], list[str]]:
+        """Return when a notice's erasure was done, what it waits for, and for which stations."""
+        erasure = self._erasures[_id_of(notice)]
+        waits = self._waits.get(erasure.id, [])
+        return erasure.done_ms, waits, self._stations_behind(erasure) if "stations" in waits else []
+
+    def _unfinished(self) -> list[Erasure]:
+        return [each for each in self._erasures.values() if each.done_ms is None]
+
+    def _hold(self) -> None:
+        """Block the drivers whose rows aren't rewritten yet, and keep those rows out of archives."""
+        erasing = {each.name_digest for each in self._unfinished() if each.secret is not None}
+        if erasing and not self._blocks.erasing:
+            self._paused.enter_context(self._pause_archiving())
+        elif not erasing:
+            self._paused.close()
+        self._blocks.erasing = erasing
+
+    async def _run(self) -> None:
+        while unfinished := self._unfinished():
+            await self._clock.sleep_s(backoff(*_POLL_S, self._rounds))
+            self._rounds += 1
+            for erasure in unfinished:
+                try:
+                    self._waits[erasure.id] = await self._advance(erasure)
+                except StoreUnreadable:
+                    pass  # as after a crash, the next round goes on with what is left
+                except StoreError as error:
+                    return self._journal.fail(error)
+                except Exception:  # noqa: BLE001 - one erasure must not hold up the others
+                    _log.exception("an erasure has failed, and is tried again")
+                    self._waits[erasure.id] = ["error"]
+        return None
+
+    async def _advance(self, erasure: Erasure) -> list[str]:
+        """Do what can be done now. Returns what it waits for."""
+        if erasure.secret is not None:
+            person = await self._find(erasure)
+            erasure = self._save(replace(erasure, name=person.name, cards=tuple(sorted(person.cards))))
+            await self._cancel(person)
+            if waits := self._in_the_way(person):
+                return waits
+            self._waits[erasure.id] = []
+            await self._erase_in_memory(person)
+            await self._rewrite(await self._find(erasure))
+            if (await self._find(erasure)).is_named or self._in_the_way(person):
+                return []  # an operator has changed a trip meanwhile, say
+            digests = tuple(sorted({*erasure.card_digests, *map(card_digest, person.cards)}))
+            self._stations.registry.erased_cards.update(digests)
+            erasure = self._save(replace(erasure, secret=None, name=None, cards=(), card_digests=digests))
+            self._hold()
+            self._stations.withdrawals.review()
+            self._rounds = 0
+        is_behind = bool(self._stations_behind(erasure))
+        if not is_behind:
+            self._stations.withdrawals.forget(erasure.card_digests)
+            self._waits[erasure.id] = []
+        if not is_behind or erasure.id not in self._wiped:
+            await self._journal.flushed()
+            if not await self._store.wipe():
+                return ["stations"] if is_behind else []
+            self._wiped.add(erasure.id)
+        if is_behind:
+            return ["stations"]
+        self._save(replace(erasure, done_ms=self._clock.now_ms()))
+        return []
+
+    async def _find(self, erasure: Erasure) -> Person:
+        await self._journal.flushed()
+        return await self._store.read_long(personal_data.find_person, erasure)
+
+    def _held(self, person: Person) -> list[Reservation]:
+        held = self._node_actor.reservations_of(person.name or "")
+        return [each for each in held if each.id in person.bookings or each.created_ms < person.until_ms]
+
+    async def _cancel(self, person: Person) -> None:
+        """Cancel reservations as their driver would. One that its terms keep ends as a no-show."""
+        for held in self._held(person):
+            if held.status is ReservationStatus.RESERVED:
+                await self._ask(Request(held.point_id, Cancel(held.id)))
+
+    def _in_the_way(self, person: Person) -> list[str]:
+        waits = {_WAITS.get(each.status, "charge") for each in self._held(person)}
+        if any(
+            each.id in person.bookings or each.created_ms < person.until_ms
+            for each in self._trips.coordinator.under_way(person.name)
+        ):
+            waits.add("trip")
+        for point in self._node_actor.points():
+            has_fault = point.fault is not None and person.text(point.fault) != point.fault
+            if point.session is not None and (has_fault or point.session.id_tag in person.cards):
+                waits.add("charge")  # reporting the fault again would end it
+        return sorted(waits)
+
+    async def _erase_in_memory(self, person: Person) -> None:
+        faults = []
+        for point in self._node_actor.points():
+            for session in filter(None, (point.ended_session, *point.open_sessions.values())):
+                _rename(session, person)
+            if point.fault is not None and (fault := person.text(point.fault)) != point.fault:
+                faults.append(Request(point.id, ReportFault(fault)))  # as a new version, so that gossip has it
+        erase_at_stations(self._stations, person)
+        invitations = self._node_actor.recovered(load_drivers).invitations
+        for each in list(invitations.values()):
+            if each.role == "driver" and person.owns({"driver_id": each.holder}, each.created_ms):
+                del invitations[each.id]
+        for name in sorted(person.groups):
+            if (group := self._tariffs.catalog.group(name)) is not None:
+                self._tariffs.put_group(name, (each for each in group.drivers or () if each != person.name))
+        self._blocks.forget_name(person.name, person.until_ms)
+        for request in faults:
+            await self._ask(request)
+        self._rewrite_faults(person.text)
+        await self._journal.flushed()
+        for actor in self._node_actor.actors.values():
+            actor.forget_ended()
+
+    async def _rewrite(self, person: Person) -> None:
+        limits = self._node_actor.config.limits
+        for table in REWRITTEN if person.name is not None or person.cards else ():
+            after = None
+            while True:
+                # A correction copies a bill: it must do so before this step, or after it.
+                async with self._issuer.lock if table == "bill" else nullcontext():
+                    await self._journal.flushed()
+                    step = await self._store.read_long(
+                        personal_data.next_rewrite, person, table, after, limits.history_step_rows
+                    )
+                    if step.changed or step.deleted:
+                        await self._journal.flushed(self._journal.register(step))
+                self._node_actor.idempotency_cache.forget(step.cached)
+                if (after := step.following) is None:
+                    break
+                await self._pause()
+
+    async def _pause(self) -> None:
+        await self._clock.sleep_s(self._node_actor.config.limits.history_pause_ms / 1000)
+
+    def _stations_behind(self, erasure: Erasure) -> list[str]:
+        return self._stations.withdrawals.stations_with(erasure.card_digests)
+
+    def _save(self, erasure: Erasure) -> Erasure:
+        if self._erasures.get(erasure.id) != erasure:
+            self._erasures[erasure.id] = erasure
+            self._journal.register(erasure)
+        return erasure
+
+
+def _id_of(notice: DriverNotice) -> str:
+    return f"{notice.subject} {notice.at_ms}"
+
+
+def _rename(session: Session, person: Person) -> None:
+    """Rename a session that is over, and whose meter may still report. Its bill then has the pseudonym."""
+    members = {name: getattr(session, name) for name in ("id", "reservation_id", "driver_id", "id_tag", "start_key")}
+    new = person.without(members, session.started_ms)
+    session.driver_id, session.id_tag, session.start_key = new["driver_id"], new["id_tag"], new["start_key"]

@@ -1,0 +1,142 @@
+"""The ``sites`` of a points file: reads them, and imports them into a node."""
+
+import hashlib
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path as FilePath
+from typing import TYPE_CHECKING
+
+import orjson
+
+from nodes.documents import Document, DocumentError, Finding, Path, Plain, Problem
+from nodes.documents.problems import found, suggestion
+from nodes.domain.fields import without_later
+from nodes.domain.ids import is_slug, point_id
+from nodes.domain.sites.site import MAX_SITES, Site
+from nodes.sites.definition import scheduler_findings, site_from
+from nodes.sites.prices import read_prices
+from nodes.util.time_zones import is_time_zone
+
+if TYPE_CHECKING:  # whoever only reads a points file needs neither actors nor a database
+    from nodes.sites.registry import SiteRegistry
+
+_ANY_NODE = "node"
+"""A file doesn't name its node."""
+
+
+@dataclass(frozen=True, slots=True)
+class SiteEntry:
+    """A site of a points file, with its place there."""
+
+    slug: str
+    site: Site
+    """With ``file_digest``. Its ids lack the true node: see ``at_node``."""
+    document: Document
+    at: Path
+
+    def at_node(self, node_id: str) -> Site:
+        """Return the site as that node has it."""
+        points = (replace(each, point_id=point_id(node_id, _slug(each.point_id))) for each in self.site.points)
+        return replace(self.site, id=point_id(node_id, self.slug), points=tuple(points))
+
+
+def read_sites(document: Document, given: Plain, slugs: Collection[str], warnings: list[str]) -> list[SiteEntry]:
+    """Return the sites in the value of ``sites``. ``slugs`` are the file's points. Raises ``DocumentError``."""
+    if not isinstance(given, list) or len(given) > MAX_SITES:
+        raise document.error(("sites",), f"expected a list of at most {MAX_SITES:,} sites, found {found(given)}")
+    entries: dict[str, SiteEntry] = {}
+    problems: list[Problem] = []
+    site_of: dict[str, str] = {}
+    for index, data in enumerate(given):
+        at = ("sites", index)
+        slug = data.get("id") if isinstance(data, dict) else None
+        if not isinstance(data, dict) or not isinstance(slug, str) or not is_slug(slug) or slug in entries:
+            message = f"expected a site with an id of its own, of a-z, 0-9 and '-', found {found(slug or data)}"
+            problems.append(document.problem((*at, "id"), message))
+            continue
+        findings = list(_point_findings(data.get("points"), slug, slugs, site_of))
+        site = findings or site_from(_with_prices(document, at, data, warnings), point_id(_ANY_NODE, slug))
+        if isinstance(site, list):
+            problems += _problems(document, at, site)
+        else:
+            digest = hashlib.sha256(orjson.dumps(without_later(site))).hexdigest()[:16]
+            entries[slug] = SiteEntry(slug, replace(site, file_digest=digest), document, at)
+    if problems:
+        raise DocumentError(problems)
+    return list(entries.values())
+
+
+def import_sites(
+    entries: Sequence[SiteEntry], registry: "SiteRegistry", node_id: str, own_schedulers: Collection[str]
+) -> None:
+    """Create new sites, and replace those whose entry has changed. Raises ``DocumentError``; then nothing is changed.
+
+    A site that has left the file stays, so that its points stay limited, unless the file's sites have all of them now.
+    """
+    sites = [entry.at_node(node_id) for entry in entries]
+    changed = {
+        site.id: site
+        for site in sites
+        if (known := registry.get(site.id)) is None or known.file_digest != site.file_digest
+    }
+    taken = {point.point_id for site in changed.values() for point in site.points}
+    in_file = {site.id for site in sites}
+    renamed = {
+        site.id: site
+        for site in registry.all()
+        if site.file_digest and site.id not in in_file and site.points
+        if taken.issuperset(point.point_id for point in site.points)
+    }
+    problems: list[Problem] = []
+    for entry, site in zip(entries, sites, strict=True):
+        if site.id in changed:
+            findings = [*scheduler_findings(site, own_schedulers), *registry.conflicts(site, {*changed, *renamed})]
+            problems += _problems(entry.document, entry.at, findings)
+    if problems:
+        raise DocumentError(problems)
+    registry.define([_with_grid_limits(site, renamed.values()) for site in changed.values()], renamed)
+
+
+def _with_grid_limits(site: Site, former: Iterable[Site]) -> Site:
+    """Return a site with the grid limits of the former sites whose points it has, so that a new id lifts none."""
+    points = {point.point_id for point in site.points}
+    absorbed = (each for each in former if any(point.point_id in points for point in each.points))
+    return replace(site, grid_limits=tuple(limit for each in absorbed for limit in each.grid_limits))
+
+
+def _point_findings(points: Plain, site: str, slugs: Collection[str], site_of: dict[str, str]) -> Iterator[Finding]:
+    """Yield a finding for each point that isn't the file's, or that is in an earlier site."""
+    has_advised = False  # looking for a similar id among thousands takes long
+    for index, point in enumerate(points if isinstance(points, list) else ()):
+        name = point.get("point_id") if isinstance(point, dict) else point
+        if not isinstance(name, str):
+            continue
+        if "." in name:
+            advice = "a site's points are on one node, so name them without it"
+            yield Finding(("points", index), f"expected the id of a point of this file, found {found(name)}; {advice}")
+        elif name not in slugs:
+            near = "" if has_advised else suggestion(name, slugs)
+            has_advised = True
+            yield Finding(("points", index), f"this file has no point {found(name)}{near}")
+        elif (other := site_of.setdefault(name, site)) != site:
+            yield Finding(("points", index), f"{name!r} is in the site {other!r} already; a point is in one site only")
+
+
+def _with_prices(document: Document, at: Path, data: dict[str, Plain], warnings: list[str]) -> Plain:
+    """Return a site's entry with the prices of the file that it names, if it does."""
+    name, zone = data.get("prices"), data.get("time_zone")
+    if not isinstance(name, str):
+        return data
+    if not isinstance(zone, str) or not is_time_zone(zone):
+        raise document.error((*at, "time_zone"), "a price file needs the site's time zone, such as America/Recife")
+    prices = read_prices(FilePath(document.path).parent / name, zone)
+    warnings += prices.notes
+    return data | {"prices": [{"start_ms": round(from_s * 1000), "price": price} for from_s, price in prices.steps]}
+
+
+def _problems(document: Document, at: Path, findings: list[Finding]) -> list[Problem]:
+    return [document.problem((*at, *each.path), each.message, on_key=each.on_key) for each in findings]
+
+
+def _slug(identifier: str) -> str:
+    return identifier.partition(".")[2]

@@ -1,1 +1,0 @@
-"""Sharing a site's power among its charging points (docs/smart_charging.md)."""

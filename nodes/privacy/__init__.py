@@ -1,1 +1,0 @@
-"""A driver's data as a whole: its erasure (docs/history.md)."""

@@ -1,1 +1,0 @@
-"""Retention: moves old history from the database to compressed files."""

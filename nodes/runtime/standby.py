@@ -1,0 +1,214 @@
+"""A process with ``--standby``: what it answers while it waits, and how it takes over."""
+
+import asyncio
+import logging
+import os
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from functools import partial
+from importlib import import_module
+
+import aiohttp
+import orjson
+from sqlalchemy import NullPool, create_engine
+from sqlalchemy.orm import configure_mappers
+from starlette.responses import Response
+from starlette.types import ASGIApp, Message, Receive, Scope, Send
+
+from nodes.alerts.webhooks import Outcome, Receiver
+from nodes.api.request_handler import respond
+from nodes.cluster.lease import Lease
+from nodes.domain.tariffs.catalog import Catalog
+from nodes.errors import Draining, RecargaError, StoreError
+from nodes.node import LOADERS, Node
+from nodes.points import PointsFile, files_of
+from nodes.ports import Loader, Recovered, Start
+from nodes.responses.problems import error_answer
+from nodes.runtime.assembly import Settings, clock_of
+from nodes.store.models import Row
+from nodes.store.postgres.election import Election, LockSession
+from nodes.store.sql_store import SqlStore
+from nodes.util.files import versions_of
+
+_METRICS = b"""# HELP recarga_standby 1 in a process that waits to take over, 0 in the one that serves
+# TYPE recarga_standby gauge
+recarga_standby 1.0
+# HELP recarga_standby_able 1 in a waiting process that could take over now, 0 in one that could not
+# TYPE recarga_standby_able gauge
+recarga_standby_able %.1f
+"""
+_AVAILABLE = "/availablez"
+"""For the readiness probe of a rollout: 200 in a process that serves, or could take over."""
+_ASKING = aiohttp.ClientTimeout(total=3)
+_POINTS_CHECK_S = 1.0
+_suspend_time_s = partial(time.clock_gettime, getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
+"""Linux's monotonic clock stands still while the machine is suspended; that of macOS doesn't."""
+
+_log = logging.getLogger(__name__)
+
+
+class _EmptyStore(SqlStore):
+    def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
+        """Connect to nothing: the loaders read empty tables in memory."""
+        with create_engine("sqlite://", poolclass=NullPool).connect() as connection:
+            Row.metadata.create_all(connection, checkfirst=False)
+            start = Start(connection, now_ms, {})
+            return Recovered(0, 0, {}, [], Catalog(), {load: load(start) for load in loaders})
+
+
+class Standby:
+    """The ASGI application of the process: the node's while it has a valid lease, and otherwise that of a standby."""
+
+    lease: Lease
+    """After ``wait``."""
+    _session: LockSession
+
+    def __init__(self, settings: Settings, read_points: Callable[[], PointsFile]) -> None:
+        """Reads the points file. Raises ``RecargaError``."""
+        assert settings.database is not None
+        self._url, self._config, self._points = settings.database, settings.config, settings.points
+        self._public_url = settings.url
+        self._clock = clock_of(settings)
+        self._election = Election(self._url, self._config.node_id, self._config.limits)
+        self._app: ASGIApp | None = None
+        self._read_points = read_points
+        self._files = [] if self._points is None else files_of(self._points)
+        self._versions = versions_of(self._files)
+        self.file = read_points()
+        """The points file as it is now; empty if it has become invalid."""
+        # Work that the takeover would do otherwise. At INFO, Alembic lists its plugins.
+        configure_mappers()
+        logging.getLogger("alembic").setLevel(logging.WARNING)
+        import_module("alembic.operations")
+
+    @property
+    def has_waited(self) -> bool:
+        """Whether another process served before this one took over."""
+        return self._election.has_waited
+
+    @property
+    def follows_serving(self) -> bool:
+        """See ``LockSession.follows_serving``."""
+        return self._session.follows_serving
+
+    def empty_store(self) -> SqlStore:
+        """Return the store of a node that is built only to check the settings, and so that the real one is built sooner."""
+        return _EmptyStore(self._url, self._config.node_id, answer_retention_s=0)
+
+    async def wait(self, stop_requested: asyncio.Event) -> bool:
+        """Wait for the lock; return False if the process is told to stop first. Raises ``StoreError``."""
+        winning, stopping = asyncio.ensure_future(self._election.win()), asyncio.ensure_future(stop_requested.wait())
+        try:
+            while not winning.done():
+                await asyncio.wait((winning, stopping), timeout=_POINTS_CHECK_S, return_when=asyncio.FIRST_COMPLETED)
+                if stopping.done() and not winning.done():
+                    return False
+                await self._refresh_points()
+        finally:
+            winning.cancel()
+            stopping.cancel()
+        self._session = winning.result()
+        self.lease = Lease(self._session, self._clock, self._config.limits, _suspend_time_s)
+        await self.lease.start(_exit)
+        if self._session.is_new and await self._is_served_already():
+            await self.lease.release()
+            _log.error(
+                "%s is empty, but another process serves this node at --url: check --database-url, and start this process again",
+                self._session.name,
+            )
+            await stop_requested.wait()  # after a restart it might find the other one down, and serve without any data
+            return False
+        if self.has_waited:
+            _log.warning("the process that served is gone: this one takes over")
+        return True
+
+    async def open_store(self, holder: str) -> SqlStore:
+        """Open the database, at the host that has the lock. Meanwhile the lease is renewed and ``/healthz`` answered."""
+        store = SqlStore(
+            self._session.url,
+            self._config.node_id,
+            answer_retention_s=self._config.limits.answer_retention_s,
+            holder=holder,
+            admission=self._session.admission,
+        )
+        await store.open_ahead(self._clock.now_ms(), LOADERS)
+        return store
+
+    def serve(self, node: Node, app: ASGIApp) -> None:
+        """Pass requests to the node from now on."""
+        self._app = app
+        node.alerts.conditions.count_standbys = lambda: self._session.standbys
+        self._session.is_serving = lambda: node.forked is None and node.fencing.refusal is None
+
+    def leased(self, receivers: Sequence[Receiver]) -> list[Receiver]:
+        """Return receivers of webhooks that get nothing without the lease."""
+        return [_LeasedReceiver(each, self.lease) for each in receivers]
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """See ASGI."""
+        if self._app is None or not self.lease.is_valid:
+            await self._response(scope)(scope, receive, send)
+        elif scope["path"] == _AVAILABLE:
+            await self._app({**scope, "path": "/readyz", "raw_path": b"/readyz"}, receive, send)
+        else:
+            await self._app(scope, receive, send if scope["type"] == "http" else partial(_send_frame, self.lease, send))
+
+    def _response(self, scope: Scope) -> Response:
+        node_id, is_able = self._config.node_id, self._app is None and self._election.is_able
+        path = scope["path"] if scope.get("method") in ("GET", "HEAD") else None
+        if path == "/metrics":
+            return Response(_METRICS % is_able, media_type="text/plain; version=0.0.4")
+        if path in ("/healthz", "/readyz", _AVAILABLE):
+            status = "alive" if path == "/healthz" else "standby"
+            code = 200 if path == "/healthz" or (path == _AVAILABLE and is_able) else 503
+            body = {"status": status, "node": node_id, "epoch": 0, "broker_connected": False, "can_take_over": is_able}
+            return Response(orjson.dumps(body), code, media_type="application/json")
+        return respond(error_answer(Draining(f"this process of {node_id} is a standby; ask the one that serves")))
+
+    async def _is_served_already(self) -> bool:
+        """Whether another process is ready at the node's address. It has a lock too, so it uses another database."""
+        with suppress(aiohttp.ClientError, TimeoutError, ValueError):
+            if self._public_url is not None:
+                async with aiohttp.request(
+                    "GET", f"{self._public_url.rstrip('/')}/readyz", timeout=_ASKING
+                ) as response:
+                    return response.status == 200 and f'"node":"{self._config.node_id}"' in await response.text()
+        return False
+
+    async def _refresh_points(self) -> None:
+        """Read the points file again if it has changed: an outdated one would undo what another process has imported."""
+        if self._points is None or (versions := versions_of(self._files)) == self._versions:
+            return
+        self._versions = versions
+        try:
+            self._files = await asyncio.to_thread(files_of, self._points)
+            self.file = await asyncio.to_thread(self._read_points)
+        except RecargaError as error:
+            _log.error("the points file has become invalid, so a takeover leaves the points as they are: %s", error)
+            self.file = PointsFile([], "")
+
+
+class _LeasedReceiver:
+    def __init__(self, receiver: Receiver, lease: Lease) -> None:
+        self.key, self.name = receiver.key, receiver.name
+        self._receiver = receiver
+        self._lease = lease
+
+    async def post(self, message_id: str, body: str) -> Outcome:
+        """See ``Receiver.post``."""
+        if not self._lease.is_valid:
+            return Outcome(None, "this process doesn't serve")
+        return await self._receiver.post(message_id, body)
+
+
+async def _send_frame(lease: Lease, send: Send, message: Message) -> None:
+    """Close a station's connection instead of sending what was queued before the process froze."""
+    is_late = message["type"] == "websocket.send" and not lease.is_valid
+    await send({"type": "websocket.close", "code": 1013, "reason": "try again later"} if is_late else message)
+
+
+def _exit(error: StoreError) -> None:
+    """End like a killed process. Nothing may be sent any more, and threads may wait for a server that hangs."""
+    _log.critical("this process has lost the node's lock, and stops: %s", error)
+    os._exit(1)

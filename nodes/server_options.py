@@ -1,0 +1,141 @@
+"""The options that ``recarga node``, ``recarga broker`` and ``recarga web`` share, and what applies them."""
+
+import asyncio
+import logging
+import os
+import signal
+import ssl
+from collections.abc import Coroutine
+from contextlib import suppress
+from pathlib import Path
+from typing import Annotated, Any
+
+import typer
+
+from nodes.config import Limits
+from nodes.errors import ConfigError
+from nodes.util.logs import LogFormat, set_up
+
+WebBroker = Annotated[
+    str | None,
+    typer.Option(
+        envvar="RECARGA_WEB_BROKER",
+        help="WebSocket address of the broker for browsers, such as wss://host:port. The web client then shows changes even "
+        "while its server is down.",
+    ),
+]
+WebTiles = Annotated[
+    str | None,
+    typer.Option(
+        envvar="RECARGA_WEB_TILES",
+        help="Tile server for the map's streets, such as https://host/{z}/{x}/{y}.png, or off. By default OpenStreetMap's.",
+    ),
+]
+WebTilesCredit = Annotated[
+    str | None, typer.Option(envvar="RECARGA_WEB_TILES_CREDIT", help="Attribution that the map shows for these tiles.")
+]
+TlsCert = Annotated[
+    Path | None, typer.Option(envvar="RECARGA_TLS_CERT", help="File with the certificate chain (PEM), to serve HTTPS.")
+]
+TlsKey = Annotated[
+    Path | None, typer.Option(envvar="RECARGA_TLS_KEY", help="File with the certificate's private key (PEM).")
+]
+RootPath = Annotated[
+    str,
+    typer.Option(
+        envvar="RECARGA_ROOT_PATH",
+        help="Path below which a proxy publishes this server, such as /charging, if the proxy doesn't remove it from requests.",
+    ),
+]
+TrustedProxy = Annotated[
+    list[str] | None,
+    typer.Option(
+        envvar="RECARGA_TRUSTED_PROXIES",
+        metavar="ADDRESS_OR_NETWORK",
+        help="A proxy whose X-Forwarded-For names the caller, such as 10.0.0.5 or 10.0.0.0/24. May be repeated.",
+    ),
+]
+CONNECTIONS_MAX = Limits().connections_max
+MaxConnections = Annotated[
+    int,
+    typer.Option(envvar="RECARGA_MAX_CONNECTIONS", min=1, help="Most open connections, with those of stations."),
+]
+MaxConnectionsPerAddress = Annotated[
+    int | None,
+    typer.Option(
+        envvar="RECARGA_MAX_CONNECTIONS_PER_ADDRESS",
+        min=1,
+        help="Most open connections from one address, without those of accepted stations. "
+        f"By default {Limits().connections_per_address_max}, or half of --max-connections if that is less.",
+    ),
+]
+Orphan = Annotated[bool, typer.Option("--stop-with-parent", hidden=True, help="Stop when standard input closes.")]
+
+
+def run_server(serving: Coroutine[Any, Any, int], *, stop_with_parent: bool) -> int:
+    """Run a server on the fastest event loop that is installed, and return its exit code."""
+
+    async def main() -> int:
+        if stop_with_parent:
+            _watch_parent()
+        return await serving
+
+    try:
+        import uvloop
+    except ImportError:
+        return asyncio.run(main())
+    return uvloop.run(main())
+
+
+def _watch_parent() -> None:
+    """Stop when standard input closes, which happens when the parent process ends."""
+
+    def stop_at_eof() -> None:
+        with suppress(OSError):
+            if os.read(0, 1024):
+                return
+        loop.remove_reader(0)
+        os.kill(os.getpid(), signal.SIGTERM)
+
+    loop = asyncio.get_running_loop()
+    loop.add_reader(0, stop_at_eof)
+
+
+def set_up_logging(level: str, log_format: LogFormat = LogFormat.TEXT, **members: str) -> None:
+    """Apply ``--log-level`` and ``--log-format``. Each line of JSON gets the ``members``."""
+    names = logging.getLevelNamesMapping()
+    if level.upper() not in names:
+        raise typer.BadParameter(
+            f"expected one of {', '.join(name.lower() for name in names)}", param_hint="--log-level"
+        )
+    set_up(names[level.upper()], log_format, **members)
+
+
+def connection_limits(proxies: list[str] | None, total: int, per_address: int | None) -> Limits:
+    """Return the limits with the options about connections."""
+    from nodes.http_server.forwarded import parse_proxies
+
+    per_address = per_address or min(Limits().connections_per_address_max, max(1, total // 2))
+    return Limits(
+        connections_max=total, connections_per_address_max=per_address, trusted_proxies=parse_proxies(proxies or ())
+    )
+
+
+def survive_hangups() -> None:
+    """Call it before the slow imports of a server."""
+    from nodes.util.process import Hangups
+
+    Hangups.catch()
+
+
+def checked_tls(cert: Path | None, key: Path | None) -> tuple[Path, Path] | None:
+    """Return ``--tls-cert`` and ``--tls-key``, after a check that they load. Raises ``ConfigError``."""
+    if (cert is None) != (key is None):
+        raise ConfigError("--tls-cert and --tls-key: expected both or neither")
+    if cert is None or key is None:
+        return None
+    try:
+        ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_cert_chain(cert, key)
+    except OSError as error:  # which ssl.SSLError is
+        raise ConfigError(f"--tls-cert {cert}, --tls-key {key}: {error.strerror or error}") from error
+    return cert, key

@@ -1,0 +1,91 @@
+"""The link to a point without a station, whose clients ask for their limits over HTTP."""
+
+from nodes.domain.session import Session
+from nodes.sites import safety
+from nodes.sites.link import Link, Site
+from nodes.sites.link_states import CLIENT_TRANSITIONS, REACHABLE, Event, State
+from nodes.sites.safety import Count
+from nodes.sites.slot import Slot
+
+_ASK_MS = 60_000
+"""A client asks for its limit within that time of the session's start, and then at least that often."""
+_ACKNOWLEDGE_MS = _ASK_MS + safety.REACTION_MS
+
+
+class ClientLink(Link):
+    """A grant waits in the allotment until the client asks for it."""
+
+    transitions = CLIENT_TRANSITIONS
+
+    def __init__(self, slot: Slot, site: Site) -> None:
+        super().__init__(slot, site)
+        slot.state = State.READY
+        self._forget_later()
+
+    def refresh(self, now_ms: int) -> None:
+        """Also note a client that is late."""
+        super().refresh(now_ms)
+        if self.due_ms is not None and self.due_ms <= now_ms:
+            self._step(Event.FAILED)
+            self.due_ms, self._site.must_decide = None, True
+            if self.slot.state is State.SILENT:
+                self.slot.change(default_w=None)
+
+    def send(self, counts: dict[str, Count], now_ms: int) -> None:
+        """See ``Link.send``."""
+        slot = self.slot
+        if slot.state not in REACHABLE:
+            return
+        self._raise_default(counts, now_ms)
+        if slot.session is None:
+            if slot.change(default_w=slot.next_default_w, disobeys=False):
+                self._site.wake_again()
+        elif self._grant(slot.wanted or slot.share(now_ms), counts, now_ms, is_doubtful=slot.grant is None):
+            self._step(Event.SENT)
+            self.due_ms = self.due_ms or now_ms + _ACKNOWLEDGE_MS
+
+    def on_asked(self, applied: int | None) -> None:
+        """The session's client asks for its limit, and follows that grant."""
+        slot = self.slot
+        self.refresh(self._clock.now_ms())
+        if slot.state in (State.UNASKED, State.SILENT):
+            self._step(Event.ASKED)
+            self.due_ms = None
+            self._site.wake()
+        grant = slot.grant
+        if grant is None or applied is None or all(each.number != applied for each in slot.allotment.grants):
+            return
+        was_fixed = not slot.is_adjustable
+        has_changed = slot.keep(safety.with_default(safety.followed(slot.allotment, applied), slot.next_default_w))
+        if applied == grant.number:
+            self._step(Event.ACCEPTED)
+            self.due_ms = None
+        if has_changed or was_fixed == slot.is_adjustable:
+            self._site.wake(decides=was_fixed)
+
+    def _on_session(self, gone: Session | None, now_ms: int) -> None:
+        slot = self.slot
+        if gone is not None:  # the next client is another one
+            slot.change(disobeys=False, default_w=slot.allotment.default_w or 0)
+            if gone.has_closing_reading:
+                slot.keep(safety.after_end(slot.allotment, lambda name: name == gone.id))
+            self._forget_later()
+        if slot.session is not None and slot.grant is None:
+            self._step(Event.STARTED)
+            self.due_ms = now_ms + _ASK_MS
+        elif slot.session is not None and len(slot.allotment.grants) > 1:
+            self._step(Event.SENT)
+            self.due_ms = now_ms + _ACKNOWLEDGE_MS
+
+    def _forget_later(self) -> None:
+        """Free the power of sessions that have ended, when their clients have had the time to learn that."""
+        slot, active = self.slot, self.slot.point.session
+        ended = {grant.session_id for grant in slot.allotment.grants if active is None or grant.session_id != active.id}
+
+        async def forget() -> None:
+            await self._clock.sleep_s(_ACKNOWLEDGE_MS / 1000)
+            slot.keep(safety.after_end(slot.allotment, ended.__contains__))
+            self._site.wake()
+
+        if ended:
+            self._site.spawn(forget, slot)

@@ -1,0 +1,304 @@
+"""Shares the power of one site: decides, and has each point's link bring it there by the safety rule (``safety``)."""
+
+import asyncio
+import logging
+from collections import deque
+from collections.abc import Callable, Coroutine
+from dataclasses import replace
+from functools import partial
+from math import ceil, inf
+from typing import Any
+
+from nodes.domain.commands import ReportChargeState
+from nodes.domain.session import ChargeState, Session
+from nodes.domain.sites.allotment import Allotment
+from nodes.domain.sites.site import MeterValue
+from nodes.errors import RequestError, StoreError, StoreUnreadable
+from nodes.ports import Clock, Timer
+from nodes.requests.request import Ask, Request
+from nodes.sites import safety
+from nodes.sites.client_link import ClientLink
+from nodes.sites.decision import Decider
+from nodes.sites.limits import SiteLimits
+from nodes.sites.link import RENEW_MS, Link
+from nodes.sites.planning import LEAD_MS, Plan
+from nodes.sites.problems import problem_of
+from nodes.sites.safety import CLOCK_ERROR_MS, Count
+from nodes.sites.situation import Visit
+from nodes.sites.slot import Share, Slot, Stations
+from nodes.sites.station_link import RETRY_MS, StationLink
+from nodes.store.journal import Journal
+
+_VOLTAGE_MARGIN = 1.1
+_PAST_S = 8 * 86_400
+
+_log = logging.getLogger(__name__)
+
+
+class SiteController:
+    """The controller of one site. Whatever happens only changes a slot and calls ``wake``; ``_run`` does the rest.
+
+    It has a timer only while a car is there, or a call has to be repeated.
+    """
+
+    def __init__(
+        self, limits: SiteLimits, decider: Decider, journal: Journal, clock: Clock, stations: Stations, ask: Ask
+    ) -> None:
+        self.limits = limits
+        self.decider = decider
+        self.journal = journal
+        self.clock = clock
+        self.stations = stations
+        self.meter: MeterValue | None = None
+        self.slots: dict[str, Slot] = {}
+        self.links: dict[str, Link] = {}
+        self.problem: str | None = None
+        """Why the scheduler's last result was not used."""
+        self.must_decide = False
+        self._ask = ask
+        self._past: deque[Visit] = deque()
+        self._tasks: dict[asyncio.Task[None], Slot | None] = {}
+        self._running: asyncio.Task[None] | None = None
+        self._timer: Timer | None = None
+        self._is_stopped = False
+
+    def stop(self) -> None:
+        """Send and write nothing more."""
+        self._is_stopped = True
+        if self._timer is not None:
+            self._timer.cancel()
+        for task in self._tasks:
+            task.cancel()
+
+    def add(self, slot: Slot) -> None:
+        """Take a point in. What it may be drawing is in its allotment."""
+        self.slots[slot.id], slot.save = slot, self._save
+        self.links[slot.id] = (StationLink if slot.has_station else ClientLink)(slot, self)
+
+    def remove(self, slot: Slot) -> None:
+        """Let a point go."""
+        del self.slots[slot.id], self.links[slot.id]
+        for task, owner in self._tasks.items():
+            if owner is slot:
+                task.cancel()
+        if slot.wiring.station_id is not None and slot.problem is not None:
+            self.stations.warn(slot.wiring.station_id, None, slot.problem)
+
+    def wake(self, *, decides: bool = True) -> None:
+        """Send what can be sent; ``decides``: after a new decision."""
+        self.must_decide |= decides
+        if self._running is None and not self._is_stopped:
+            self._running = self.spawn(self._run, None)
+
+    def wake_again(self) -> None:
+        """Decide again, after the pass that is under way."""
+        asyncio.get_running_loop().call_soon(self.wake)
+
+    async def settled(self) -> None:
+        """Return when the pass that is under way has ended."""
+        if self._running is not None:
+            await asyncio.wait([self._running])
+
+    def counts(self) -> dict[str, Count]:
+        """Return what each point counts with."""
+        return {name: self._counted(slot) for name, slot in self.slots.items()}
+
+    def fits(self, slot: Slot, allotment: Allotment, counts: dict[str, Count], now_ms: int) -> bool:
+        """Whether a point may get that allotment, beside the counts of the others."""
+        others = [each for name, each in counts.items() if name != slot.id]
+        after = safety.count(allotment, slot.max_w, slot.loads)
+        return safety.fits(self._counted(slot), after, others, partial(self.limits.lowest, meter=self.meter), now_ms)
+
+    def check(self) -> None:
+        """Begin to check each station that is connected, unless that is under way."""
+        for link in self.links.values():
+            if isinstance(link, StationLink) and link.slot.is_online and not link.is_checking:
+                link.is_checking = True
+                self.spawn(link.check, link.slot)
+
+    def on_session(self, gone: Session | None, now_ms: int) -> None:
+        """A point has another session than that one, or none."""
+        self.must_decide = True
+        if gone is not None:
+            self._past.append(Visit(gone.started_ms / 1000, now_ms / 1000, gone.energy_wh))
+            while self._past[0].departure_s < now_ms / 1000 - _PAST_S:
+                self._past.popleft()
+
+    def on_car_stopped(self, slot: Slot) -> None:
+        """The car takes nothing any more. If it can have got its stated energy since the last reading, others needn't wait for
+        the next one.
+        """
+        now_ms, session, needed_wh = self.clock.now_ms(), slot.session, slot.needed_wh
+        has_begun = now_ms - slot.since_ms > safety.REACTION_MS  # stations report the same of a car that is waking up
+        possible_wh = self._counted(slot).at(now_ms) * (now_ms - max(slot.read_ms, slot.since_ms)) / 3_600_000
+        if session is not None and needed_wh is not None and has_begun and needed_wh <= possible_wh * _VOLTAGE_MARGIN:
+            slot.stopped = now_ms, session.energy_wh
+            self.wake()
+
+    async def _run(self) -> None:
+        try:
+            while True:
+                now_ms = self.clock.now_ms()
+                for link in self.links.values():
+                    link.refresh(now_ms)
+                if not self.must_decide:
+                    break
+                self.must_decide = False
+                await self._decide(now_ms)
+            counts = {name: self._in_use(slot) for name, slot in self.slots.items()}
+            for slot in self.slots.values():
+                self.links[slot.id].send(counts, now_ms)
+                counts[slot.id] = self._in_use(slot)
+                self._report(slot)
+                if (change := supply_change(slot, now_ms)) is not None:
+                    self.spawn(partial(self._tell_supply, slot, change), slot)
+            self._set_timer(now_ms)
+        finally:
+            self._running = None
+
+    async def _decide(self, now_ms: int) -> None:
+        adjustable, fixed = [], []
+        for slot in self.slots.values():
+            if slot.is_adjustable:
+                adjustable.append(slot)
+                continue
+            if slot.session is None or not slot.is_online:
+                slot.wanted = None
+            elif not slot.is_managed:
+                slot.wanted = self._trial_share(slot, now_ms)
+            counted = self._counted(slot)
+            # What a failed call was to grant stays free for its repetition.
+            pending = slot.wanted if slot.wanted is not None and slot.has_station else Share.of(0)
+            lent = () if pending.until_ms is None else ((pending.until_ms + safety.margin_ms(), pending.power_w),)
+            fixed.append(
+                Count(slot.loads, max(counted.lasting_w, slot.reserved_w, pending.tail_w), counted.lent + lent)
+            )
+        if not adjustable:
+            return
+        limits, sessions = self.limits, [(slot, slot.session) for slot in adjustable]
+        free_points = sum(slot.session is None for slot in self.slots.values())
+        plan = Plan(limits, self.meter, now_ms, adjustable, fixed)
+        decision = await self.decider.decide(plan.situation(list(self._past), free_points))
+        if decision.problem not in (None, self.problem):
+            _log.warning("site %s: %s", self.limits.site.id, decision.problem)
+        self.problem = decision.problem
+        if self.limits is not limits or any(slot.session is not session for slot, session in sessions):
+            return  # changed while the scheduler ran: the next decision follows at once
+        shares = plan.shares(decision.power_w)
+        for slot in adjustable:
+            before_w, slot.wanted = (slot.wanted or slot.share(now_ms)).power_w, shares[slot.id]
+            if bool(before_w) != bool(slot.wanted.power_w):
+                slot.since_ms = now_ms
+
+    def _trial_share(self, slot: Slot, now_ms: int) -> Share:
+        """Return a limit by which a point can show that it obeys; its reserved share if the others leave no room for that.
+
+        It counts with its maximum anyway, but that may be more than the limits hold.
+        """
+        trial_w = min(slot.max_w, max(slot.min_w, slot.max_w // 4))
+        others = []
+        for other in self.slots.values():
+            if other is slot:
+                continue
+            if other.allotment.disobeys and not other.usage.is_exceeding:  # else two of them would wait for each other
+                granted = safety.count(replace(other.allotment, disobeys=False), other.max_w, other.loads)
+                wanted_w = 0 if other.wanted is None else other.wanted.power_w
+                others.append(granted._replace(lasting_w=max(granted.lasting_w, wanted_w)))
+            else:
+                others.append(self._counted(other))
+        lowest = partial(self.limits.lowest, meter=self.meter)
+        fits = safety.fits(Count(slot.loads, 0), Count(slot.loads, trial_w), others, lowest, now_ms)
+        return Share.of(trial_w if fits else min(trial_w, slot.reserved_w))
+
+    def _counted(self, slot: Slot) -> Count:
+        return safety.count(slot.allotment, slot.max_w, slot.loads)
+
+    def _in_use(self, slot: Slot) -> Count:
+        """Return a point's count, or what its meter shows if that is an excess which isn't proven yet."""
+        counted, shown = self._counted(slot), slot.usage.shown
+        if shown is None or not slot.usage.is_exceeding:
+            return counted
+        return counted._replace(lasting_w=max(counted.lasting_w, min(slot.max_w, shown.power_w)))
+
+    async def _tell_supply(self, slot: Slot, change: ReportChargeState) -> None:
+        try:
+            await self._ask(Request(slot.id, change))
+        except (RequestError, StoreUnreadable):  # the point or the database is busy
+            await self.clock.sleep_s(RETRY_MS[0] / 1000)
+            slot.supply_w = None
+            self.wake(decides=False)
+
+    def _save(self, slot: Slot) -> None:
+        if not self._is_stopped:
+            self.journal.register(slot.allotment)
+
+    def _report(self, slot: Slot) -> None:
+        if (problem := problem_of(slot)) != slot.problem:
+            if slot.wiring.station_id is not None:
+                self.stations.warn(slot.wiring.station_id, problem, slot.problem)
+            elif problem is not None:
+                _log.warning("site %s: %s", self.limits.site.id, problem)
+            slot.problem = problem
+
+    def _set_timer(self, now_ms: int) -> None:
+        """Wake for the next decision, change of a limit, renewal or repetition."""
+        if self._timer is not None:
+            self._timer.cancel()
+        is_in_use = any(slot.session is not None for slot in self.slots.values())
+        times_ms: list[float] = []
+        for link in self.links.values():
+            slot, can_wait = link.slot, not is_in_use and isinstance(link, StationLink) and link.is_patient
+            if link.due_ms is not None and slot.is_online and not can_wait:
+                times_ms.append(link.due_ms)
+            for grant in slot.allotment.grants if is_in_use else ():
+                if grant.until_ms is not None:
+                    times_ms += grant.until_ms - RENEW_MS, grant.until_ms + safety.margin_ms()
+                    if slot.supply_w is not None:
+                        times_ms.append(grant.until_ms - safety.CLOCK_ERROR_MS)
+        if is_in_use:
+            period_ms = self.limits.site.period_s * 1000
+            times_ms.append(now_ms - now_ms % period_ms + period_ms)
+            for lead_ms in (0, safety.margin_ms() + LEAD_MS):
+                times_ms.append(self.limits.next_change_s((now_ms + lead_ms) / 1000, self.meter) * 1000 - lead_ms)
+        next_ms = min((each for each in times_ms if each > now_ms), default=inf)
+        self._timer = None if next_ms == inf else self.clock.call_at_ms(ceil(next_ms), self.wake)
+
+    def spawn(self, do: Callable[[], Coroutine[Any, Any, None]], slot: Slot | None) -> asyncio.Task[None]:
+        """Run something until it ends, the controller stops, or that slot leaves the site."""
+
+        async def run() -> None:
+            try:
+                await do()
+            except StoreError:  # the node says why, and stops
+                self.stop()
+
+        task = asyncio.get_running_loop().create_task(run())
+        self._tasks[task] = slot
+        task.add_done_callback(self._tasks.pop)
+        if self._is_stopped:
+            task.cancel()
+        return task
+
+
+def supply_change(slot: Slot, now_ms: int) -> ReportChargeState | None:
+    """Return the command that tells a slot's session a change of its power, and note that as told. None: there is none.
+
+    A session under a tariff pays no idle fee while its site gives it too little. Its station's status can't be relied on for
+    that: many report ``SuspendedEV`` under a limit of 0, and HTTP clients nothing.
+    """
+    session = slot.session
+    if session is None or session.tariff_id is None:
+        return None
+    is_told = slot.grant is not None or (slot.has_station and slot.allotment.default_w is not None)
+    power_w = slot.share(now_ms + CLOCK_ERROR_MS).power_w if is_told else slot.max_w  # a station's clock may be ahead
+    before_w, slot.supply_w = slot.supply_w, power_w
+    if power_w == before_w:
+        return None
+    if power_w < max(1, slot.min_w):
+        is_unused = slot.usage.most_w(now_ms / 1000, slot.min_w) == 0
+        state = ChargeState.UNUSED if is_unused else ChargeState.LIMITED
+    elif power_w < min(2 * slot.min_w, slot.max_w if before_w is None else before_w):  # some cars need 8 or 10 A, not 6
+        state = ChargeState.LOWERED
+    else:
+        state = ChargeState.OFFERED
+    return ReportChargeState(session.id, state)

@@ -1,0 +1,153 @@
+"""What the links to stations and to HTTP clients have in common: sessions, readings, and which grant is next."""
+
+import asyncio
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Coroutine
+from math import inf
+from typing import Any, ClassVar, Protocol
+
+from nodes.domain.session import Session
+from nodes.domain.sites.allotment import Allotment, Grant
+from nodes.ports import Clock
+from nodes.sites import safety
+from nodes.sites.link_states import Event, State
+from nodes.sites.planning import LEAD_MS
+from nodes.sites.safety import Count
+from nodes.sites.slot import Share, Slot, Stations
+from nodes.sites.usage import Reading, Usage, Verdict
+from nodes.store.journal import Journal
+
+
+class Site(Protocol):
+    """See ``SiteController``."""
+
+    clock: Clock
+    journal: Journal
+    stations: Stations
+    must_decide: bool
+    """Whether its next pass begins with a decision."""
+
+    def wake(self, *, decides: bool = True) -> None:
+        """Send what can be sent; ``decides``: after a new decision."""
+
+    def wake_again(self) -> None:
+        """Decide again, after the pass that is under way."""
+
+    def fits(self, slot: Slot, allotment: Allotment, counts: dict[str, Count], now_ms: int) -> bool:
+        """Whether a point may get that allotment, beside the counts of the others."""
+
+    def on_session(self, gone: Session | None, now_ms: int) -> None:
+        """A point has another session than that one, or none."""
+
+    def spawn(self, do: Callable[[], Coroutine[Any, Any, None]], slot: Slot | None) -> asyncio.Task[None]:
+        """Run something until it ends, the controller stops, or that slot leaves the site."""
+
+
+RENEW_MS = safety.CLOCK_ERROR_MS + LEAD_MS
+"""Lent power is renewed that long before its end."""
+_STOPPED_MS = 900_000
+"""For how long a car that has stopped is taken to have its energy, unless a reading says more."""
+
+
+class Link(ABC):
+    """Brings the decisions of a site to one point. Its state is ``slot.state``."""
+
+    transitions: ClassVar[dict[State, dict[Event, State]]]
+
+    def __init__(self, slot: Slot, site: Site) -> None:
+        self.slot = slot
+        self.due_ms: int | None = None
+        """Of a station: when a call is repeated. Of an HTTP client: until when it has to ask, or to acknowledge."""
+        self._site = site
+        self._clock = site.clock
+
+    @abstractmethod
+    def send(self, counts: dict[str, Count], now_ms: int) -> None:
+        """Tell the point what is due and fits."""
+
+    def refresh(self, now_ms: int) -> None:
+        """Note an arrival or a departure."""
+        slot = self.slot
+        gone, session = slot.session, slot.point.session
+        if session is not None and session.station_id != slot.wiring.station_id:
+            session = None  # started by app, and the station hasn't begun
+        slot.session = session
+        if (session and session.id) != (gone and gone.id):
+            slot.wanted, slot.usage = None, Usage(slot.ampere_w, slot.wiring.phases, slot.max_w)
+            slot.began_ms, slot.since_ms, slot.changed_ms, self.due_ms = now_ms, now_ms, 0, None
+            slot.stopped = slot.supply_w = None
+            self._step(Event.RESET)
+            self._site.on_session(gone, now_ms)
+            self._on_session(gone, now_ms)
+        if slot.stopped is not None:
+            stopped_ms, energy_wh = slot.stopped
+            if session is None or session.energy_wh != energy_wh or now_ms - stopped_ms >= _STOPPED_MS:
+                slot.stopped = None
+
+    def on_reading(self, reading: Reading) -> None:
+        """The point's meter has been read."""
+        slot, now_ms = self.slot, self._clock.now_ms()
+        allotment, usage = slot.allotment, slot.usage
+        slot.read_ms = now_ms
+        allowed_w, offered_w = slot.allowed_w(now_ms), slot.share(now_ms).power_w
+        is_settled = slot.state in (State.READY, State.UNACKNOWLEDGED) and len(allotment.grants) <= 1
+        before = usage.summary(now_ms / 1000)
+        is_certain = is_settled and allotment.default_w is not None
+        verdict = usage.read(now_ms / 1000, reading, allowed_w, offered_w if is_certain else None)
+        if verdict is Verdict.EXCEEDS and allowed_w < slot.max_w:
+            self._on_excess()
+        elif verdict is Verdict.FOLLOWS and offered_w < 0.8 * slot.max_w:
+            self._on_obedience()
+        if before != usage.summary(now_ms / 1000) or allotment.disobeys != slot.allotment.disobeys:
+            self._site.wake()
+
+    @abstractmethod
+    def _on_session(self, gone: Session | None, now_ms: int) -> None:
+        """The slot has another session, or none."""
+
+    def _on_excess(self) -> None:
+        self.slot.change(disobeys=True)
+
+    def _on_obedience(self) -> None:
+        self.slot.change(disobeys=False)
+
+    def _step(self, event: Event) -> None:
+        self.slot.state = self.transitions[self.slot.state].get(event, self.slot.state)
+
+    def _raise_default(self, counts: dict[str, Count], now_ms: int) -> bool:
+        """Count the point with its reserved share, if that is more than its default and fits. Returns whether it was raised."""
+        slot, default_w = self.slot, self.slot.allotment.default_w
+        if default_w is None or default_w >= slot.reserved_w:
+            return False
+        raised = safety.with_default(slot.allotment, slot.reserved_w)
+        return self._site.fits(slot, raised, counts, now_ms) and slot.keep(raised)
+
+    def _grant(self, wanted: Share, counts: dict[str, Count], now_ms: int, *, is_doubtful: bool) -> Grant | None:
+        """Count and return the session's next grant. If what is wanted doesn't fit yet, only what is lower in it.
+
+        ``is_doubtful``: whether the point may not have its last grant, so that an equal one is sent.
+        """
+        slot, told = self.slot, self.slot.share(now_ms)
+        assert slot.session is not None
+        for share in (wanted, wanted.lower(told)):
+            if not is_doubtful and not _replaces(share, told, now_ms):
+                break
+            grant = Grant(number=slot.allotment.number + 1, session_id=slot.session.id, **share._asdict())
+            allotment = safety.with_grant(slot.allotment, grant)
+            if self._site.fits(slot, allotment, counts, now_ms):
+                slot.keep(allotment)
+                slot.usage.on_grant(grant.power_w)
+                if grant.power_w != told.power_w:
+                    slot.changed_ms = now_ms
+                return grant
+        return None
+
+
+def _replaces(share: Share, told: Share, now_ms: int) -> bool:
+    """Whether a share has to be sent to a session. A higher tail or a later end can wait until the end is near."""
+    if share.power_w != told.power_w or share.tail_w < told.tail_w:
+        return True
+    if told.until_ms is None:
+        return False
+    until_ms = inf if share.until_ms is None else share.until_ms
+    return until_ms < told.until_ms or (told.until_ms - now_ms <= RENEW_MS and until_ms >= told.until_ms + LEAD_MS)

@@ -1,0 +1,174 @@
+"""The linear program behind ``cheapest``: the most energy, and for that the least cost. With all visits known in advance,
+it gives the best that any scheduler could do.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterable, Iterator, Sequence
+from importlib.util import find_spec
+from math import inf
+from operator import itemgetter
+from typing import NamedTuple, TypeVar
+
+INSTALL_SOLVER = "needs the solver HiGHS: pip install 'recarga[optimize]'"
+_ENERGY_WEIGHT = 20.0
+"""The worth of energy, with costs between 0 and 1. Any weight above 1 is exact for one limit; phases need a margin."""
+
+_Value = TypeVar("_Value")
+
+
+class Stay(NamedTuple):
+    """A visit of which everything is known. ``loads`` are those of ``Car``."""
+
+    arrival_s: float
+    departure_s: float
+    wanted_wh: float
+    max_w: float
+    loads: tuple[tuple[int, float], ...] = ((0, 1.0),)
+
+
+class NoOptimum(Exception):
+    """The linear program was not solved. The text says why."""
+
+
+def has_solver() -> bool:
+    """Whether highspy is installed. This doesn't import it."""
+    return find_spec("highspy") is not None
+
+
+def value_at(steps: Sequence[tuple[float, _Value]], time_s: float) -> _Value:
+    """Return the value of a step function; before its first step, that of the first."""
+    return steps[max(0, bisect_right(steps, time_s, key=itemgetter(0)) - 1)][1]
+
+
+def changes(steps: Sequence[tuple[float, object]], from_s: float, until_s: float) -> list[float]:
+    """Return the times between these two at which a step function changes its value."""
+    first = max(1, bisect_right(steps, from_s, key=itemgetter(0)))
+    end = bisect_left(steps, until_s, key=itemgetter(0))
+    return [steps[at][0] for at in range(first, end) if steps[at][1] != steps[at - 1][1]]
+
+
+def solve(
+    stays: Sequence[Stay],
+    times_s: Sequence[float],
+    limits_w: Sequence[Sequence[float]],
+    costs: Sequence[float],
+    time_limit_s: float,
+    certainties: Sequence[float] = (),
+) -> list[list[float]]:
+    """Return the watt-hours of each stay in each interval, from that of its arrival. Raises ``NoOptimum``.
+
+    ``times_s`` bound the intervals, and include all arrivals and departures. Each interval has limits and a cost.
+    ``certainties`` says for each stay how much its savings count, from 0 (it only needs room) to 1, the default.
+    """
+    try:
+        import highspy
+    except ImportError:
+        raise NoOptimum(f"it {INSTALL_SOLVER}") from None
+
+    # A column is the kWh of one stay in one interval. The first rows are the stays, then come the intervals' limits.
+    hours = [(times_s[slot + 1] - times_s[slot]) / 3600 for slot in range(len(costs))]
+    least = min(costs)
+    spread = max(costs) - least or 1.0
+    savings = [1 - (cost - least) / spread for cost in costs]
+    width = len(limits_w[0])
+    row_upper = [stay.wanted_wh / 1000 for stay in stays]
+    for length, limits in zip(hours, limits_w, strict=True):
+        row_upper += [max(limit, 0.0) * length / 1000 for limit in limits]
+    objective: list[float] = []
+    upper: list[float] = []
+    starts, rows, values, bounds = [0], [], [], [0]
+    for number, stay in enumerate(stays):
+        first, end = bisect_left(times_s, stay.arrival_s), bisect_left(times_s, stay.departure_s)
+        certainty = certainties[number] if certainties else 1.0
+        objective += [-_ENERGY_WEIGHT - certainty * saving for saving in savings[first:end]]
+        upper += [stay.max_w * length / 1000 for length in hours[first:end]]
+        values += [1.0, *(share for _, share in stay.loads)] * (end - first)
+        for base in range(len(stays) + first * width, len(stays) + end * width, width):
+            rows.append(number)
+            for index, _ in stay.loads:
+                rows.append(base + index)
+            starts.append(len(rows))
+        bounds.append(len(upper))
+
+    program = highspy.HighsLp()
+    program.num_col_, program.num_row_ = len(upper), len(row_upper)
+    program.col_cost_, program.col_lower_, program.col_upper_ = objective, [0.0] * len(upper), upper
+    program.row_lower_, program.row_upper_ = [-inf] * len(row_upper), row_upper
+    program.a_matrix_.start_, program.a_matrix_.index_, program.a_matrix_.value_ = starts, rows, values
+    solver = highspy.Highs()  # type: ignore[no-untyped-call] # highspy has no annotations here
+    solver.setOptionValue("output_flag", False)
+    solver.setOptionValue("threads", 1)
+    solver.setOptionValue("presolve", "off")  # it takes longer than it saves
+    solver.setOptionValue("time_limit", time_limit_s)
+    solver.passModel(program)
+    solver.run()
+    if solver.getModelStatus() == highspy.HighsModelStatus.kUnknown:
+        # The dual simplex method sometimes stalls on costs that are nearly equal. The primal one then gets through.
+        solver.clearSolver()
+        solver.setOptionValue("simplex_strategy", 4)
+        solver.run()
+    if (status := solver.getModelStatus()) != highspy.HighsModelStatus.kOptimal:
+        raise NoOptimum(f"the solver ended with: {solver.modelStatusToString(status)}")
+    energies = [energy * 1000 for energy in solver.getSolution().col_value]
+    return [energies[bounds[number] : bounds[number + 1]] for number in range(len(stays))]
+
+
+__all__ = ["NoOptimum", "Optimum", "Stay", "optimum"]
+
+_GROUP_COLUMNS_MAX = 300_000
+"""Variables of one program. Its time grows faster than its size; this many take a few seconds."""
+_COLUMNS_MAX = 4_000_000
+"""Variables of all programs together: about ten years of 25 vans, and ten seconds."""
+_TIME_LIMIT_S = 60.0
+
+
+class Optimum(NamedTuple):
+    """The most energy that can be delivered, and its least cost in the prices' currency (``None`` without prices)."""
+
+    energy_wh: float
+    cost: float | None
+
+
+def optimum(
+    stays: Iterable[Stay],
+    limits: Sequence[tuple[float, Sequence[float]]],
+    prices: Sequence[tuple[float, float]] = (),
+) -> Optimum:
+    """Return the optimum under ``limits`` and ``prices``, each a list of times with the value from then on.
+
+    Raises ``NoOptimum`` if highspy is missing or the problem is too large.
+    """
+    programs = []
+    columns = 0
+    for group in _overlapping(stay for stay in stays if stay.departure_s > stay.arrival_s and stay.wanted_wh > 0):
+        ends = {time_s for stay in group for time_s in (stay.arrival_s, stay.departure_s)}
+        span = min(ends), max(ends)
+        times_s = sorted(ends.union(changes(limits, *span), changes(prices, *span)))
+        size = sum(bisect_left(times_s, stay.departure_s) - bisect_left(times_s, stay.arrival_s) for stay in group)
+        columns += size
+        if size > _GROUP_COLUMNS_MAX or columns > _COLUMNS_MAX:
+            raise NoOptimum("too many visits overlap to compute it in a few seconds; a shorter run has it")
+        programs.append((group, times_s))
+
+    energy_wh = cost = 0.0
+    for group, times_s in programs:
+        costs = [value_at(prices, time_s) if prices else 0.0 for time_s in times_s[:-1]]
+        plan = solve(group, times_s, [value_at(limits, time_s) for time_s in times_s[:-1]], costs, _TIME_LIMIT_S)
+        for stay, energies in zip(group, plan, strict=True):
+            energy_wh += sum(energies)
+            cost += sum(wh * costs[slot] for slot, wh in enumerate(energies, bisect_left(times_s, stay.arrival_s)))
+    return Optimum(round(energy_wh, 3), round(cost / 1000, 6) if prices else None)
+
+
+def _overlapping(stays: Iterable[Stay]) -> Iterator[list[Stay]]:
+    """Split the stays at the times when the site is empty: what is before doesn't affect what is after."""
+    group: list[Stay] = []
+    until_s = 0.0
+    for stay in sorted(stays):
+        if group and stay.arrival_s >= until_s:
+            yield group
+            group = []
+        until_s = max(until_s, stay.departure_s) if group else stay.departure_s
+        group.append(stay)
+    if group:
+        yield group

@@ -1,0 +1,150 @@
+"""Turns a scheduler's decision into shares that real stations can be given: few changes, and a tail for when the node is gone."""
+
+from bisect import bisect_right
+from collections.abc import Mapping, Sequence
+from math import inf
+
+from nodes.domain.sites.site import MeterValue
+from nodes.sites import safety
+from nodes.sites.limits import SiteLimits
+from nodes.sites.safety import ROUNDING_W, Count
+from nodes.sites.schedulers import SCHEDULERS
+from nodes.sites.situation import Car, Situation, Visit
+from nodes.sites.slot import Share, Slot
+
+LEAD_MS = 30_000
+"""Power that would have to end sooner isn't lent."""
+_RAISE_INTERVAL_MS = 60_000
+"""Stations write each profile to flash memory. A car that charges gets more only that long after its last change."""
+_AHEAD_S = 86_400
+
+
+class Plan:
+    """One decision of a site. ``slots`` have a session that can be given another limit; the others count as ``fixed``."""
+
+    def __init__(
+        self, limits: SiteLimits, meter: MeterValue | None, now_ms: int, slots: Sequence[Slot], fixed: Sequence[Count]
+    ) -> None:
+        self._limits = limits
+        self._meter = meter
+        self._now_ms = now_ms
+        self._slots = slots
+        self._floors = {slot.id: slot.floor_w for slot in slots}
+        self._held = {slot.id: slot.wanted or slot.share(now_ms) for slot in slots}
+        self._taken = [*fixed, *(Count(slot.loads, slot.floor_w) for slot in slots)]
+        self._soon_s = (now_ms + safety.margin_ms() + LEAD_MS + 1) / 1000
+        self._room_w = self._room(limits.lowest(now_ms / 1000, self._soon_s, meter), now_ms)
+
+    def situation(self, past: Sequence[Visit], free_points: int) -> Situation:
+        """Return what the scheduler decides about: the power beyond reserved shares."""
+        site, now_s = self._limits.site, self._now_ms / 1000
+        cars = sorted(filter(None, map(self._car, self._slots)), key=lambda car: (car.arrival_s, car.id))
+        if site.scheduler in SCHEDULERS and site.scheduler != "cheapest":  # they don't look ahead
+            return Situation(now_s, site.period_s, cars, self._room_w, past=past)
+        changes = self._limits.ahead(self._soon_s, now_s + _AHEAD_S, self._meter)
+        ahead = [(from_s, self._room(limits_w, from_s * 1000)) for from_s, limits_w in changes]
+        first = max(0, bisect_right(site.prices, self._now_ms - 8_000 * _AHEAD_S, key=lambda each: each.start_ms) - 1)
+        last = bisect_right(site.prices, self._now_ms + 7_000 * _AHEAD_S, key=lambda each: each.start_ms)
+        prices = [(each.start_ms / 1000, each.price) for each in site.prices[first:last]]
+        return Situation(now_s, site.period_s, cars, self._room_w, ahead, prices, past, free_points)
+
+    def shares(self, decided_w: Mapping[str, float]) -> dict[str, Share]:
+        """Return each slot's share for the scheduler's decision."""
+        power_w = {slot.id: self._usable_w(slot, decided_w.get(slot.id, 0.0)) for slot in self._slots}
+        self._drop_needless_changes(power_w)
+        tails_w = self._tails(power_w)
+        until_ms = None if tails_w == power_w else self._lent_until_ms(power_w, tails_w)
+        return {name: Share.of(watts, until_ms, tails_w[name]) for name, watts in power_w.items()}
+
+    def _room(self, limits_w: Sequence[float], time_ms: float) -> list[float]:
+        return [max(0.0, watts) for watts in safety.left(limits_w, self._taken, time_ms)]
+
+    def _car(self, slot: Slot) -> Car | None:
+        session, floor_w = slot.session, self._floors[slot.id]
+        most_w = min(slot.max_w, slot.usage.most_w(self._now_ms / 1000, slot.min_w)) - floor_w
+        if session is None or most_w <= 0:
+            return None
+        least_w = min(
+            slot.usage.least_w - floor_w, most_w, _most_w(self._room_w, slot)
+        )  # as far as it can ever get that
+        return Car(
+            slot.id,
+            session.started_ms / 1000,
+            float(max(0, slot.min_w - floor_w, least_w)),
+            float(most_w),
+            slot.loads,
+            None if session.departure_ms is None else session.departure_ms / 1000,
+            slot.needed_wh,
+            session.energy_wh,
+            self._extra_w(slot, self._held[slot.id].power_w),
+            slot.since_ms / 1000,
+        )
+
+    def _extra_w(self, slot: Slot, power_w: int) -> int:
+        return max(0, power_w - self._floors[slot.id])
+
+    def _usable_w(self, slot: Slot, extra_w: float) -> int:
+        """Return the reserved share and that much more, in whole watts; 0 if a car can't charge with it."""
+        power_w = min(slot.max_w, int(self._floors[slot.id] + extra_w + 1e-6))
+        return power_w if power_w >= slot.min_w else 0
+
+    def _drop_needless_changes(self, power_w: dict[str, int]) -> None:
+        """Leave out small and frequent raises, and the cuts that then free power for nobody."""
+        for slot in self._slots:
+            held_w = self._held[slot.id].power_w
+            is_recent = 0 <= self._now_ms - slot.changed_ms < _RAISE_INTERVAL_MS and slot.grant is not None
+            is_raise = max(slot.min_w, slot.usage.least_w) <= held_w and 0 < held_w < power_w[slot.id]
+            if is_raise and (is_recent or power_w[slot.id] - held_w < slot.ampere_w):
+                power_w[slot.id] = held_w
+        left_w = list(self._room_w)
+        for slot in self._slots:
+            _take(left_w, slot, self._extra_w(slot, power_w[slot.id]))
+        scheduler = self._limits.site.scheduler
+        cuts_on_purpose = scheduler == "cheapest" or scheduler not in SCHEDULERS
+        for slot in sorted(self._slots, key=lambda each: self._held[each.id].power_w - power_w[each.id]):
+            held_w, new_w = self._held[slot.id].power_w, power_w[slot.id]
+            if new_w >= held_w or not slot.min_w <= held_w <= slot.max_w:
+                continue
+            is_small = new_w > 0 and held_w - new_w < slot.ampere_w
+            is_unused = slot.usage.most_w(self._now_ms / 1000, slot.min_w) <= new_w + 1
+            cut_w = self._extra_w(slot, held_w) - self._extra_w(slot, new_w)
+            if (is_small or is_unused or not cuts_on_purpose) and cut_w <= _most_w(left_w, slot) + ROUNDING_W:
+                _take(left_w, slot, cut_w)
+                power_w[slot.id] = held_w
+
+    def _tails(self, power_w: Mapping[str, int]) -> dict[str, int]:
+        """Share the firm limit. Tails stay as they are if they can, then cars get their minimum, then more."""
+        left_w = self._room(self._limits.firm_from(self._now_ms / 1000, self._meter), inf)
+        tails_w = {slot.id: min(power_w[slot.id], self._usable_w(slot, 0)) for slot in self._slots}
+        kept = [(slot, self._held[slot.id].tail_w) for slot in self._slots]
+        least = [(slot, slot.min_w) for slot in self._slots]
+        for slot, wanted_w in (*kept, *least, *((slot, slot.max_w) for slot in self._slots)):
+            extra_w = self._extra_w(slot, tails_w[slot.id])
+            tail_w = min(
+                wanted_w, power_w[slot.id], self._usable_w(slot, extra_w + _most_w(left_w, slot) + ROUNDING_W / 2)
+            )
+            if tail_w > tails_w[slot.id] and tail_w >= slot.min_w:
+                _take(left_w, slot, self._extra_w(slot, tail_w) - extra_w)
+                tails_w[slot.id] = tail_w
+        return tails_w
+
+    def _lent_until_ms(self, power_w: Mapping[str, int], tails_w: Mapping[str, int]) -> int:
+        """Return until when the power above the tails is lent: a margin before a limit is too low for it."""
+        extras = [Count(slot.loads, self._extra_w(slot, power_w[slot.id])) for slot in self._slots]
+        rows = {row for slot in self._slots if tails_w[slot.id] < power_w[slot.id] for row, _ in slot.loads}
+        used_w = [-watts for watts in safety.left([0.0] * len(self._room_w), self._taken + extras, self._now_ms)]
+        time_s, last_s = self._now_ms / 1000, self._now_ms / 1000 + _AHEAD_S
+        while (time_s := self._limits.next_change_s(time_s, self._meter)) < last_s:
+            limits_w = self._limits.at(time_s, self._meter)
+            if any(used_w[row] > limits_w[row] + ROUNDING_W for row in rows):
+                break
+        return int(min(time_s, last_s)) * 1000 - safety.margin_ms()
+
+
+def _most_w(left_w: Sequence[float], slot: Slot) -> float:
+    return max(0.0, min(slot.max_w, *(left_w[row] / share for row, share in slot.loads)))
+
+
+def _take(left_w: list[float], slot: Slot, watts: float) -> None:
+    for row, share in slot.loads:
+        left_w[row] -= watts * share

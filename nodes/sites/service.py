@@ -1,0 +1,293 @@
+"""The power of all sites of a node: a controller for each, and the way of events and requests to them."""
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import replace
+
+import orjson
+
+from nodes.actors.node_actor import NodeActor
+from nodes.domain.commands import Meter
+from nodes.domain.events import SessionMetered, SessionStateChanged, StationStateChanged
+from nodes.domain.frozen import replaced
+from nodes.domain.sites.allotment import Allotment, Reason, Traits
+from nodes.domain.sites.site import SitePoint
+from nodes.errors import StoreError
+from nodes.ports import Clock, JournalEvent
+from nodes.requests.request import FollowPower, ReadSession, Request
+from nodes.responses.answer import Answer
+from nodes.sites import queries
+from nodes.sites.check import findings_of
+from nodes.sites.client_link import ClientLink
+from nodes.sites.controller import SiteController
+from nodes.sites.decision import Decider
+from nodes.sites.link import Link
+from nodes.sites.own_schedulers import load_schedulers
+from nodes.sites.registry import SiteRegistry
+from nodes.sites.safety import Outcome
+from nodes.sites.schedulers import fair
+from nodes.sites.slot import Slot, Stations, Wiring
+from nodes.sites.station_link import StationLink
+from nodes.sites.station_watch import StationWatch
+from nodes.sites.status import Json, SiteState
+from nodes.sites.usage import Reading, Usage
+
+_RELEASE_PAUSES_S = (5, 60, 300)
+"""After these, the next attempt is made when the station connects again."""
+_ENDED = {"version": 0, "limit_w": 0, "until_ms": None, "then_w": 0, "reason": Reason.ENDED}
+
+
+class PowerControl:
+    """Keeps a ``SiteController`` for each site, and a ``Slot`` for each of its points. Without sites it does nothing."""
+
+    def __init__(
+        self, sites: SiteRegistry, node_actor: NodeActor, clock: Clock, stations: Stations, *, has_threads: bool
+    ) -> None:
+        """``has_threads``: whether slow schedulers may run in a thread. Raises ``SchedulerError``."""
+        self.controllers: dict[str, SiteController] = {}
+        self.by_point: dict[str, SiteController] = {}
+        self._sites = sites
+        self._node_actor = node_actor
+        self._clock = clock
+        self._stations = stations
+        self._has_threads = has_threads
+        self._schedulers = load_schedulers(node_actor.config.schedulers)
+        self._left = {allotment.id: allotment for allotment in node_actor.recovered(queries.load).allotments}
+        """Of points without a slot. Those that have left their site stay until their stations have no limits any more."""
+        self._releasing: dict[str, asyncio.Task[None]] = {}
+        self._is_running = False
+        sites.watch(self._on_site)
+
+    def start(self) -> None:
+        """Go on with what the last process has granted."""
+        self._is_running = True
+        for site in self._sites.all():
+            self._on_site(site.id)
+        for point_id in list(self._left):
+            self._leave(point_id)
+
+    def stop(self) -> None:
+        """Send and write nothing more. Stations keep their limits."""
+        self._is_running = False
+        for controller in self.controllers.values():
+            controller.stop()
+        for task in self._releasing.values():
+            task.cancel()
+
+    def slot(self, point_id: str | None) -> Slot | None:
+        """Return the slot of a point that is in a site."""
+        controller = None if point_id is None else self.by_point.get(point_id)
+        return None if controller is None or point_id is None else controller.slots[point_id]
+
+    def state(self, site_id: str) -> Json:
+        """Return the power of a site that exists."""
+        controller = self.controllers[site_id]
+        problem, name = controller.problem, controller.limits.site.scheduler
+        if name not in self._schedulers:
+            problem = f"This node was started without --scheduler {name}=...; fair is used instead."
+        slots = [controller.slots[point_id] for point_id in controller.limits.points if point_id in controller.slots]
+        return self._state(controller).site(slots, problem)
+
+    def findings(self, site_id: str) -> Json:
+        """Return what is known of the stations of a site that exists, and whether they are being checked."""
+        controller = self.controllers[site_id]
+        is_running = any(isinstance(each, StationLink) and each.is_checking for each in controller.links.values())
+        points = findings_of(controller.slots.values(), controller.limits.rows)
+        return {"site": site_id, "is_running": is_running, "points": points}
+
+    async def answer(self, request: Request) -> Answer:
+        """Answer ``FollowPower``, or ``ReadSession`` with the session's limit; or ``Meter``."""
+        action, point_id = request.action, request.point_id
+        if isinstance(action, Meter):
+            self._note_standstill(point_id, action)
+            return await self._node_actor.handle(request)
+        assert isinstance(action, (FollowPower, ReadSession))
+        if isinstance(action, ReadSession) and point_id not in self.by_point:
+            return await self._node_actor.handle(request)
+        answer = await self._node_actor.handle(
+            replaced(request, action=ReadSession(action.session_id, action.driver_id))
+        )
+        if answer.status != 200:
+            return answer
+        slot = self._slot_in_use(point_id, action.session_id)
+        if (
+            isinstance(action, FollowPower)
+            and slot is not None
+            and isinstance(link := self._link(point_id), ClientLink)
+        ):
+            link.on_asked(action.applied)
+            await self.by_point[point_id].settled()
+        power = None
+        if (slot := self._slot_in_use(point_id, action.session_id)) is not None:
+            power = self._state(self.by_point[point_id]).session(slot)
+            await self._node_actor.flushed()  # the grant, before anybody learns of it
+        if isinstance(action, FollowPower):
+            return Answer(200, orjson.dumps({"power": power or (_ENDED if point_id in self.by_point else None)}))
+        return (
+            answer
+            if power is None
+            else replaced(answer, body=orjson.dumps(orjson.loads(answer.body) | {"power": power}))
+        )
+
+    def _note_standstill(self, point_id: str, meter: Meter) -> None:
+        """Pass on an HTTP client's reading that equals the last one: it causes no event, but shows that the car is full."""
+        slot = self._slot_in_use(point_id, meter.session_id) if self.by_point else None
+        if slot is None or slot.has_station or (session := slot.point.session) is None:
+            return
+        if meter.energy_wh == session.reading_wh and meter.driver_id in (None, session.driver_id):
+            self.on_reading(point_id, Reading(self._clock.now_ms(), meter.energy_wh))
+
+    def on_durable(self, events: Sequence[JournalEvent]) -> None:
+        """Pass on what has happened at the points of sites."""
+        if not self.by_point:
+            return
+        for journal_event in events:
+            controller, event = self.by_point.get(journal_event.point_id), journal_event.event
+            is_state = isinstance(event, (StationStateChanged, SessionStateChanged))
+            if controller is None or is_state or event.type.startswith("reservation."):
+                continue
+            slot = controller.slots[journal_event.point_id]
+            if isinstance(event, SessionMetered) and not slot.has_station and event.metered_ms == journal_event.at_ms:
+                self.on_reading(slot.id, Reading(event.metered_ms, event.energy_wh + (event.implausible_wh or 0)))
+            if not isinstance(event, SessionMetered) or slot.has_just_enough():
+                controller.wake()
+
+    def on_reading(self, point_id: str, reading: Reading) -> None:
+        """A point's meter has been read. A register that stands still causes no event."""
+        if (link := self._link(point_id)) is not None:
+            link.on_reading(reading)
+
+    def watch(self, point_id: str) -> StationWatch | None:
+        """Return what is told the states of a station's connector, if its point is in a site."""
+        return link.watch if isinstance(link := self._link(point_id), StationLink) else None
+
+    def on_car_stopped(self, point_id: str) -> None:
+        """A station has reported that the car takes nothing, although it may."""
+        if (controller := self.by_point.get(point_id)) is not None:
+            controller.on_car_stopped(controller.slots[point_id])
+
+    def on_link(self, point_id: str) -> None:
+        """A point's station has become ready, has booted, or is gone."""
+        if isinstance(link := self._link(point_id), StationLink):
+            link.on_link()
+        elif point_id in self._left:
+            self._leave(point_id)
+
+    def on_wired(self, point_id: str) -> None:
+        """An operator has given a point another station, or none."""
+        if (controller := self.by_point.get(point_id)) is not None and self._is_running:
+            self._place(controller, controller.limits.points[point_id])
+            controller.wake()
+
+    def repeat(self, point_id: str) -> None:
+        """Send a session its limit, even if that hasn't changed."""
+        if isinstance(link := self._link(point_id), StationLink):
+            link.repeat()
+
+    def _link(self, point_id: str) -> Link | None:
+        controller = self.by_point.get(point_id)
+        return None if controller is None else controller.links.get(point_id)
+
+    def _slot_in_use(self, point_id: str, session_id: str) -> Slot | None:
+        slot = self.slot(point_id)
+        return slot if slot is not None and slot.point.session and slot.point.session.id == session_id else None
+
+    def _state(self, controller: SiteController) -> SiteState:
+        return SiteState(controller.limits, controller.meter, controller.counts(), self._clock.now_ms())
+
+    def _on_site(self, site_id: str) -> None:
+        """Bring a site's controller in line with its definition, its grid limits and its meter."""
+        if not self._is_running:
+            return
+        site, controller = self._sites.get(site_id), self.controllers.get(site_id)
+        wired = {} if site is None else self._sites.limits(site_id).points
+        for point_id in [each for each in controller.slots if each not in wired] if controller else ():
+            self._remove(point_id)
+            if self._sites.site_of(point_id) is None:  # otherwise its new site is next
+                self._leave(point_id)
+        if site is None:
+            if controller is not None:
+                self.controllers.pop(site_id).stop()
+            return
+        limits, scheduler = self._sites.limits(site_id), self._schedulers.get(site.scheduler, fair)
+        decider = Decider(scheduler, self._has_threads)
+        if controller is None:
+            controller = SiteController(
+                limits, decider, self._node_actor.journal, self._clock, self._stations, self._node_actor.handle
+            )
+            self.controllers[site_id] = controller
+        elif controller.decider.scheduler is not scheduler:
+            controller.decider, controller.problem = decider, None
+        controller.limits, controller.meter = limits, self._sites.meter(site_id)
+        for each in site.points:
+            self._place(controller, each)
+        controller.wake()
+
+    def _place(self, controller: SiteController, wired: SitePoint) -> None:
+        """Give a point its slot in a site. If it is new there or wired differently, it isn't managed at first."""
+        point_id, site = wired.point_id, controller.limits.site
+        if (point := self._node_actor.point(point_id)) is None:
+            return
+        station_id, connector = self._stations.place_of(point_id) or (None, 0)
+        wiring = Wiring(station_id, connector, site.voltage_v, len(wired.phases))
+        slot = self.slot(point_id)
+        if slot is None or slot.wiring != wiring or self.by_point[point_id] is not controller:
+            if slot is not None:
+                self._remove(point_id)
+            if (task := self._releasing.pop(point_id, None)) is not None:
+                task.cancel()
+            stored = self._left.pop(point_id, None)
+            allotment = stored or Allotment(id=point_id)
+            if allotment.wiring != wiring.text:
+                is_idle = station_id is None and point.session is None
+                default_w = wired.reserved_w if is_idle else None
+                allotment = replace(
+                    allotment,
+                    station_id=station_id,
+                    wiring=wiring.text,
+                    default_w=default_w,
+                    disobeys=False,
+                    is_cleared=False,
+                    traits=allotment.traits if allotment.station_id == station_id else Traits(),
+                )
+                self._node_actor.journal.register(allotment)
+            slot = Slot(
+                point, wiring, allotment, Usage(wiring.voltage_v * wiring.phases, wiring.phases, point.spec.max_power_w)
+            )
+            self.by_point[point_id] = controller
+            controller.add(slot)
+        slot.loads, slot.reserved_w = controller.limits.loads(point_id), wired.reserved_w
+        slot.least_w = site.min_power_of(wired)
+
+    def _remove(self, point_id: str) -> None:
+        controller = self.by_point.pop(point_id)
+        self._left[point_id] = controller.slots[point_id].allotment
+        controller.remove(controller.slots[point_id])
+
+    def _leave(self, point_id: str) -> None:
+        """Take the limits from a point that is in no site any more, and then forget it."""
+        if not self._is_running:
+            return
+        allotment, place = self._left[point_id], self._stations.place_of(point_id)
+        if (task := self._releasing.pop(point_id, None)) is not None:
+            task.cancel()
+        if place is None or place[0] != allotment.station_id:
+            self._node_actor.journal.register(replace(self._left.pop(point_id), is_deleted=True))
+            return
+        if allotment.wiring is not None:  # so that it isn't managed if it joins a site meanwhile
+            self._left[point_id] = replace(allotment, wiring=None, default_w=None, grants=())
+            self._node_actor.journal.register(self._left[point_id])
+        if self._stations.is_ready(place[0]):
+            self._releasing[point_id] = asyncio.get_running_loop().create_task(self._release(point_id, *place))
+
+    async def _release(self, point_id: str, station_id: str, connector: int) -> None:
+        try:
+            await self._node_actor.flushed()
+        except StoreError:
+            return
+        for pause_s in (0, *_RELEASE_PAUSES_S):
+            await self._clock.sleep_s(pause_s)
+            if await self._stations.release(station_id, connector) in (Outcome.ACCEPTED, Outcome.REFUSED):
+                self._node_actor.journal.register(replace(self._left.pop(point_id), is_deleted=True))
+                break
+        del self._releasing[point_id]

@@ -1,0 +1,248 @@
+"""What one session takes, judged from its readings over windows: more than it may, or less than it is offered."""
+
+from dataclasses import dataclass
+from enum import Enum
+from math import inf
+from typing import NamedTuple
+
+_TOLERANCE = 1.1
+"""A limit in amperes allows that much more power at the highest permitted voltage (EN 50160)."""
+_STANDBY_W = 150.0
+"""What a station, or a car that doesn't charge, may take."""
+_IDLE_A = 2.0
+"""A lower current may be reactive."""
+_CHOOSY_A = 11.0
+"""Some cars take nothing below 8, 10 or 11 A."""
+_WINDOW_S = 50.0
+_SHORTEST_S = 5.0
+_IDLE_WINDOW_S = 110.0
+_LONGEST_WINDOW_S = 600.0
+_STEPS = 10
+"""A window has that many steps of the register, or would have had them at the offered power."""
+_MARGIN_A = 1.5
+"""What a car is offered beyond its use. If it takes half of that, it is offered more again."""
+_NOT_RESUMING_S = 300.0
+_PROBE_S = 900.0
+"""When a car that has taken nothing is offered power again. Each further pause is four times as long, as is the first one
+after a car has stopped by itself."""
+_LONGEST_PAUSE_S = 4 * 3_600.0
+
+
+class Reading(NamedTuple):
+    """What a point's meter shows."""
+
+    stamp_ms: int
+    """By the meter's clock."""
+    energy_wh: int | None
+    asked_w: float | None = None
+    """The power, if it was asked for just now."""
+    current_a: float | None = None
+    """On the phase that has most."""
+    power_w: float | None = None
+    total_a: float | None = None
+    """At most the sum of the phases: a current without a phase may be their mean."""
+
+
+class Shown(NamedTuple):
+    """The least limit under which the last reading is possible, at some time since ``since_s``."""
+
+    power_w: float
+    since_s: float
+
+
+class Verdict(Enum):
+    """What a window shows."""
+
+    EXCEEDS = "exceeds"
+    FOLLOWS = "follows"
+    """It has taken a good part of the offer, and no more."""
+    UNCLEAR = "unclear"
+
+
+@dataclass(slots=True)
+class _Window:
+    arrived_s: float
+    stamp_s: float
+    energy_wh: int
+    allowed_w: float
+    """The most that it was allowed since."""
+    offered_w: float | None
+    """What it was offered all the time since; None: that has changed, or isn't certain."""
+    flow_w: float = 0.0
+    """The most that samples of power and current have shown since."""
+
+
+class Usage:
+    """The power of one session."""
+
+    def __init__(self, ampere_w: float, phases: int, max_w: int) -> None:
+        """``ampere_w``: the power of one ampere on each of the point's phases. ``max_w``: the point's maximum."""
+        self.measured_w: float | None = None
+        self.sampled_w: float | None = None
+        """The power in the last reading, if it has any."""
+        self.shown: Shown | None = None
+        self.least_w = 0
+        """The lowest offer that is worth making, once the car has taken nothing of a low one."""
+        self.has_charged = False
+        self.is_not_resuming = False
+        """Whether it takes nothing although it is offered power: after a pause while it charged, or from the start."""
+        self._has_exceeded = False
+        """In the last window."""
+        self._ampere_w = ampere_w
+        self._phases = phases
+        self._max_w = max_w
+        self._register_wh = 0
+        self._scale = 1
+        """1,000 if the register's watt-hours are labelled as kWh."""
+        self._window: _Window | None = None
+        self._step_wh = 1_000
+        """The register's resolution, as far as its values show it."""
+        self._unused_wh = 0.0
+        """Of the last window: a late reading moves energy into the next one."""
+        self._phase_share = 1.0
+        """The part of the point's phases that the car seems to use."""
+        self._over_s = inf
+        """Since when each reading has shown too high a current."""
+        self._cap_w = inf
+        self._was_low = False
+        self._was_paused = False
+        self._idle_s = 0.0
+        self._pause_s = _PROBE_S
+        self._probe_s = inf
+
+    @property
+    def is_exceeding(self) -> bool:
+        """Whether the last readings show that it takes more than it may."""
+        return self._has_exceeded or self._over_s < inf
+
+    def shows_more(self, limit_w: float) -> bool:
+        """Whether the last reading is too high for a limit."""
+        return self.shown is not None and self.shown.power_w > limit_w * _TOLERANCE + self._ampere_w
+
+    def summary(self, now_s: float) -> tuple[float, int, bool, bool]:
+        """Return what the site's decisions depend on."""
+        return self.most_w(now_s, 0), self.least_w, self.is_not_resuming, self.is_exceeding
+
+    def most_w(self, now_s: float, min_w: float) -> float:
+        """Return the most that is worth offering. A car that takes nothing gets its minimum now and then."""
+        if self._cap_w == 0 and now_s < self._probe_s:
+            return 0.0
+        return max(self._cap_w, min_w, self.least_w, 2 * _MARGIN_A * self._ampere_w)
+
+    def interrupt(self) -> None:
+        """Begin anew with the next reading: the ones that follow may be from a backlog."""
+        self._window, self._unused_wh, self.measured_w, self._over_s = None, 0.0, None, inf
+        self.shown = self.sampled_w = None
+
+    def on_grant(self, power_w: float) -> None:
+        """A limit is sent."""
+        self._unused_wh, self._was_low = 0.0, False
+        self._idle_s *= power_w > 0
+        self._was_paused |= power_w == 0 and self._cap_w > 0 and (self.measured_w or 0.0) > _STANDBY_W
+        if self._window is not None:
+            self._window.allowed_w, self._window.offered_w = max(self._window.allowed_w, power_w), None
+
+    def read(self, now_s: float, reading: Reading, allowed_w: float, offered_w: float | None) -> Verdict:
+        """Take a reading. ``allowed_w``: the highest limit that may be in force; ``offered_w``: the one that certainly is."""
+        power_w, total_a = reading.power_w or 0.0, reading.total_a or 0.0
+        if power_w > 10 * self._max_w:  # watts that are labelled as kW
+            power_w /= 1_000
+        self.sampled_w = None if reading.power_w is None else power_w
+        # A car on one of three phases can overload that phase with less power than its limit allows.
+        current_a = max(reading.current_a or 0.0, total_a / self._phases)
+        as_balanced_w = max(power_w, current_a * self._ampere_w if current_a >= _IDLE_A else 0.0)
+        if self._window is not None and as_balanced_w:
+            flow_w = power_w or max(total_a, current_a) * self._ampere_w / self._phases
+            self._window.flow_w = max(self._window.flow_w, flow_w)
+        self._register_wh = self._register_wh if reading.energy_wh is None else reading.energy_wh
+        self.shown = None if reading.power_w is None and reading.total_a is None else Shown(0.0, now_s)
+        by_energy = self._read_register(now_s, reading.stamp_ms / 1000, allowed_w, offered_w)
+        if as_balanced_w > _STANDBY_W:
+            self.shown = Shown(as_balanced_w, now_s - _WINDOW_S)  # a sample may be the mean since the last one
+            if self.shows_more(allowed_w):
+                self._over_s = min(self._over_s, now_s)
+                return Verdict.EXCEEDS if now_s - self._over_s >= _WINDOW_S else Verdict.UNCLEAR
+        if self.shown is not None:
+            self._over_s = inf
+        follows = by_energy is not Verdict.EXCEEDS and offered_w and as_balanced_w >= 0.8 * offered_w
+        return Verdict.FOLLOWS if follows and self._phase_share < 1 else by_energy
+
+    def _read_register(self, now_s: float, stamp_s: float, allowed_w: float, offered_w: float | None) -> Verdict:
+        """Judge the window up to now. Where the register is missing or stands still, the samples say what was taken."""
+        energy_wh = self._register_wh
+        while energy_wh // self._scale % self._step_wh:
+            self._step_wh //= 10
+        window, following = self._window, _Window(now_s, stamp_s, energy_wh, allowed_w, offered_w)
+        if window is None:
+            self._window = following
+            return Verdict.UNCLEAR
+        shorter_s, duration_s = sorted((now_s - window.arrived_s, stamp_s - window.stamp_s))
+        taken_wh: float = (energy_wh - window.energy_wh) / self._scale
+        is_live = duration_s - shorter_s <= max(10.0, duration_s / 4)  # a station's clock may be wrong by any time
+        hours = duration_s / 3_600
+        most_wh = 2 * self._max_w * max(hours, _WINDOW_S / 3_600)
+        if is_live and self._step_wh == 1_000 and self._scale == 1 and most_wh + 1_000 < taken_wh <= 1_000 * most_wh:
+            self._scale, self._step_wh, taken_wh = 1_000, 1, taken_wh / 1_000
+        if not is_live or not 0 <= taken_wh <= most_wh + self._step_wh:
+            self._window, self._unused_wh = following, 0.0
+            return Verdict.UNCLEAR
+        if duration_s >= _SHORTEST_S:  # times are whole seconds
+            self.shown = Shown((taken_wh - self._step_wh) * 3_600 / (duration_s + 1), window.arrived_s)
+        excess_wh = taken_wh - self._step_wh - (window.allowed_w * _TOLERANCE + _STANDBY_W) * hours
+        exceeds = excess_wh > self._unused_wh
+        visible_wh = max(taken_wh, (offered_w or inf) * hours if duration_s >= _IDLE_WINDOW_S else 0.0)
+        is_complete = exceeds or visible_wh >= _STEPS * self._step_wh or duration_s >= _LONGEST_WINDOW_S
+        is_still = not taken_wh and window.flow_w > _STANDBY_W
+        if duration_s < _WINDOW_S or not (is_complete or is_still):
+            if allowed_w < window.allowed_w:  # so that the lower limit is checked soon
+                self._window = following
+            return Verdict.UNCLEAR
+        self._window, self._has_exceeded = following, exceeds
+        self.measured_w = window.flow_w if is_still else taken_wh / hours
+        self._unused_wh = max(0.0, window.allowed_w * hours - taken_wh) if allowed_w == window.allowed_w else 0.0
+        self.has_charged |= self.measured_w > _STANDBY_W
+        if self.measured_w > _STANDBY_W and self._cap_w == 0:
+            self._cap_w, self._pause_s, self.is_not_resuming, self.least_w = inf, _PROBE_S, False, 0
+        if exceeds:
+            return Verdict.EXCEEDS
+        if not offered_w or window.offered_w != offered_w:
+            return Verdict.UNCLEAR
+        if self.measured_w <= _STANDBY_W:
+            self._on_idle(now_s, duration_s, offered_w)
+            return Verdict.UNCLEAR
+        self._on_use(self.measured_w, offered_w)
+        return Verdict.FOLLOWS if 0.8 * offered_w <= self.measured_w <= _TOLERANCE * offered_w else Verdict.UNCLEAR
+
+    def _on_idle(self, now_s: float, duration_s: float, offered_w: float) -> None:
+        self._idle_s += duration_s
+        may_be_waking = self._was_paused or not self.has_charged
+        is_visible = offered_w * self._idle_s / 3_600 >= 2 * self._step_wh
+        choosy_w = min(self._max_w, int(_CHOOSY_A * self._ampere_w))
+        if is_visible and offered_w < choosy_w and not self.least_w:
+            self.least_w = choosy_w
+            return
+        if not is_visible or (may_be_waking and self._idle_s < _NOT_RESUMING_S):
+            return
+        if self._cap_w > 0:
+            self._pause_s = _PROBE_S if may_be_waking else 4 * _PROBE_S
+        elif now_s >= self._probe_s:
+            self._pause_s = min(4 * self._pause_s, _LONGEST_PAUSE_S)
+        self._cap_w, self._probe_s, self.is_not_resuming = 0.0, now_s + self._pause_s, may_be_waking
+
+    def _on_use(self, measured_w: float, offered_w: float) -> None:
+        self._was_paused, self._idle_s = False, 0.0
+        # A car on fewer phases takes a fixed part of any offer. Lowering the offer to its use would lower its use again.
+        if measured_w > self._phase_share * offered_w * _TOLERANCE:
+            self._phase_share = 1.0
+        for pins in range(1, self._phases):
+            if abs(measured_w / offered_w - pins / self._phases) < 0.03 and (
+                pins == 1 or offered_w <= self._cap_w < inf
+            ):
+                self._phase_share = pins / self._phases
+        used_w, margin_w = measured_w / self._phase_share, _MARGIN_A * self._ampere_w
+        is_low = used_w + 2 * margin_w < offered_w and used_w < 0.8 * offered_w
+        if is_low and self._was_low:
+            self._cap_w = used_w + margin_w
+        elif used_w > self._cap_w - margin_w / 2:
+            self._cap_w = inf
+        self._was_low = is_low

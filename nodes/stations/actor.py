@@ -1,0 +1,471 @@
+"""One station at its node: answers its calls, with its ``Connectors``, ``Authorization`` and ``Transactions``.
+
+The messages of a station are handled one after the other, also if it connects again meanwhile.
+"""
+
+import asyncio
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from typing import Protocol
+
+from nodes.actors.node_actor import NodeActor
+from nodes.domain.commands import StateNeeds
+from nodes.domain.point import Point
+from nodes.domain.stations.history import EventKind
+from nodes.domain.stations.station import CardStatus, Registration, Station
+from nodes.errors import StoreError, StoreUnreadable
+from nodes.ocpp.connection import Connection, Link, TryLater
+from nodes.ocpp.messages import (
+    Authorize,
+    Boot,
+    Call,
+    CertificateRequest,
+    ChargingNeeds,
+    Data,
+    Dialect,
+    Heartbeat,
+    Notice,
+    Phase,
+    StatusReport,
+    TransactionReport,
+)
+from nodes.ocpp.repair import repair
+from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version
+from nodes.ocpp.times import UnreadableTime
+from nodes.ocpp.v16 import Dialect16
+from nodes.ports import Clock, Store
+from nodes.requests.request import Ask, Request
+from nodes.stations.authorization import Authorization
+from nodes.stations.bays import Bays
+from nodes.stations.charge_states import ChargeStates
+from nodes.stations.connectors import IN_USE, Connectors
+from nodes.stations.history import StationHistory
+from nodes.stations.recorder import Recorder
+from nodes.stations.registry import StationRegistry
+from nodes.stations.transactions import Transactions
+from nodes.stations.warnings import MAKE_LENIENT, StationWarnings
+from nodes.util.backoff import backoff
+
+HEARTBEAT_S = 300
+PENDING_S = 10
+"""How often a station that isn't accepted asks again, and so how long it takes until it knows that it is."""
+_WITH_ENERGY = ("MeterValues", "StartTransaction", "StopTransaction", "TransactionEvent")
+_VALUES_AT_ONCE = 1_000
+"""A message with more meter values is read in a thread."""
+_CONNECTOR_MAX = 999
+"""Only these can be given a point."""
+_Report = TransactionReport | StatusReport | Authorize | ChargingNeeds | CertificateRequest | Data | Notice
+_REQUESTED_BY = {
+    "GetBaseReport": ("NotifyReport",),
+    "GetReport": ("NotifyReport",),
+    "GetMonitoringReport": ("NotifyMonitoringReport",),
+    "GetChargingProfiles": ("ReportChargingProfiles",),
+    "GetDisplayMessages": ("NotifyDisplayMessages",),
+    "CustomerInformation": ("NotifyCustomerInformation",),
+    "GetDiagnostics": ("DiagnosticsStatusNotification",),
+    "GetLog": ("LogStatusNotification",),
+    "UpdateFirmware": ("FirmwareStatusNotification",),
+    "SignedUpdateFirmware": ("SignedFirmwareStatusNotification",),
+    "PublishFirmware": ("PublishFirmwareStatusNotification",),
+}
+"""What a station sends because of a command. It may do so while it is pending (2.0.1, B02.FR.09)."""
+_TRIGGERS = ("TriggerMessage", "ExtendedTriggerMessage")
+_TRIGGERED_AS = {
+    "StatusNotification": ("StatusNotification", "NotifyEvent"),
+    "FirmwareStatusNotification": ("FirmwareStatusNotification", "SignedFirmwareStatusNotification"),
+}
+"""Requested messages that may come under another action, too."""
+
+
+class StationHost(Protocol):
+    """What a station needs to know of the others, and whom it tells: the gateway."""
+
+    def is_charging(self, point_id: str, id_tag: str) -> bool:
+        """Whether a card is charging at a point."""
+
+    def on_status(self, point_id: str) -> None:
+        """A point's connector has a new state."""
+
+    def on_ready(self, station: Station) -> None:
+        """The station has connected and may charge."""
+
+    def on_boot(self, station: Station) -> None:
+        """The station has booted, and may have forgotten its transactions."""
+
+    def send_later(self, station_id: str, call: Call) -> None:
+        """Send a call, after the response that is being made."""
+
+    def limit_w(self, point_id: str) -> int | None:
+        """Return what a point's site gives it now; None: it is in no site."""
+
+    def on_report(self, actor: "StationActor", report: TransactionReport, payload: Json) -> None:
+        """The station has reported about a transaction, or a connector's readings."""
+
+    def on_car_stopped(self, point_id: str) -> None:
+        """The car at a point takes nothing, although it may."""
+
+    def repeat_limit(self, point_id: str) -> None:
+        """Have a point's site send the limit of its transaction."""
+
+    def check_history(self) -> None:
+        """Raise ``TryLater`` if the node's data is outdated: it doesn't know what stations have begun."""
+
+
+class StationActor:
+    """What a node knows of a station while it runs: its connection, and the state of its connectors."""
+
+    def __init__(
+        self,
+        station_id: str,
+        registry: StationRegistry,
+        node_actor: NodeActor,
+        store: Store,
+        clock: Clock,
+        ask: Ask,
+        host: StationHost,
+        history: StationHistory | None = None,
+    ) -> None:
+        """``ask`` sends commands to points."""
+        self.id = station_id
+        self.connection: Connection | None = None
+        self.authorized_ms = 0
+        """When it was told that a card may charge; 0 once a transaction has begun or ended."""
+        self.dialect: Dialect = Dialect16()
+        """That of the last connection."""
+        self.certificate_name: str | None = None
+        """Common name of the last connection's client certificate."""
+        self.heard_ms = 0
+        """When it last sent something."""
+        self.ready_ms = 0
+        """Since when it takes calls."""
+        self.reported_ms = 0
+        """When it last reported about a transaction."""
+        self.lag_ms: int | None = None
+        """How far its clock is behind at most, as its reports about transactions show; None: there was none."""
+        self._lags_ms: deque[int] = deque(maxlen=3)
+        self.is_deleted = False
+        self.turn = asyncio.Lock()
+        """Held while one of its messages is handled, and while it is deleted."""
+        self.knows: Registration | None = None
+        """The registration of which the station has been told on this connection."""
+        self.connectors = Connectors(station_id, registry, node_actor, clock, ask)
+        self.status = self.connectors.status
+        self.cards = Authorization(registry, clock, host.is_charging, self.connectors)
+        self.warnings = StationWarnings(station_id, registry, clock)
+        self.transactions = Transactions(self.connectors, self.cards, self.warnings, registry, node_actor, store, clock)
+        self.states = ChargeStates(self.connectors, clock)
+        self.bays = Bays(
+            self.connectors, self.cards, clock, self.transactions.stopping, node_actor.config.limits.bill_wait_s
+        )
+        history = history or StationHistory(registry, node_actor.journal, store, clock)
+        self.recorder = Recorder(history, registry, self.connectors, self.cards, clock)
+        self.report_readers: dict[int, Callable[[Json], None]] = {}
+        """By the id of a request: who waits for the parts of its ``NotifyReport``."""
+        self.status_ms = 0
+        """When it last reported the state of a connector that had none."""
+        self.has_booted = False
+        """Whether it has booted since the node's start. Then it reports all its connectors by itself."""
+        self.certificate_request: str | None = None
+        """The last one, which its operator has signed by an authority. The node is none."""
+        self._last_connection: Connection | None = None
+        """Also after its end: calls of it may still wait."""
+        self._requested: set[str] = set()
+        """Actions that it has been asked to send on this connection."""
+        self._registry = registry
+        self._clock = clock
+        self._host = host
+        self._ask = ask
+
+    @property
+    def record(self) -> Station:
+        """The station's record."""
+        return self.connectors.record
+
+    @property
+    def is_trusted(self) -> bool:
+        """Whether it may send large messages: it is accepted, has a charge to complete, or was asked for a report."""
+        if self.is_deleted:
+            return False
+        if self.record.registration is Registration.ACCEPTED or "NotifyReport" in self._requested:
+            return True
+        sessions = (
+            each for point in self.connectors.points() for each in (point.session, *point.open_sessions.values())
+        )
+        return any(each is not None and each.station_id == self.id for each in sessions)
+
+    def connect(self, dialect: Dialect, link: Link, new_id: Callable[[], str]) -> Connection:
+        """Begin a connection. The one before is closed; what has arrived on it is processed first."""
+        self.make_way()
+        self.dialect, self.knows, self._requested = dialect, None, set()
+        self.states.on_connected(self.heard_ms)
+        self.bays.statuses.clear()
+        answer, answer_invalid = partial(self.answer, dialect), partial(self.answer_invalid, dialect)
+        self.connection = self._last_connection = Connection(
+            dialect.version,
+            link,
+            answer,
+            new_id,
+            answer_invalid,
+            observer=self,
+            after=self._last_connection,
+            tap=self.recorder,
+        )
+        return self.connection
+
+    def make_way(self) -> None:
+        """Close the connection, if there is one, because the station connects again."""
+        if self.connection is not None and not self.connection.ended.done():
+            self.connection.close(1000, "the station has connected again", keeps_calls=True)
+
+    def on_sent(self, action: str, payload: Json) -> None:
+        """See ``Observer.on_sent``."""
+        self._requested.update(_REQUESTED_BY.get(action, ()))
+        if action in _TRIGGERS:
+            name = payload["requestedMessage"]
+            self._requested.update(
+                ("SignCertificate",) if name.startswith("Sign") else _TRIGGERED_AS.get(name, (name,))
+            )
+
+    def on_refused(self, error: CallFailed) -> None:
+        """See ``Observer.on_refused``."""
+        self.heard_ms = self._clock.now_ms()
+        self.recorder.add(EventKind.MESSAGE, "unreadable", error.description)
+        self.warnings.warn_of_message(f"a message was refused, and what it reports is lost: {error.description}")
+
+    def tolerates(self, action: str, response: object, error: CallFailed) -> bool:
+        """See ``Observer.tolerates``."""
+        readable = repair(self.dialect.version, action, response, is_response=True)
+        if readable is None or not readable.is_harmless:
+            return False
+        self._warn_of_harmless(f"the response to {action}", error)
+        return True
+
+    def _warn_of_harmless(self, name: str, error: CallFailed) -> None:
+        if not self.is_deleted and not self.record.lenient:
+            self.warnings.warn_of_harmless(f"{name} was accepted, although it deviates from OCPP: {error.description}")
+
+    async def answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
+        """Answer a call that fits its schema. Raises ``CallFailed`` and ``TryLater``."""
+        try:
+            return await self._answer_in_turn(dialect, action, payload)
+        except UnreadableTime as error:
+            return await self.answer_invalid(dialect, action, payload, error)
+
+    async def _answer_in_turn(self, dialect: Dialect, action: str, payload: Json) -> Json:
+        async with self.turn:
+            if self.is_deleted:
+                raise TryLater(f"{self.id} was deleted")
+            self._host.check_history()
+            try:
+                response = await self._answer_patiently(dialect, action, payload)
+            except StoreError as error:
+                raise TryLater(str(error)) from error
+            self._host.check_history()
+            self.recorder.on_answered(action, payload, response)
+        if action == "NotifyReport" and (read := self.report_readers.get(payload["requestId"])) is not None:
+            read(payload)
+        is_of_this_connection = dialect is self.dialect  # each has its own
+        if is_of_this_connection and self.record.registration is Registration.ACCEPTED:
+            self.be_ready(self.connection)
+        return response
+
+    async def _answer_patiently(self, dialect: Dialect, action: str, payload: Json) -> Json:
+        """Try again while reads fail: for 21 s if the station waits for the answer, and else without an end, because some
+        hang up after a report and never repeat it.
+        """
+        attempt = 0
+        while True:
+            try:
+                return await self._answer(dialect, action, payload)
+            except StoreUnreadable:
+                if attempt >= 9 and self.connection is not None and dialect is self.dialect:
+                    raise
+            await self._clock.sleep_s(backoff(0.1, 5, attempt))
+            self._host.check_history()
+            attempt += 1
+
+    async def answer_invalid(self, dialect: Dialect, action: str, payload: object, error: CallFailed) -> Json:
+        """Answer a call that violates its schema: with that error, unless that is harmless or the station lenient.
+
+        Energy that it reports is billed either way, because a station drops a message after a few errors.
+        """
+        if self.is_deleted:
+            raise TryLater(f"{self.id} was deleted")
+        self.heard_ms = self._clock.now_ms()
+        readable = repair(dialect.version, action, payload)
+        if readable is not None and (readable.is_harmless or self.record.lenient):
+            self._warn_of_harmless(action, error)
+            return await self._answer_in_turn(dialect, action, readable.payload)
+        advice = "" if readable is None else f". {MAKE_LENIENT}"
+        name = "a call" if error.code is ErrorCode.NOT_IMPLEMENTED else action
+        self.recorder.on_invalid(name, payload, error)
+        self.warnings.warn_of_message(f"{name} was refused: {error.description}{advice}")
+        if readable is not None and action in _WITH_ENERGY:
+            with suppress(CallFailed):
+                await self._answer_in_turn(dialect, action, readable.payload)
+        raise error
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether the station takes calls: it has been answered on this connection, and may charge."""
+        return self.knows is Registration.ACCEPTED
+
+    def be_ready(self, connection: Connection | None) -> None:
+        """From now on the station takes calls, if this is still its connection."""
+        if connection is self.connection is not None and not self.is_ready:
+            self.knows, self.ready_ms = Registration.ACCEPTED, self._clock.now_ms()
+            self._host.on_ready(self.record)
+
+    @property
+    def may_be_charging(self) -> bool:
+        """Whether its reports point to a transaction, also one that has no session yet."""
+        running = (each.connector for each in self.record.pending if each.ended_ms is None)
+        is_pending = any(each is not None and self.status.get(each) != "Available" for each in running)
+        return is_pending or any(each in IN_USE for each in self.status.values())
+
+    async def _answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
+        now_ms = self.heard_ms = self._clock.now_ms()
+        if len(payload.get("meterValue") or payload.get("transactionData") or ()) > _VALUES_AT_ONCE:
+            message = await asyncio.to_thread(dialect.read, action, payload, now_ms)
+        else:
+            message = dialect.read(action, payload, now_ms)
+        if self.states.silent_ms is not None and dialect is self.dialect:
+            await self.states.on_first_message(is_boot=isinstance(message, Boot))
+        if isinstance(message, Boot):
+            return self._boot(dialect, message, now_ms)
+        if isinstance(message, Heartbeat):
+            return dialect.heard(now_ms)
+        if self.record.registration is not Registration.ACCEPTED:
+            try:
+                return await self._answer_not_accepted(dialect, action, message)
+            except CallFailed:
+                self.recorder.on_not_accepted(action, payload)
+                raise
+        if isinstance(message, TransactionReport):
+            self._lags_ms.append(now_ms - (message.readings[-1][0] if message.readings else message.at_ms))
+            self.lag_ms = min(self._lags_ms)
+            self._host.on_report(self, message, payload)
+        return await self._answer_accepted(dialect, message)
+
+    async def _answer_not_accepted(self, dialect: Dialect, action: str, message: _Report) -> Json:
+        """Answer a station that is pending or rejected. It may complete its sessions, and send what it was asked for. What else
+        it reports of energy is kept for the operator.
+        """
+        registration = self.record.registration
+        is_requested = registration is Registration.PENDING and action in self._requested
+        match message:
+            case TransactionReport() if self.id in self._registry.stations:
+                answer = await self.transactions.record(message, may_begin=False)
+                has_session = answer.cost is not None
+                if has_session or message.phase is not Phase.STARTED:
+                    return {} if action == "MeterValues" else dialect.recorded(message, answer)
+            case TransactionReport() if is_requested:
+                return {}
+            case TransactionReport():  # strangers store nothing, and can't change the bills of a deleted station
+                register = f" (register {message.readings[-1][1]:,} Wh)" if message.readings else ""
+                self.warnings.warn_of_message(f"{action}{register} is not billed: the station is unknown")
+            case StatusReport() if is_requested:
+                if 0 <= message.connector <= _CONNECTOR_MAX:
+                    self.status[message.connector] = message.status  # its points may be another station's
+                return {}
+            case Notice() | CertificateRequest() if is_requested:
+                return await self._answer_accepted(dialect, message)
+        raise CallFailed(ErrorCode.SECURITY_ERROR, f"the station is {registration.lower()}")
+
+    async def _answer_accepted(self, dialect: Dialect, message: _Report) -> Json:
+        match message:
+            case TransactionReport(phase=Phase.UPDATED, transaction_id=None):
+                await self.transactions.read_connector(message)
+                return {}
+            case TransactionReport():
+                self.reported_ms = self._clock.now_ms()
+                if message.phase is not Phase.UPDATED:
+                    self.authorized_ms = 0
+                answer = await self.transactions.record(message)
+                await self.states.on_report(message, answer.transaction_id)
+                await self.bays.on_report(message)
+                return dialect.recorded(message, answer)
+            case StatusReport():
+                await self._report_status(message)
+                await self.states.on_status(message, is_16=dialect.version is Version.V1_6)
+                await self.bays.on_status(message)
+                for each in self.record.connectors if message.status == "SuspendedEV" else ():
+                    if each.connector == message.connector:
+                        self._host.on_car_stopped(each.point_id)
+                return {}
+            case Authorize():
+                self.cards.show(message.id_tag)
+                card = self.cards.check(message.id_tag, None)
+                if card.status is CardStatus.ACCEPTED:
+                    self.authorized_ms = self._clock.now_ms()
+                return dialect.authorized(card)
+            case ChargingNeeds():
+                return {"status": "Accepted" if await self._agree(message) else "Rejected"}
+            case CertificateRequest():
+                self.certificate_request = message.csr
+                return {"status": "Accepted"}
+            case Data():
+                return {"status": "UnknownVendorId"}
+            case Notice():
+                return message.response
+
+    def _boot(self, dialect: Dialect, boot: Boot, now_ms: int) -> Json:
+        self.has_booted = True
+        self._lags_ms.clear()
+        station = self.record
+        vendor, model, serial, firmware = boot.vendor, boot.model, boot.serial, boot.firmware
+        known = replace(station, vendor=vendor, model=model, serial=serial, firmware=firmware)
+        if known != station:  # stations that boot all the time cost no writes
+            self._registry.note(replace(known, last_seen_ms=now_ms))
+        if station.registration is not Registration.ACCEPTED:
+            self.knows = station.registration
+        else:
+            self.knows = None  # so that it is told everything again, as on a new connection
+            self._host.on_boot(station)
+        interval_s = HEARTBEAT_S if station.registration is Registration.ACCEPTED else PENDING_S
+        return dialect.booted(station.registration, now_ms, interval_s)
+
+    async def _report_status(self, report: StatusReport) -> None:
+        if not 0 <= report.connector <= _CONNECTOR_MAX:
+            self.warnings.warn_of_harmless(f"the state of connector {report.connector} is ignored")
+            return
+        if report.connector not in self.status:
+            self.status_ms = self._clock.now_ms()
+        for point in await self.connectors.report(report):
+            self._host.on_status(point.id)
+
+    async def _agree(self, needs: ChargingNeeds) -> bool:
+        """Tell a car what its transaction may take, if it asks or wants more. Returns whether that was agreed.
+
+        That is all that its point has, or in a site its share.
+        """
+        point = self.connectors.point(needs.connector)
+        if point is None:
+            return False
+        if (limit_w := self._host.limit_w(point.id)) is not None:
+            if needs.planned_w is not None and needs.planned_w <= limit_w:
+                return True
+            await self._state_needs(point, needs)
+            self._host.repeat_limit(point.id)
+            return needs.planned_w is None
+        if needs.planned_w is not None and needs.planned_w <= point.spec.max_power_w:
+            return True
+        is_own = point.session is not None and point.session.station_id == self.id
+        waiting = (each.id for each in reversed(self.record.pending) if each.connector == needs.connector)
+        name = point.session.transaction_id if point.session is not None and is_own else next(waiting, None)
+        if name is not None:
+            self._host.send_later(self.id, needs.offer(name, point.spec.max_power_w))
+        return name is not None and needs.planned_w is None
+
+    async def _state_needs(self, point: Point, needs: ChargingNeeds) -> None:
+        """Keep a car's departure and energy as its session's needs. The driver's own departure goes first."""
+        session = point.session
+        if session is None or session.station_id != self.id or (needs.departure_ms is None and not needs.energy_wh):
+            return
+        is_to_come = needs.departure_ms is not None and needs.departure_ms > self._clock.now_ms()
+        departure_ms = session.departure_ms or (needs.departure_ms if is_to_come else None)
+        wanted_wh = session.energy_wh + needs.energy_wh if needs.energy_wh else session.wanted_wh
+        await self._ask(Request(point.id, StateNeeds(session.id, departure_ms, wanted_wh)))

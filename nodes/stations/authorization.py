@@ -1,0 +1,166 @@
+"""Whether a card may charge at a station, and who pays for what it begins."""
+
+from collections.abc import Callable
+from dataclasses import replace
+
+from nodes.domain.commands import BeginTransaction
+from nodes.domain.point import Point
+from nodes.domain.stations.station import AppTag, CardStatus, PendingTransaction, canonical_tag
+from nodes.domain.stations.transaction_rules import transaction_of
+from nodes.ocpp.messages import (
+    CardAnswer,
+)
+from nodes.ports import Clock
+from nodes.stations.connectors import Connectors
+from nodes.stations.pending import STANDBY_WH
+from nodes.stations.registry import StationRegistry, card_answer
+
+BACKLOG_MS = 900_000
+"""A station that has been connected for that time has sent what it stored while it was offline."""
+_CALLED_OFF_MS = 900_000
+"""Stations wait for a car for a few minutes after a start by app."""
+_SAME_CAR_MS = 10_000
+"""So soon after a stop by app, a start is the driver's own, which the stop has overtaken. Later the car is somebody else's."""
+_UNKNOWN_DRIVER = "card:"
+_CLOCK_MS = 900_000
+"""How far a station's clock may be behind."""
+_SHOWN_MAX = 100
+
+
+class Authorization:
+    """The cards of one station."""
+
+    def __init__(
+        self,
+        registry: StationRegistry,
+        clock: Clock,
+        is_charging: Callable[[str, str], bool],
+        connectors: Connectors | None = None,
+    ) -> None:
+        """``is_charging`` takes a point's id and a card. Without the station's ``connectors``, no app's identifier is valid."""
+        self.connected_ms = 0
+        """When the station last connected."""
+        self._registry = registry
+        self._clock = clock
+        self._connectors = connectors
+        self._is_charging = is_charging
+        self._shown_ms: dict[str, int] = {}
+        """When each card was last shown."""
+
+    def may_be_backlog(self, at_ms: int) -> bool:
+        """Whether a time may be one at which the station was offline. Otherwise an early one comes from a clock that is behind."""
+        return at_ms < self.connected_ms and self._clock.now_ms() - self.connected_ms < BACKLOG_MS
+
+    def show(self, id_tag: str) -> None:
+        """Note that a driver shows a card now."""
+        self._shown_ms.pop(canonical_tag(id_tag), None)
+        if len(self._shown_ms) >= _SHOWN_MAX:
+            del self._shown_ms[next(iter(self._shown_ms))]
+        self._shown_ms[canonical_tag(id_tag)] = self._clock.now_ms()
+
+    def check(self, id_tag: str, point: Point | None) -> CardAnswer:
+        """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
+        started here by app or the operator allows it.
+        """
+        if (tag := next((each for each in self._app_tags(id_tag) if self._is_valid(each, point)), None)) is not None:
+            return CardAnswer(CardStatus.BLOCKED if self._registry.is_blocked(tag.driver_id) else CardStatus.ACCEPTED)
+        card = self._registry.card(id_tag)
+        if card is not None and self._registry.is_blocked(card.driver_id):
+            return replace(card_answer(card), status=CardStatus.BLOCKED)
+        answer, session = card_answer(card), None if point is None else point.session
+        if card is None or card.concurrent or answer.status is not CardStatus.ACCEPTED or point is None:
+            return answer
+        if session is not None and session.station_id is None and session.driver_id == card.driver_id:
+            return answer
+        if any(self._is_charging(other, id_tag) for other in self._registry.connectors if other != point.id):
+            return replace(answer, status=CardStatus.CONCURRENT_TX)
+        return answer
+
+    def payer(self, point: Point, first: PendingTransaction, *, is_shown: bool) -> tuple[str, bool]:
+        """Return who pays for a transaction, and whether its card still stands for that driver. ``is_shown``: at the station."""
+        for tag in reversed(self._app_tags(first.id_tag)):
+            if tag.point_id == point.id and (paying := self._app_payer(tag, point, first)) is not None:
+                return paying
+        if (former_driver := self._former_driver(first)) is not None:
+            return former_driver, False
+        card = None if first.id_tag is None else self._registry.card(first.id_tag)
+        since_ms = None if is_shown else self._since_called_off_ms(point, first)
+        if card is None or (since_ms is not None and since_ms >= _SAME_CAR_MS):
+            return _UNKNOWN_DRIVER + ("none" if first.id_tag is None else canonical_tag(first.id_tag)), False
+        return card.driver_id, since_ms is None
+
+    def is_before_reservation(self, point: Point, wanted: BeginTransaction, at_ms: int) -> bool:
+        """Whether a charge is from the station's backlog, and too early for the driver's next reservation, which must stay."""
+        held = point.first()
+        if held is None or point.session is not None or held.driver_id not in (wanted.driver_id, *wanted.group):
+            return False
+        is_early = at_ms + _CLOCK_MS < held.start_ms - point.spec.terms.early_start_s * 1000
+        is_there = self._shown_ms.get(wanted.id_tag or "", 0) >= self.connected_ms
+        return is_early and not is_there and self.may_be_backlog(at_ms + _CLOCK_MS)
+
+    def _app_tags(self, id_tag: str | None) -> list[AppTag]:
+        """Return what this station was given an identifier for. Only one of an earlier version may have had several uses."""
+        if id_tag is None or self._connectors is None:
+            return []
+        return [each for each in self._connectors.record.app_tags if each.id_tag == canonical_tag(id_tag)]
+
+    def _is_valid(self, tag: AppTag, at: Point | None) -> bool:
+        """Whether an app's identifier is accepted: while its reservation or its transaction lasts. At its point it is also for a
+        start that is reported late, about which ``payer`` decides.
+        """
+        assert self._connectors is not None
+        point = next((each for each in self._connectors.points() if each.id == tag.point_id), None)
+        if point is None or (at is not None and at is not point):
+            return False
+        if tag.transaction_id is not None:
+            session = transaction_of(point, self._connectors.id, tag.transaction_id)
+            return session is not None and session.is_open
+        return tag.reservation_id in point.reservations or (at is not None and tag.started_ms is not None)
+
+    def _app_payer(self, tag: AppTag, point: Point, first: PendingTransaction) -> tuple[str, bool] | None:
+        """Return ``payer`` for an app's identifier at its point; None: the transaction is not the one that it was made for."""
+        assert self._connectors is not None
+        if tag.transaction_id is not None:
+            # A station may repeat a start with another time, which looks like a second transaction.
+            used = transaction_of(point, self._connectors.id, tag.transaction_id)
+            is_repeated = used is not None and used.is_open and used.energy_wh <= STANDBY_WH
+            return (tag.driver_id, True) if tag.transaction_id == first.id or is_repeated else None
+        if tag.reservation_id in point.reservations:
+            return tag.driver_id, True
+        if tag.started_ms is None:
+            return None
+        last = point.ended_session
+        if last is not None and last.reservation_id == tag.reservation_id and last.reason == "driver":
+            since_ms = first.began_ms - (last.ended_ms or 0)
+            if since_ms >= 0:  # the driver has called the start off
+                return (tag.driver_id, False) if since_ms < _SAME_CAR_MS else None
+        # The node has given the start up. That was wrong if the station was offline, and only then may the charge go on.
+        was_offline, is_in_time = tag.started_ms < self.connected_ms, first.began_ms < tag.started_ms + _CALLED_OFF_MS
+        if was_offline and (is_in_time or self.may_be_backlog(first.began_ms)):
+            return tag.driver_id, True
+        may_be_ahead = was_offline and self._clock.now_ms() - self.connected_ms < BACKLOG_MS  # the station's clock
+        return (tag.driver_id, False) if is_in_time or may_be_ahead else None
+
+    def _former_driver(self, first: PendingTransaction) -> str | None:
+        """Return who had the card when a transaction began, if it has been deleted since and isn't theirs again."""
+        if first.id_tag is None:
+            return None
+        began_ms = min([first.began_ms, *(at_ms for at_ms, _ in first.readings)])
+        driver_id, card = self._registry.former_driver(first.id_tag, began_ms), self._registry.card(first.id_tag)
+        # Without a backlog, an early time comes from a clock that is behind: the card's new driver is charging.
+        is_live = self._clock.now_ms() - self.connected_ms >= BACKLOG_MS
+        return None if card is not None and (is_live or card.driver_id == driver_id) else driver_id
+
+    def _since_called_off_ms(self, point: Point, first: PendingTransaction) -> int | None:
+        """If a station begins what a driver has started by app and stopped again, return how long after the stop: OCPP has no
+        message to take a start back. None: it doesn't, or the driver has shown the card since.
+        """
+        last, tag = point.ended_session, first.id_tag
+        card = None if tag is None else self._registry.card(tag)
+        if last is None or tag is None or card is None or point.session is not None:
+            return None
+        is_it = last.station_id is None and last.driver_id == card.driver_id and last.reason == "driver"
+        ended_ms = last.ended_ms or 0
+        since_ms = first.began_ms - ended_ms
+        was_shown = self._shown_ms.get(canonical_tag(tag), 0) >= ended_ms
+        return since_ms if is_it and 0 <= since_ms < _CALLED_OFF_MS and not was_shown else None

@@ -1,0 +1,118 @@
+"""Calls from a node to its stations, and the tasks that make them."""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+from nodes.domain.session import Session
+from nodes.errors import StoreError
+from nodes.ocpp.connection import Disconnected
+from nodes.ocpp.messages import ACCEPTING, Call, status_in
+from nodes.ocpp.schemas import CallFailed, Json, Version
+from nodes.ports import Clock
+from nodes.stations.actor import StationActor
+
+CALL_TIMEOUT_S = 30.0
+"""Stations answer within seconds, even over a bad mobile network."""
+
+
+class StationCalls:
+    """The base class of ``StationGateway``: what its components use of it."""
+
+    def __init__(self, clock: Clock, epoch: int) -> None:
+        self.actors: dict[str, StationActor] = {}
+        self._clock = clock
+        self._epoch = epoch
+        self._tasks: dict[str, asyncio.Task[None]] = {}
+        self._calls = 0
+        self._is_closed = False
+
+    def close(self) -> None:
+        """Close all connections. Stations keep what they measure until they can connect again."""
+        self._is_closed = True
+        for actor in self.actors.values():
+            if actor.connection is not None:
+                actor.connection.close(1001, "the node is stopping")
+        for task in self._tasks.values():
+            task.cancel()
+
+    def new_id(self) -> str:
+        """Return a message id that no process of this node has used."""
+        self._calls += 1
+        return f"{self._epoch}-{self._calls}"
+
+    def new_number(self) -> int:
+        """Return a number for a request. It fits OCPP's integers, and is unlike the small ones that operators choose."""
+        self._calls += 1
+        return (self._epoch % 1_000 + 1) * 1_000_000 + self._calls % 1_000_000
+
+    async def is_running(self, actor: StationActor, connector: int, session: Session) -> bool | None:
+        """Ask a station whether a session's transaction goes on. None: it doesn't say.
+
+        OCPP 1.6 has no such question. There the station is asked to report the connector's state.
+        """
+        if actor.dialect.version is Version.V1_6:
+            await self.status_of(actor.id, actor.dialect.ask_status(connector))
+            return None
+        response = await self._response_to(
+            actor.id, ("GetTransactionStatus", {"transactionId": session.transaction_id})
+        )
+        is_ongoing = response.get("ongoingIndicator") if isinstance(response, dict) else None
+        return is_ongoing if isinstance(is_ongoing, bool) else None
+
+    async def call(self, station_id: str, call: Call) -> bool:
+        """Send a call to a station. Returns whether it has accepted; if it hasn't, there is a warning."""
+        response = await self._response_to(station_id, call)
+        if not isinstance(response, dict):
+            return False
+        if (status := status_in(response)) not in ACCEPTING and (actor := self.actors.get(station_id)) is not None:
+            actor.warnings.warn(f"{call[0]} has failed: the station answered {status[:60] or 'without a status'}")
+        return status in ACCEPTING
+
+    async def outcome(self, station_id: str, call: Call) -> bool | None:
+        """Send a call to a station. Returns whether it has accepted; None: it may have, but didn't answer."""
+        status = await self.status_of(station_id, call)
+        return None if status is None else status in ACCEPTING
+
+    async def status_of(self, station_id: str, call: Call) -> str | None:
+        """Send a call to a station. Returns the status in its response, or the code of its error; None: it didn't answer."""
+        response = await self._response_to(station_id, call)
+        return status_in(response) if isinstance(response, dict) else response
+
+    async def _response_to(self, station_id: str, call: Call) -> Json | str | None:
+        """Return a station's response to a call, or why there is none; None: it didn't answer."""
+        actor, (action, payload) = self.actors.get(station_id), call
+        if actor is None or (connection := actor.connection) is None:
+            return "Disconnected"
+        try:
+            return await connection.call(action, payload, CALL_TIMEOUT_S, is_lenient=actor.record.lenient)
+        except (CallFailed, TimeoutError, Disconnected) as error:
+            actor.warnings.warn(f"{action} has failed: {str(error)[:300] or type(error).__name__}")
+            return f"error {error.code}" if isinstance(error, CallFailed) else None
+
+    def send_later(self, station_id: str, call: Call) -> None:
+        """See ``StationHost.send_later``."""
+
+        async def send() -> None:
+            await self.call(station_id, call)
+
+        self.later(0, send)
+
+    def later(self, delay_s: float, do: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """Do something after that time, unless the node stops."""
+        if self._is_closed:
+            return
+        self._calls += 1
+        name = f"later {self._calls}"
+
+        async def run() -> None:
+            try:
+                if delay_s:
+                    await self._clock.sleep_s(delay_s)
+                await do()
+            except StoreError:
+                pass  # the node says why, and stops
+            finally:
+                del self._tasks[name]
+
+        self._tasks[name] = asyncio.get_running_loop().create_task(run())

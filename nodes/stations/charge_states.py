@@ -1,0 +1,110 @@
+"""Tells the sessions of one station, where they have a tariff, whether their vehicles charge and whether that is known."""
+
+from collections.abc import Iterator
+
+from nodes.domain.billing.running_cost import new_state
+from nodes.domain.billing.usage import is_running
+from nodes.domain.commands import ReportChargeState
+from nodes.domain.point import Point
+from nodes.domain.session import ChargeState, Session
+from nodes.ocpp.messages import Phase, StatusReport, TransactionReport
+from nodes.ports import Clock
+from nodes.stations.connectors import Connectors
+
+_STATES = {"Charging": ChargeState.CHARGING, "SuspendedEV": ChargeState.IDLE}
+"""By OCPP's word. All others are a pause."""
+_BY_LIMIT = "SuspendedEVSE"
+
+
+class ChargeStates:
+    """Turns statuses (OCPP 1.6), charging states (2.0.1) and lost connections into ``ReportChargeState``.
+
+    Its methods are called in the station's turn, and raise ``TryLater``.
+    """
+
+    def __init__(self, connectors: Connectors, clock: Clock) -> None:
+        self.silent_ms: int | None = 0
+        """When the station was last heard before its present connection; 0: not by this process. None: it has spoken since."""
+        self._connectors = connectors
+        self._clock = clock
+        self._suspended: dict[int, StatusReport] = {}
+        """By connector, its last status if that is a suspension: it may have overtaken the start of its transaction."""
+
+    def on_connected(self, heard_ms: int) -> None:
+        """The station has a new connection."""
+        if self.silent_ms is None:
+            self.silent_ms = heard_ms
+
+    async def on_silence(self, heard_ms: int) -> None:
+        """The station has no connection. What it would report is lost, or may come with a wrong time."""
+        for point, session in self.sessions():
+            await self._tell(point, session, ChargeState.OFFLINE, heard_ms, is_silent=True)
+        for point, session in self.at_bays():
+            state = ChargeState.CLEARED if session.is_awaited else ChargeState.OFFLINE
+            await self._tell(point, session, state, heard_ms, is_silent=True)
+
+    async def on_first_message(self, *, is_boot: bool) -> None:
+        """The station speaks on a new connection. If it boots, it may have been without power since it was last heard."""
+        heard_ms = self.silent_ms or 0
+        await self.on_silence(heard_ms)
+        for point, session in self.sessions():
+            if is_boot:
+                await self._tell(point, session, ChargeState.PAUSED, heard_ms, is_silent=True)
+            await self._tell(point, session, ChargeState.ONLINE, None)
+        for point, session in self.at_bays() if is_boot else ():
+            await self._tell(point, session, ChargeState.CLEARED, None)
+        self.silent_ms = None
+
+    async def on_status(self, report: StatusReport, *, is_16: bool) -> None:
+        """A connector has reported its status. Of the whole station, and in 2.0.1, only a fault says anything of a charge."""
+        if report.fault is None and not (is_16 and report.connector):
+            return
+        self._suspended.pop(report.connector, None)
+        if report.status == "Finishing":  # it may come just before the stop, and must not break an idle time
+            return
+        if report.status.startswith("Suspended") and self._connectors.point(report.connector) is not None:
+            self._suspended[report.connector] = report
+        for point, session in self.sessions():
+            if report.connector in (0, self._connectors.number_of(point.id)):
+                await self._tell_status(point, session, report)
+
+    async def on_report(self, report: TransactionReport, transaction_id: str) -> None:
+        """A report about a transaction has been recorded."""
+        if report.phase is Phase.ENDED or (report.charging_state is None and report.phase is not Phase.STARTED):
+            return
+        for point, session in self.sessions():
+            if session.transaction_id != transaction_id:
+                continue
+            if (word := report.charging_state) is not None:
+                state = _STATES.get(word, ChargeState.PAUSED)
+                await self._tell(point, session, state, report.at_ms, is_by_limit=word == _BY_LIMIT)
+            elif (status := self._suspended.get(report.connector or 0)) is not None:
+                await self._tell_status(point, session, status)
+
+    def sessions(self) -> Iterator[tuple[Point, Session]]:
+        """Yield each point's latest session of this station, if that has a tariff and its time counts."""
+        for point in self._connectors.points():
+            for session in (point.session, *reversed(point.open_sessions.values())):
+                if session is not None and session.station_id == self._connectors.id:
+                    if session.tariff_id is not None and is_running(session):
+                        yield point, session
+                    break
+
+    def at_bays(self) -> Iterator[tuple[Point, Session]]:
+        """Yield the sessions whose car is awaited, or parked after its stop."""
+        for point in self._connectors.points():
+            for session in (point.session, point.ended_session):
+                if session and (session.is_parked or (session.is_awaited and session is point.session)):
+                    yield point, session
+
+    async def _tell_status(self, point: Point, session: Session, report: StatusReport) -> None:
+        state = _STATES.get(report.status, ChargeState.PAUSED)
+        if state is ChargeState.IDLE and report.has_error:
+            state = ChargeState.PAUSED
+        is_by_limit = report.status == _BY_LIMIT and not report.has_error
+        await self._tell(point, session, state, report.at_ms, is_by_limit=is_by_limit)
+
+    async def _tell(self, point: Point, session: Session, state: ChargeState, at_ms: int | None, **how: bool) -> None:
+        command = ReportChargeState(session.id, state, at_ms, **how)
+        if new_state(session, command, self._clock.now_ms()) is not None:  # most reports repeat the state
+            await self._connectors.command(point.id, command)

@@ -1,0 +1,124 @@
+"""Follows a station's clock during charges under a tariff, so that only time that has passed is billed.
+
+A report's *lag* is its arrival minus its time. It is the error of the station's clock plus the time in the station's queue, so
+the least lag of a charge bounds that error, and the session keeps it. A backlog after a time offline never goes below it. A
+lag that does has one of two causes:
+
+- The charge began offline, and the station is catching up. Its lags shrink as fast as its times advance, and the meter shows
+  that the time has passed. The station's times count.
+- The clock was set forward. The lag falls in one step, for which the meter shows no energy. That is certain if the lag was
+  *steady* before: reports that arrived apart had the same.
+
+Times that are ahead, or more than a year behind, never get here: ``read_time`` has replaced them by their arrival.
+"""
+
+from dataclasses import replace
+from typing import Any
+
+from nodes.domain.amounts import energy_limit_wh, plausible_energy_wh
+from nodes.domain.commands import NoteClock
+from nodes.domain.events import SessionClockNoted
+from nodes.domain.session import OF_VEHICLE, ChargeState, Session
+from nodes.ocpp.messages import Phase, TransactionReport
+from nodes.ports import Clock
+from nodes.stations.authorization import Authorization
+from nodes.stations.connectors import Connectors
+from nodes.stations.pending import STANDBY_WH
+from nodes.stations.warnings import StationWarnings
+
+_RIGHT_MS = 60_000
+"""A clock within that is right, and a smaller step is none."""
+_JITTER_MS = 2_000
+"""By how much steady lags differ: most stations write whole seconds."""
+_APART_MS = 900
+_DOUBTFUL_MS = 1_200_000
+"""More than stations leave between two samples, so that the backlog of a car that takes nothing raises no doubt."""
+_LONGEST_IDLE_MS = 86_400_000
+"""Up to that, a backlog's time without energy is believed if the station has reported an idle car."""
+_STANDBY_W = 100
+
+
+class StationClock:
+    """Compares the times in one station's reports with their arrival."""
+
+    def __init__(self, connectors: Connectors, cards: Authorization, warnings: StationWarnings, clock: Clock) -> None:
+        self._connectors = connectors
+        self._cards = cards
+        self._warnings = warnings
+        self._clock = clock
+
+    async def on_start(self, session: Session, report: TransactionReport) -> None:
+        """A report has begun a session. A right clock causes no event, now or later."""
+        if session.tariff_id is not None and (lag_ms := self._clock.now_ms() - _time_of(report)) > _RIGHT_MS:
+            await self._note(session, lag_ms)
+
+    async def adjusted(self, session: Session, report: TransactionReport) -> TransactionReport:
+        """Return a report that is about to be recorded, after bringing it and its session to the same clock."""
+        is_end = report.phase is Phase.ENDED
+        if session.tariff_id is None or not session.is_open or not (report.readings or is_end):
+            return report
+        now_ms, at_ms = self._clock.now_ms(), _time_of(report)
+        last_ms = max(session.metered_ms or session.started_ms, session.curve[-1][0] if session.curve else 0)
+        rise_wh = report.readings[-1][1] - (session.meter_stop_wh or 0) if report.readings else 0
+        step_ms = (session.lag_ms or 0) - (now_ms - at_ms)
+        if at_ms < last_ms - _RIGHT_MS and (is_end or rise_wh > 0) and not self._cards.may_be_backlog(last_ms):
+            # It is newer than the last report, and has an earlier time: its arrival counts, as with a clock that is ahead.
+            self._warn(session, f"was set back by {-step_ms // 60_000} min, so its reports count from their arrival")
+            return _moved(report, -step_ms)
+        if session.lag_ms is None or at_ms <= last_ms:
+            return report
+        lag_ms, gap_ms = session.lag_ms, at_ms - last_ms
+        # Some firmware counts samples on another scale than start and stop. Such a rise doesn't show that time has passed.
+        is_same_scale = session.meter_stop_wh == (session.meter_start_wh or 0) + session.energy_wh
+        if not (is_same_scale if is_end else session.meter_stop_wh):
+            rise_wh = 0
+
+        def is_empty(span_ms: int) -> bool:
+            """Whether the energy fits the rest of the gap. If less than none is left, the node's clock was set."""
+            possible_wh = plausible_energy_wh(session.max_power_w, gap_ms - span_ms + _RIGHT_MS, None)
+            return span_ms < gap_ms + _JITTER_MS and rise_wh <= possible_wh + energy_limit_wh(_STANDBY_W, span_ms)
+
+        if abs(step_ms) <= _JITTER_MS and gap_ms - step_ms >= _APART_MS:
+            if not session.is_lag_steady:
+                await self._note(session, lag_ms, is_lag_steady=True)
+            return report
+        # A clock that was set while the station was offline shows only as a gap in the backlog.
+        if (most_ms := min(lag_ms, gap_ms)) > _DOUBTFUL_MS and self._cards.may_be_backlog(0) and is_empty(most_ms):
+            step_ms = max(step_ms, most_ms)
+        if step_ms > (_RIGHT_MS if session.is_lag_steady else 0):
+            how = self._taken_out(session, step_ms, at_ms) if is_empty(step_ms) else {}
+            await self._note(session, lag_ms - step_ms, until_ms=max(last_ms, at_ms - step_ms), **how)
+        return report
+
+    def _taken_out(self, session: Session, step_ms: int, at_ms: int) -> dict[str, int]:
+        """Return the members of the event that keep a step without energy from being billed.
+
+        What may be the energy of a backlog keeps its times, and so its prices: there the step is skipped.
+        """
+        minutes, (since_ms, state) = step_ms // 60_000, session.last_of(OF_VEHICLE)
+        if session.is_lag_steady:
+            self._warn(session, f"was set forward by {minutes} min, so the earlier times were moved by that")
+            return {"moved_ms": step_ms}
+        if step_ms <= (_LONGEST_IDLE_MS if state == ChargeState.IDLE and since_ms < at_ms else _DOUBTFUL_MS):
+            return {}
+        self._warn(session, f"may have been set forward: {minutes} min without energy are not billed as time")
+        return {"moved_ms" if session.energy_wh <= STANDBY_WH else "skipped_ms": step_ms}
+
+    async def _note(self, session: Session, lag_ms: int, **more: Any) -> None:
+        noted = SessionClockNoted(session.id, lag_ms if lag_ms > _RIGHT_MS else None, **more)
+        await self._connectors.command(session.point_id, NoteClock(noted))
+
+    def _warn(self, session: Session, what: str) -> None:
+        self._warnings.warn_of_message(f"during session {session.id}, its clock {what}. Check its time source")
+
+
+def _time_of(report: TransactionReport) -> int:
+    """Return when a report was made. ``MeterValues`` have a time only in their readings."""
+    return report.readings[-1][0] if report.readings and report.phase is Phase.UPDATED else report.at_ms
+
+
+def _moved(report: TransactionReport, by_ms: int) -> TransactionReport:
+    """Return a report with later times. Of its readings the last one stays: the others may be from before the step."""
+    readings = tuple((at_ms + by_ms, register_wh) for at_ms, register_wh in report.readings[-1:])
+    samples = tuple(each._replace(at_ms=each.at_ms + by_ms) for each in report.samples[-1:])
+    return replace(report, at_ms=_time_of(report) + by_ms, readings=readings, samples=samples)

@@ -1,0 +1,189 @@
+"""The connectors of one station: their states, their charging points, and commands to these."""
+
+from nodes.actors.node_actor import NodeActor
+from nodes.domain.commands import (
+    BeginTransaction,
+    ClearFault,
+    DropSession,
+    NoteClock,
+    ReportChargeState,
+    ReportFault,
+    ReportTransaction,
+)
+from nodes.domain.point import Point
+from nodes.domain.stations.station import Station
+from nodes.ocpp.connection import TryLater
+from nodes.ocpp.messages import (
+    StatusReport,
+)
+from nodes.ports import Clock
+from nodes.requests.request import Ask, Request
+from nodes.responses.answer import Answer
+from nodes.stations.registry import StationRegistry
+from nodes.util.backoff import backoff
+
+_FAULT = "station: "
+"""Begins the description of a fault that a station reported, and takes back."""
+_TRIES = 5
+_END_TRIES = 20
+"""About a minute, while point or node are busy. A station that hangs up after its stop doesn't repeat it."""
+_BUSY = (b"node-busy", b"deadline-passed")
+"""The problems with status 503 that pass."""
+_PAUSE_S = (0.2, 3.2)
+IN_USE = ("Charging", "SuspendedEV", "SuspendedEVSE", "Occupied")
+"""States of a connector that may have a transaction."""
+CHARGING = ("Charging", "SuspendedEV", "SuspendedEVSE")
+"""States of a connector that has a transaction. OCPP 2.0.1 has none of them."""
+IDLE = ("Available", "Reserved", "Preparing", "Finishing", "Unavailable")
+"""States of a connector that has no transaction."""
+_OF_EVSE = ("Occupied", "Reserved", "Available", "Faulted", "Unavailable")
+"""An EVSE has the first of these states that one of its plugs has."""
+_PLUGS_MAX = 16
+_WAITED_MS = 20_000
+"""Stations wait longer than this for a car. An earlier return to ``Available`` is that of the driver before."""
+
+
+class Connectors:
+    """What a node knows of a station's connectors while it runs."""
+
+    def __init__(
+        self, station_id: str, registry: StationRegistry, node_actor: NodeActor, clock: Clock, ask: Ask
+    ) -> None:
+        """``ask`` sends commands to points."""
+        self.id = station_id
+        self.status: dict[int, str] = {}
+        """OCPP's state of each connector; 0 is the whole station."""
+        self._registry = registry
+        self._node_actor = node_actor
+        self._clock = clock
+        self._ask = ask
+        self._faults: dict[int, str] = {}
+        """What the station says is wrong with them."""
+        self._plugs: dict[int, dict[int, StatusReport]] = {}
+        """The last report of each plug, by EVSE."""
+
+    @property
+    def record(self) -> Station:
+        """The station's record."""
+        station = self._registry.find(self.id)
+        assert station is not None, f"{self.id} is no station"
+        return station
+
+    def points(self) -> list[Point]:
+        """Return the points of all connectors."""
+        points = (self._node_actor.point(each.point_id) for each in self.record.connectors)
+        return [point for point in points if point is not None]
+
+    def point(self, connector: int | None) -> Point | None:
+        """Return the point of a connector. None stands for the station's only connector, if it has no others."""
+        if connector is None:
+            known = {each.connector for each in self.record.connectors} | (self.status.keys() - {0})
+            if len(known) != 1:
+                return None
+            (connector,) = known
+        point_id = self.record.point_of(connector)
+        return None if point_id is None else self._node_actor.point(point_id)
+
+    def number_of(self, point_id: str) -> int | None:
+        """Return the connector that a point is."""
+        return next((each.connector for each in self.record.connectors if each.point_id == point_id), None)
+
+    def status_of(self, point_id: str) -> str | None:
+        """Return the state of a point's connector, if it has reported one."""
+        connector = self.number_of(point_id)
+        return None if connector is None else self.status.get(connector)
+
+    async def report(self, report: StatusReport) -> list[Point]:
+        """Keep a connector's state. Returns the points that it concerns."""
+        if 0 < report.plug <= _PLUGS_MAX:
+            plugs = self._plugs.setdefault(report.connector, {})
+            plugs[report.plug] = report
+            report = min(plugs.values(), key=lambda each: _OF_EVSE.index(each.status))
+        has_given_up = self.status.get(report.connector) == "Preparing" and report.status == "Available"
+        self.status[report.connector] = report.status
+        if report.fault is None:
+            self._faults.pop(report.connector, None)
+        else:
+            self._faults[report.connector] = report.fault
+        concerned = []
+        for each in self.record.connectors:
+            point = self._node_actor.point(each.point_id)
+            if point is not None and report.connector in (0, each.connector):
+                await self._apply_fault(point, each.connector)
+                if has_given_up:
+                    await self._drop_unused(point)
+                concerned.append(point)
+        return concerned
+
+    def on_boot(self) -> None:
+        """Forget that the whole station was unavailable or faulty: some report only their connectors after a restart."""
+        if self.status.get(0) in ("Unavailable", "Faulted"):
+            self.status[0] = "Available"
+            self._faults.pop(0, None)
+
+    async def _drop_unused(self, point: Point) -> None:
+        """End a session that was started by app, and for which the station waits no longer."""
+        session = point.session
+        if (
+            session is not None
+            and session.station_id is None
+            and session.started_ms + _WAITED_MS <= self._clock.now_ms()
+        ):
+            await self._ask(Request(point.id, DropSession(session.id)))
+
+    async def _apply_fault(self, point: Point, connector: int) -> None:
+        """Take a point out of order while its connector is faulty. A transaction that still runs is ended by the station, not
+        by its fault.
+        """
+        fault = self._faults.get(connector) or self._faults.get(0)
+        is_charging = point.session is not None and point.session.station_id == self.id
+        if fault is not None and not is_charging:
+            await self.command(point.id, ReportFault(_FAULT + fault))
+        elif fault is None:
+            await self.clear_fault(point)
+
+    async def clear_fault(self, point: Point) -> None:
+        """Take back a fault that a station has reported."""
+        if point.fault is not None and point.fault.startswith(_FAULT):
+            await self.command(point.id, ClearFault())
+
+    async def apply_waiting_fault(self, point: Point) -> None:
+        """Apply a fault that has waited for the end of a transaction, unless the point is another station's by now."""
+        station_id, connector = self._registry.connectors.get(point.id, (None, 0))
+        if station_id == self.id and self._faults:
+            await self._apply_fault(point, connector)
+
+    async def release_points(self) -> None:
+        """End its active sessions at their last reading, and take back its faults. Raises ``TryLater``.
+
+        The sessions get no ``stop_reason``, so a station that is added again can still complete their bills.
+        """
+        for point in list(self._node_actor.points()):
+            if (session := point.session) is not None and session.station_id == self.id:
+                assert session.transaction_id is not None
+                await self.command(
+                    point.id, ReportTransaction(self.id, session.transaction_id, ended_ms=self._clock.now_ms())
+                )
+        for point in self.points():
+            if self._registry.connectors.get(point.id, (self.id, 0))[0] == self.id:
+                await self.clear_fault(point)
+
+    async def command(
+        self,
+        point_id: str,
+        command: BeginTransaction | ReportTransaction | ReportChargeState | NoteClock | ReportFault | ClearFault,
+    ) -> Answer:
+        """Send a command to a point. A busy node is asked again; then the station has to repeat its message."""
+        answer = await self._ask(Request(point_id, command))
+        is_end = isinstance(command, ReportTransaction) and command.reason is not None
+        for attempt in range(_END_TRIES if is_end else _TRIES):
+            is_busy = answer.status in (429, 504) or (
+                answer.status == 503 and any(each in answer.body for each in _BUSY)
+            )
+            if not is_busy and (answer.status != 503 or attempt >= _TRIES):
+                break
+            await self._clock.sleep_s(backoff(*_PAUSE_S, attempt))
+            answer = await self._ask(Request(point_id, command))
+        if answer.status >= 400:
+            raise TryLater(answer.body.decode())
+        return answer

@@ -1,0 +1,289 @@
+"""WebSocket connections of stations at ``/ocpp/{station id}``: passwords, client certificates, subprotocols, sending."""
+
+import asyncio
+import logging
+import re
+from base64 import b64decode
+from binascii import Error as NotBase64
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from urllib.parse import quote, unquote_to_bytes
+
+from starlette.types import ASGIApp, Receive, Scope, Send
+
+from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
+from nodes.domain.stations.history import EventKind
+from nodes.domain.stations.station import STATION_ID_PATTERN, Registration, Station
+from nodes.errors import NodeBusy, TooManyRequests
+from nodes.ocpp.connection import Connection
+from nodes.ocpp.schemas import Version
+from nodes.ports import CLIENT_CERTIFICATE, TRUST, Clock
+from nodes.stations.actor import StationActor
+from nodes.stations.gateway import StationGateway
+from nodes.stations.warnings import CONNECTION_REFUSED, NEEDS_RESTART
+from nodes.util.tasks import end
+from nodes.util.upgrade_required import upgrade_required
+
+PATH = "/ocpp/"
+_STATION_ID = re.compile(STATION_ID_PATTERN)
+_WRONG_PASSWORDS = RateLimit(per_s=0.2, burst=10)
+"""Of one address: checking a password takes 15 ms."""
+_OF_ONE_STATION = RateLimit(per_s=1 / 60, burst=5)
+"""Wrong passwords of one station at an address. Less, so that it doesn't lock out the others behind the same router."""
+_CHECKS_MAX = 4
+"""Passwords that are checked at the same time. Fewer than the bursts above, so that many stations behind one address can
+connect at once.
+"""
+_WARNINGS = RateLimit(per_s=0.1, burst=20)
+"""Refusals in the log: stations try again every few seconds."""
+_UNSENT_MAX = 100
+"""Messages to a station that doesn't read; then the connection is closed."""
+_REFUSED = 1008
+"""WebSocket close code: policy violation."""
+_TOO_LARGE = 1009
+_UNTRUSTED_PAUSE_S = 0.005
+_UNTRUSTED_BYTES_PER_S = 128 * 1024
+"""A station that isn't trusted is read slowly: with a pause after each message, and at this rate."""
+_MAKE_WAY_S = 10.0
+"""How long a handshake waits until the station's connection before has been read to its end."""
+
+_log = logging.getLogger(__name__)
+
+
+class StationEndpoint:
+    """ASGI middleware: serves the connections of stations, and leaves HTTP to the application."""
+
+    def __init__(self, app: ASGIApp, gateway: StationGateway, clock: Clock, refused: Callable[[str], None]) -> None:
+        """``refused`` is called with the reason of each rejection."""
+        self._app = app
+        self._gateway = gateway
+        self._refused = refused
+        self._clock = clock
+        self._reading: dict[str, asyncio.Future[None]] = {}
+        """By station: done when its last connection has been read to its end."""
+        self._rates = RateLimiter(clock, names_max=10_000)
+        self._checks = asyncio.Semaphore(_CHECKS_MAX)
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        """Serve a request or a connection."""
+        if scope["type"] != "websocket":
+            app = upgrade_required(scope) if scope.get("path", "").startswith("/ocpp/") else self._app
+            await app(scope, receive, send)
+            return
+        await receive()  # ``websocket.connect``
+        status, reason = 404, "expected /ocpp/{station id}"
+        if name := _station_id(scope["raw_path"]):
+            status, reason = await self._admit(name, scope)
+        offered = [
+            each.strip() for header in scope["subprotocols"] for each in header.split(",")
+        ]  # uvicorn 0.35 doesn't split
+        version = next((Version(each) for each in offered if each in set(Version)), None)
+        subprotocol, station = version, self._gateway.registry.find(name)
+        if not offered and station is not None and station.lenient:
+            version = Version.V1_6
+        if status == 200 and version is None:
+            # The standard completes the handshake and then closes the connection (1.6 J, 3.1.2), but the test cases of its
+            # authors demand that it isn't completed (TC_088, TC_B_58).
+            status, reason = 400, f"expected one of the subprotocols {', '.join(Version)}"
+        if status != 200 or version is None:
+            self._refused(reason)
+            if station is not None:
+                self._gateway.actor(name).warnings.keep(f"{CONNECTION_REFUSED}: {reason}")
+                self._gateway.history.add(name, EventKind.CONNECTION, "refused", reason)
+            with suppress(TooManyRequests):
+                self._rates.take("warnings", _WARNINGS)
+                _log.warning("connection to %r from %s refused: %s", scope["path"][:100], _address(scope), reason)
+            await _refuse(send, status, reason)
+            return
+        if (earlier := self._reading.get(name)) is not None and name in self._gateway.actors:
+            self._gateway.actor(name).make_way()
+            await asyncio.wait([earlier], timeout=_MAKE_WAY_S)
+        is_accepted = station is not None and station.registration is Registration.ACCEPTED
+        headers = [(b"recarga-station", quote(name).encode())] if is_accepted else []  # for ``recarga web``'s limits
+        await send({"type": "websocket.accept", "subprotocol": subprotocol and subprotocol.value, "headers": headers})
+        await self._serve(name, version, scope, receive, send)
+
+    async def _admit(self, station_id: str, scope: Scope) -> tuple[int, str]:
+        """Return 200, or the status and reason of a refusal."""
+        headers = dict(scope["headers"])
+        if _is_browser(headers):  # a page of any site could make its visitors' browsers play a station
+            return 403, "browsers can't connect as stations"
+        name = _certificate_name(scope)
+        if name == "" or not self._gateway.registry.certificate_fits(station_id, name):
+            return 403, "the station needs its certificate" if name is None else "wrong certificate of a station"
+        station = self._gateway.registry.find(station_id)
+        if station is None or name is not None:
+            return 200, ""
+        password = _password(headers.get(b"authorization"), station_id)
+        if station.password_hash is None:
+            if password is not None and station.next_password_hash is not None:
+                # If it is right, it is demanded from now on.
+                await self._check_password(station, password, _address(scope))
+            return 200, ""
+        if password is None:  # not counted: some stations send theirs only after this challenge
+            return 401, "the station needs its password, with its id as user"
+        return await self._check_password(station, password, _address(scope))
+
+    async def _check_password(self, station: Station, password: bytes, address: str) -> tuple[int, str]:
+        """Return 200, or the status and reason of a refusal."""
+        of_station = f"{address} {station.id}"
+        async with self._checks:
+            try:
+                self._rates.take(of_station, _OF_ONE_STATION)
+            except TooManyRequests:
+                return 429, "too many wrong passwords"
+            try:
+                self._rates.take(address, _WRONG_PASSWORDS)
+            except TooManyRequests:
+                self._rates.give_back(of_station)
+                return 429, "too many wrong passwords"
+            if not await self._gateway.registry.is_authentic(station, password):
+                return 401, "wrong password of a station"
+            self._rates.give_back(of_station)
+            self._rates.give_back(address)
+        return 200, ""
+
+    async def _serve(self, station_id: str, version: Version, scope: Scope, receive: Receive, send: Send) -> None:
+        link = _WebSocketLink(send)
+        sending = asyncio.ensure_future(link.send_all())
+        try:
+            connection = self._gateway.connect(station_id, version, link, _certificate_name(scope))
+        except NodeBusy as error:
+            link.close(1013, str(error))
+            await sending
+            return
+        actor = self._gateway.actor(station_id)
+        actor.warnings.withdraw(CONNECTION_REFUSED)
+        actor.warnings.withdraw(NEEDS_RESTART)
+        if actor.record.password_hash is None and actor.record.next_password_hash is not None:
+            actor.warnings.keep(NEEDS_RESTART)
+        trust = scope["extensions"].get(TRUST, {})
+        trust["is_trusted"] = lambda: actor.is_trusted
+        trust["is_exempt"] = lambda: actor.connection is connection and actor.is_trusted
+        reading = self._reading[station_id] = asyncio.get_running_loop().create_future()
+        try:
+            await self._read(actor, connection, receive)
+        finally:
+            reading.set_result(None)
+            if self._reading.get(station_id) is reading:
+                del self._reading[station_id]
+            self._gateway.disconnected(station_id, connection)
+            link.close(1000, "")
+            await end(sending)
+
+    async def _read(self, actor: StationActor, connection: Connection, receive: Receive) -> None:
+        """Pass on all messages of a connection, no faster than they are processed."""
+        while (message := await receive())["type"] == "websocket.receive":
+            data = message.get("bytes") or message.get("text") or b""
+            connection.receive(data)
+            await connection.wait_for_room()
+            if actor.is_trusted:
+                await asyncio.sleep(0)  # ``receive`` lets nobody else run while it has messages
+            else:
+                await self._clock.sleep_s(_UNTRUSTED_PAUSE_S + len(data) / _UNTRUSTED_BYTES_PER_S)
+        if message.get("code") in (_TOO_LARGE, _REFUSED) and not connection.ended.done():
+            advice = "" if actor.is_trusted else ". A station that isn't accepted has smaller limits"
+            reason = message.get("reason") or message["code"]
+            connection.close_reason = f"a limit was exceeded: {reason}"
+            actor.warnings.warn_of_message(f"a connection was closed because of a limit: {reason}{advice}")
+
+
+class _WebSocketLink:
+    """Sends messages in order. ``Link`` is synchronous, ASGI isn't."""
+
+    def __init__(self, send: Send) -> None:
+        self._send = send
+        self._unsent: deque[dict[str, object]] = deque()
+        self._has_more = asyncio.Event()
+
+    def send(self, text: str) -> None:
+        """See ``Link.send``."""
+        if len(self._unsent) >= _UNSENT_MAX:
+            self._unsent.clear()
+            self.close(_REFUSED, "the station doesn't read")
+        else:
+            self._put({"type": "websocket.send", "text": text})
+
+    def close(self, code: int, reason: str) -> None:
+        """See ``Link.close``."""
+        self._put({"type": "websocket.close", "code": code, "reason": reason[:100]})
+
+    async def send_all(self) -> None:
+        """Send until the connection is closed."""
+        while True:
+            await self._has_more.wait()
+            self._has_more.clear()
+            while self._unsent:
+                message = self._unsent.popleft()
+                try:
+                    await self._send(message)
+                except (OSError, RuntimeError):  # uvicorn: the connection is closed
+                    return
+                if message["type"] == "websocket.close":
+                    return
+
+    def _put(self, message: dict[str, object]) -> None:
+        self._unsent.append(message)
+        self._has_more.set()
+
+
+def _station_id(raw_path: bytes) -> str:
+    """Return the station that a path names, or an empty text. It is the last segment (1.6 J, 3.1.1): stations append their id
+    to what was entered, which may end with a slash or the id, and some put a segment of their own before it.
+    """
+    _, _, rest = raw_path.partition(PATH.encode())
+    name = _decoded(unquote_to_bytes(rest.rstrip(b"/").rpartition(b"/")[2])).strip(" ")
+    return name if _STATION_ID.fullmatch(name) else ""
+
+
+def _decoded(data: bytes) -> str:
+    try:
+        return data.decode()
+    except UnicodeDecodeError:
+        return data.decode("latin-1")
+
+
+def _is_browser(headers: dict[bytes, bytes]) -> bool:
+    """Whether a web page opens the connection. ``Origin`` alone doesn't show it: the WebSocket libraries of many stations send
+    one, too. Pages can neither change nor leave out the browser's other headers.
+    """
+    looks_like_one = headers.get(b"user-agent", b"").startswith(b"Mozilla/") or b"accept-language" in headers
+    return b"origin" in headers and looks_like_one
+
+
+def _address(scope: Scope) -> str:
+    return address_name(scope["client"][0]) if scope.get("client") else "unknown"
+
+
+def _certificate_name(scope: Scope) -> str | None:
+    """Return the common name of the client's certificate: empty unless it has exactly one. None: there is no certificate."""
+    certificate = scope.get("extensions", {}).get(CLIENT_CERTIFICATE)
+    if certificate is None:
+        return None
+    names: list[str] = certificate["common_names"]
+    return names[0] if len(names) == 1 else ""
+
+
+def _password(header: bytes | None, station_id: str) -> bytes | None:
+    """Return the password in a header for HTTP Basic authentication, if its user is the station."""
+    scheme, _, credentials = (header or b"").partition(b" ")
+    if scheme.lower() != b"basic":
+        return None
+    try:
+        parts = b64decode(credentials.strip(), validate=True).split(b":")
+    except NotBase64:
+        return None
+    for count in (1, 1 + station_id.count(":")):  # an id may have colons, percent-encoded or not
+        user = b":".join(parts[:count]).strip(b" ")
+        if len(parts) > count and station_id in (_decoded(user), _decoded(unquote_to_bytes(user))):
+            return b":".join(parts[count:])
+    return None
+
+
+async def _refuse(send: Send, status: int, reason: str) -> None:
+    headers = [(b"content-type", b"text/plain; charset=utf-8")]
+    if status == 401:
+        headers.append((b"www-authenticate", b'Basic realm="ocpp"'))
+    await send({"type": "websocket.http.response.start", "status": status, "headers": headers})
+    await send({"type": "websocket.http.response.body", "body": reason.encode()})

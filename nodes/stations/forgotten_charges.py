@@ -1,0 +1,153 @@
+"""Ends sessions whose station has forgotten the transaction, or never reports its end.
+
+Such a session ends at its last reading, which frees the point, and stays open: a late report still completes its bill. So a
+wrong conclusion costs no energy. It is drawn slowly all the same, because states overtake a backlog, and some stations
+report ``Available`` for a moment while they charge.
+
+The signs are a connector that becomes ``Available``, ``Reserved``, ``Preparing``, ``Finishing`` or ``Unavailable``, and a boot
+after which it isn't reported as charging. The node then asks: for the connector's state in OCPP 1.6, by
+``GetTransactionStatus`` in 2.0.1. A start by app gets ``station-not-ready`` meanwhile.
+"""
+
+from dataclasses import dataclass
+from functools import partial
+
+from nodes.domain.commands import ReportTransaction
+from nodes.domain.point import Point
+from nodes.domain.session import Session
+from nodes.ocpp.connection import TryLater
+from nodes.ports import Clock
+from nodes.stations.actor import StationActor
+from nodes.stations.calls import StationCalls
+from nodes.stations.connectors import CHARGING, IDLE
+
+_CHECK_INTERVAL_S = 10
+"""How often a doubted session is looked at. The end of a transaction mostly follows its connector's state at once."""
+_SILENT_S = 30
+"""How long a doubted session lasts without a reading."""
+_CONTRADICTED_S = 900
+"""After a reading that contradicts the state, it lasts for three of its intervals between readings, but at most that long."""
+
+
+@dataclass(slots=True)
+class _Doubt:
+    """A sign that the transaction of a session is over."""
+
+    session: Session
+    since_ms: int
+    status: str | None
+    """The connector's state that is the sign. None: the station has booted."""
+    is_asked: bool = False
+    silent_s: int = 0
+    """For how long the station has been connected without reporting a reading."""
+    interval_s: float = 0
+    """Between the last two readings, if the station has taken the last one since the sign."""
+
+
+class ForgottenCharges:
+    """The active sessions of a node that their stations seem not to know."""
+
+    def __init__(self, calls: StationCalls, clock: Clock) -> None:
+        self._calls = calls
+        self._clock = clock
+        self._doubts: dict[str, _Doubt] = {}
+        """By point."""
+
+    def is_doubted(self, point: Point) -> bool:
+        """Whether the transaction of a point's session seems to be over."""
+        doubt = self._doubts.get(point.id)
+        return doubt is not None and doubt.session is point.session
+
+    def on_status(self, actor: StationActor, connector: int, point: Point) -> None:
+        """A connector has reported its state."""
+        status = actor.status.get(connector)
+        if status in CHARGING:
+            self._doubts.pop(point.id, None)
+        elif status in IDLE:
+            self._doubt(actor, connector, point, status)
+
+    def on_boot(self, actor: StationActor, connector: int, point: Point) -> None:
+        """The station has booted. Some resume their transactions, and some boot with every connection."""
+        if not self.is_doubted(point):
+            self._doubt(actor, connector, point, None)
+
+    def on_started(self, actor: StationActor, connector: int, point: Point) -> None:
+        """A transaction has begun. If it is from the backlog, the connector's state is newer."""
+        if point.session is None or actor.status.get(connector) != "Available":
+            return
+        has_no_time = point.session.started_ms == actor.reported_ms  # its clock is wrong, so the arrival counts
+        if actor.cards.may_be_backlog(0 if has_no_time else point.session.started_ms):
+            self._doubt(actor, connector, point, "Available")
+
+    def _doubt(self, actor: StationActor, connector: int, point: Point, status: str | None) -> None:
+        session = point.session
+        if session is None or session.station_id != actor.id:
+            return
+        if self.is_doubted(point) and self._doubts[point.id].status == status:
+            return  # some stations repeat their states regularly
+        doubt = self._doubts[point.id] = _Doubt(session, self._clock.now_ms(), status)
+        self._calls.later(0, partial(self._watch, actor, connector, point, doubt))
+
+    async def _watch(self, actor: StationActor, connector: int, point: Point, doubt: _Doubt) -> None:
+        """Wait until the doubt is gone, or the session has ended."""
+        while True:
+            before, read_ms = _reading(doubt.session), doubt.session.metered_ms or doubt.session.started_ms
+            await self._clock.sleep_s(_CHECK_INTERVAL_S)
+            if self._doubts.get(point.id) is not doubt:
+                return
+            if point.session is not doubt.session or actor.is_deleted:
+                del self._doubts[point.id]
+            elif actor.connection is not None:
+                has_read = _reading(doubt.session) != before
+                doubt.silent_s = 0 if has_read else doubt.silent_s + _CHECK_INTERVAL_S
+                if has_read and not actor.cards.may_be_backlog(read_ms):
+                    doubt.interval_s = _interval_s(doubt, read_ms)
+                if _is_forgotten(doubt):
+                    await _end(actor, point, doubt.session, doubt.since_ms)
+                elif not doubt.is_asked:
+                    await self._ask(actor, connector, point, doubt)
+
+    async def _ask(self, actor: StationActor, connector: int, point: Point, doubt: _Doubt) -> None:
+        """Ask the station. If one of OCPP 2.0.1 doesn't tell, a plugged-in car is taken to charge."""
+        doubt.is_asked = True
+        is_running = await self._calls.is_running(actor, connector, doubt.session)
+        if is_running is None:
+            is_running = actor.status.get(connector) == "Occupied"
+        if is_running and self._doubts.get(point.id) is doubt:
+            del self._doubts[point.id]
+
+
+def _reading(session: Session) -> tuple[int | None, ...]:
+    """Return what changes with a reading. Under a tariff, a session also changes while its meter stands still."""
+    return session.metered_ms or session.started_ms, session.meter_stop_wh, session.reading_wh
+
+
+def _is_forgotten(doubt: _Doubt) -> bool:
+    """Whether a doubted session has been without a reading for long enough."""
+    return doubt.silent_s >= min(max(_SILENT_S, 3 * doubt.interval_s), _CONTRADICTED_S)
+
+
+def _interval_s(doubt: _Doubt, before_ms: int) -> float:
+    """Return the time from the reading before to the last one; 0 if that was only overtaken by the sign."""
+    read_ms = doubt.session.metered_ms or 0
+    return (read_ms - before_ms) / 1000 if read_ms > doubt.since_ms + _CHECK_INTERVAL_S * 1000 else 0
+
+
+async def _end(actor: StationActor, point: Point, session: Session, since_ms: int) -> None:
+    """End a session without a ``stop_reason``, so that it stays open."""
+    assert session.transaction_id is not None
+    ended_ms = max(since_ms, session.metered_ms or 0)
+    async with actor.turn:
+        if point.session is not session:
+            return
+        try:
+            await actor.connectors.command(
+                point.id, ReportTransaction(actor.id, session.transaction_id, ended_ms=ended_ms)
+            )
+            await actor.connectors.apply_waiting_fault(point)
+        except TryLater:
+            return  # the node is busy: at the next look
+    actor.warnings.warn(
+        f"session {session.id} was ended at its last reading ({session.energy_wh} Wh): the station shows no "
+        "transaction, and hasn't reported its end. A late report still completes the bill"
+    )

@@ -1,0 +1,413 @@
+"""All stations of a node: their connections, and the components that their events go to."""
+
+import secrets
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+
+from nodes.actors.node_actor import NodeActor
+from nodes.cluster.lease import Lease
+from nodes.domain.events import (
+    SessionAttached,
+    SessionClockNoted,
+    SessionMetered,
+    SessionRecorded,
+    SessionSettled,
+    SessionStarted,
+    SessionStateChanged,
+    StationStateChanged,
+)
+from nodes.domain.point import Point, StationState
+from nodes.domain.stations.history import EventKind
+from nodes.domain.stations.station import Registration, Station, canonical_tag
+from nodes.errors import NodeBusy, RequestError
+from nodes.ocpp.connection import Connection, Link, TryLater
+from nodes.ocpp.messages import Dialect, Phase, TransactionReport
+from nodes.ocpp.meter_values import flow_of
+from nodes.ocpp.schemas import Json, Version
+from nodes.ocpp.v16 import Dialect16
+from nodes.ocpp.v201 import Dialect201
+from nodes.ports import Clock, JournalEvent, Store
+from nodes.requests.request import Ask
+from nodes.sites.service import PowerControl
+from nodes.sites.usage import Reading
+from nodes.stations import queries
+from nodes.stations.actor import StationActor
+from nodes.stations.app_tags import AppTags
+from nodes.stations.availability import StationStates
+from nodes.stations.calls import CALL_TIMEOUT_S, StationCalls
+from nodes.stations.forgotten_charges import ForgottenCharges
+from nodes.stations.history import StationHistory
+from nodes.stations.instructions import PLUG_IN_S, RESERVE_AHEAD_MS, Instructions
+from nodes.stations.profiles import Profiles
+from nodes.stations.registry import StationRegistry
+from nodes.stations.running_costs import RunningCosts
+from nodes.stations.withdrawals import CardWithdrawals
+
+__all__ = ["CALL_TIMEOUT_S", "PLUG_IN_S", "QUIET_MS", "RESERVE_AHEAD_MS", "StationGateway"]
+
+QUIET_MS = 10_000
+"""A station that connects again needn't boot. One that says nothing for that time is ready to take calls."""
+_REPORT_S = 5.0
+"""How long a station may take to send a state that it was asked for."""
+
+
+class StationGateway(StationCalls):
+    """Connects stations with the points of a node.
+
+    What stations report becomes commands to points (``StationActor``), and so does what they leave unsaid
+    (``ForgottenCharges``, ``StationStates``). What happens to points becomes calls to stations (``Instructions``).
+    """
+
+    def __init__(
+        self,
+        node_actor: NodeActor,
+        store: Store,
+        clock: Clock,
+        ask: Ask,
+        check_history: Callable[[], None],
+        random_bytes: Callable[[int], bytes] = secrets.token_bytes,
+        lease: Lease | None = None,
+    ) -> None:
+        """``ask`` sends commands to points. ``check_history`` raises a ``RequestError`` if the node's data is outdated.
+        ``random_bytes`` returns that many bytes that nobody can guess. Nothing is sent while a ``lease`` isn't valid.
+        """
+        super().__init__(clock, node_actor.epoch)
+        loaded = node_actor.recovered(queries.load)
+        self.registry = StationRegistry(node_actor.journal, clock, loaded.stations, loaded.cards, random_bytes)
+        self.history = StationHistory(self.registry, node_actor.journal, store, clock)
+        self._node_actor = node_actor
+        self._store = store
+        self._ask = ask
+        self._check_history = check_history
+        self._lease = lease
+        self._app_tags = AppTags(self.registry, node_actor, clock)
+        self.instructions = Instructions(self, self.registry, self.actor, node_actor, clock, ask, self._app_tags)
+        self._forgotten = ForgottenCharges(self, clock)
+        self._costs = RunningCosts(self, clock)
+        self._states = StationStates(self, self.registry, node_actor, clock, ask)
+        self.profiles = Profiles(self.registry, self.actors, clock)
+        self._power: PowerControl | None = None
+        self.registry.on_point = self._on_wired
+        self.withdrawals = CardWithdrawals(self, self.registry, node_actor, clock)
+        self.registry.on_card = self.withdrawals.on_card
+        self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
+        """Stations that have reported the states of their connectors to an earlier process of this node."""
+        node_actor.why_not_ready = self._why_not_ready
+        node_actor.on_start_repeated = self.instructions.on_start_repeated
+
+    def share_power(self, power: PowerControl) -> None:
+        """Report to the node's sites what happens to their stations."""
+        self._power, self.profiles.slot_of = power, power.slot
+
+    def _on_wired(self, point_id: str) -> None:
+        self._states.update(point_id)
+        if self._power is not None:
+            self._power.on_wired(point_id)
+
+    def _on_link(self, station: Station) -> None:
+        if self._power is not None:
+            for each in station.connectors:
+                self._power.on_link(each.point_id)
+
+    def site_of(self, point_id: str | None) -> str | None:
+        """Return the id of the site that a point is in."""
+        controller = None if self._power is None else self._power.by_point.get(point_id or "")
+        return None if controller is None else controller.limits.site.id
+
+    def limit_w(self, point_id: str) -> int | None:
+        """See ``StationHost.limit_w``."""
+        slot = self.profiles.slot_of(point_id)
+        return None if slot is None else slot.share(self._clock.now_ms()).power_w
+
+    def on_report(self, actor: StationActor, report: TransactionReport, payload: Json) -> None:
+        """See ``StationHost.on_report``."""
+        if self._power is None or not self._power.by_point:
+            return
+        for each in actor.record.connectors:
+            slot, watch = self._power.slot(each.point_id), self._power.watch(each.point_id)
+            if slot is None or watch is None or report.connector not in (None, each.connector):
+                continue
+            sessions = filter(None, (slot.point.session, *slot.point.open_sessions.values()))
+            if report.connector is None and all(one.transaction_id != report.transaction_id for one in sessions):
+                continue
+            if report.phase is Phase.ENDED:
+                watch.on_end(report.reason)
+                continue
+            if report.charging_state is not None:
+                watch.on_status(report.charging_state)
+            if report.phase is Phase.STARTED:
+                continue
+            if (reading := _reading_of(report, payload, is_ac=slot.is_ac)) is not None:
+                self._power.on_reading(each.point_id, reading)
+            elif report.is_suspended_by_car:
+                self._power.on_car_stopped(each.point_id)
+
+    def on_car_stopped(self, point_id: str) -> None:
+        """See ``StationHost.on_car_stopped``."""
+        if self._power is not None:
+            self._power.on_car_stopped(point_id)
+
+    def repeat_limit(self, point_id: str) -> None:
+        """See ``StationHost.repeat_limit``."""
+        if self._power is not None:
+            self._power.repeat(point_id)
+
+    def start(self) -> None:
+        """Give stations the time to connect, and drivers who had started by app the time to plug in."""
+        self._states.start()
+        self.history.start()
+        self.withdrawals.start()
+        self.history.start()
+        self._app_tags.replace_app_cards(self._clock.now_ms() + RESERVE_AHEAD_MS)
+        for point_id in self.registry.connectors:
+            point = self._node_actor.point(point_id)
+            if point is not None and point.session is not None and point.session.station_id is None:
+                self.instructions.on_recovered(point_id, point.session.id)
+                self.instructions.await_plug_in(point, point.session)
+            sessions = () if point is None else (point.session, point.ended_session, *point.open_sessions.values())
+            if any(each is not None and each.tariff_id is not None for each in sessions):
+                self.later(0, partial(self._report_silence, self.actor(self.registry.connectors[point_id][0])))
+
+    def close(self) -> None:
+        """See ``StationCalls.close``."""
+        self.history.close()
+        super().close()
+
+    async def _report_silence(self, actor: StationActor) -> None:
+        """Stop the idle fees of a station that has no connection. If its points are busy, its next message does that."""
+        async with actor.turn:
+            if actor.connection is None and not actor.is_deleted:
+                with suppress(TryLater):
+                    await actor.states.on_silence(actor.heard_ms)
+
+    def connect(self, station_id: str, version: Version, link: Link, certificate_name: str | None = None) -> Connection:
+        """Begin a connection. An older one of the same station is closed. Raises ``NodeBusy``.
+
+        A station that has presented a certificate needs it from then on: OCPP allows no way back to a lower security profile.
+        """
+        if not self.registry.certificate_fits(station_id, certificate_name):
+            raise NodeBusy("the station's certificate name has changed during the handshake")
+        station = self.registry.welcome(station_id, self.connected(), self._forget)
+        station = replace(station, certificate_name=certificate_name)
+        actor = self.actor(station_id)
+        dialect: Dialect = Dialect16() if version is Version.V1_6 else Dialect201(version)
+        actor.certificate_name = certificate_name
+        connection = actor.connect(
+            dialect, link if self._lease is None else _LeasedLink(link, self._lease), self.new_id
+        )
+        now_ms = actor.cards.connected_ms = self._clock.now_ms()
+        is_back = station.last_seen_ms is not None and station.last_seen_ms < self.history.started_ms
+        self.history.add(station_id, EventKind.CONNECTION, "connected-after-start" if is_back else "connected")
+        self.history.on_connected(station_id)
+        self.registry.note(replace(station, protocol=version.value, last_seen_ms=now_ms))
+        self._on_link(station)
+        if station.registration is Registration.ACCEPTED:
+            self._states.update_station(station_id)
+            self._clock.call_at_ms(now_ms + QUIET_MS, lambda: self._after_quiet(actor, connection))
+        return connection
+
+    def _forget(self, station_id: str) -> None:
+        self.actors.pop(station_id).is_deleted = True
+        self.history.forget(station_id)
+
+    def _after_quiet(self, actor: StationActor, connection: Connection) -> None:
+        """A station has had the time to boot and to report by itself."""
+        if connection.ended.done() or actor.record.registration is not Registration.ACCEPTED:
+            return
+        actor.be_ready(connection)
+        if actor.id in self._seen_before:
+            self.later(0, partial(self._ask_statuses, actor, connection, actor.record))
+
+    async def _ask_statuses(self, actor: StationActor, connection: Connection, station: Station) -> None:
+        """Ask for the states that the node lost in its restart: a station that connects again reports only what changes."""
+        while 0 < (wait_ms := actor.status_ms + QUIET_MS - self._clock.now_ms()) <= QUIET_MS:
+            await self._clock.sleep_s(wait_ms / 1000)  # it is reporting them, one by one
+        connectors = [each.connector for each in station.connectors]
+        was_unavailable = any(point.station_state is StationState.UNAVAILABLE for point in actor.connectors.points())
+        if was_unavailable and connection.version is Version.V1_6:
+            connectors.insert(0, 0)  # the whole station may be
+        for connector in connectors:
+            if actor.has_booted or connection.ended.done():
+                return
+            is_missing = connector not in actor.status
+            if is_missing and await self.outcome(actor.id, actor.dialect.ask_status(connector)) is None:
+                break  # each call without a response delays the others
+        await self._clock.sleep_s(_REPORT_S)
+        if not connection.ended.done():
+            self._states.on_reported(actor.id)
+
+    def disconnected(self, station_id: str, connection: Connection) -> None:
+        """A connection has ended."""
+        connection.end()
+        actor = self.actors.get(station_id)
+        if actor is None:  # it was deleted
+            return
+        if actor.connection is connection:
+            actor.connection = None
+            self.history.add(station_id, EventKind.CONNECTION, "disconnected", connection.close_reason)
+            self.history.on_disconnected(station_id)
+            self._on_link(actor.record)
+            if actor.record.registration is Registration.ACCEPTED:
+                self._states.on_disconnected(station_id)
+            if any(actor.states.sessions()) or any(actor.states.at_bays()):
+                self.later(0, partial(self._report_silence, actor))
+        if not self._is_closed and actor.connection is None:  # afterwards nothing is written
+            self.registry.note(replace(actor.record, last_seen_ms=self._clock.now_ms()))
+
+    async def delete(self, actor: StationActor) -> None:
+        """Free a station's points and forget it. The caller holds its ``turn``. Raises ``NodeBusy``."""
+        _hang_up(actor)  # so that nothing starts by app
+        try:
+            await actor.connectors.release_points()
+        except TryLater as error:
+            raise NodeBusy(f"the points of {actor.id} are busy") from error
+        _hang_up(actor)  # it may have connected again
+        for each in actor.record.connectors:
+            if self.registry.connectors.get(each.point_id, (actor.id, 0))[0] == actor.id:
+                self.instructions.forget(each.point_id)
+        self._forget(actor.id)
+        self._seen_before.discard(actor.id)
+        await self.registry.delete(actor.id)
+
+    def on_card_deleted(self, driver_id: str) -> None:
+        """Tell stations again of a driver's reservations: they keep a connector for one card."""
+        self.instructions.on_card_deleted(driver_id)
+
+    def is_offline(self, point_id: str) -> bool:
+        """Whether a point has a station that is not connected, or may not charge."""
+        place = self.registry.connectors.get(point_id)
+        return point_id in self.registry.closed if place is None else self.actor(place[0]).connection is None
+
+    def _why_not_ready(self, point: Point) -> str | None:
+        """Return why a start by app would not reach a car at a station that is connected, if it wouldn't."""
+        if self._forgotten.is_doubted(point):
+            return "the station hasn't reported the end of the last charge; try again in half a minute"
+        if point.station_state is StationState.UNAVAILABLE and point.out_of_service is None:
+            return "the station reports the connector as unavailable; choose another point"
+        return None
+
+    def _connector_of(self, point_id: str) -> tuple[StationActor, int, Point] | None:
+        place, point = self.registry.connectors.get(point_id), self._node_actor.point(point_id)
+        return None if place is None or point is None else (self.actor(place[0]), place[1], point)
+
+    def connected(self) -> Iterable[str]:
+        """Return the ids of the stations that are connected."""
+        return (station_id for station_id, actor in self.actors.items() if actor.connection is not None)
+
+    def actor(self, station_id: str) -> StationActor:
+        """Return what the node knows of a station while it runs."""
+        if station_id not in self.actors:
+            self.actors[station_id] = StationActor(
+                station_id,
+                self.registry,
+                self._node_actor,
+                self._store,
+                self._clock,
+                self._ask,
+                self,
+                self.history,
+            )
+        return self.actors[station_id]
+
+    def on_ready(self, station: Station) -> None:
+        """A station has connected and been accepted, or its operator has changed it: tell it what it has to know."""
+        for each in station.connectors:
+            self.instructions.on_ready(each.point_id, may_be_inoperative=each.connector in station.inoperative)
+        self.withdrawals.on_ready(station.id)
+        self._on_link(station)
+
+    def on_boot(self, station: Station) -> None:
+        """See ``StationHost.on_boot``."""
+        self.actor(station.id).connectors.on_boot()
+        self._states.on_reported(station.id)
+        self._on_link(station)
+        for each in station.connectors:
+            if (place := self._connector_of(each.point_id)) is not None and place[0].id == station.id:
+                self._forgotten.on_boot(*place)
+
+    def on_durable(self, events: Sequence[JournalEvent]) -> None:
+        """Tell stations what has happened to their points."""
+        connectors = self.registry.connectors
+        if not connectors:
+            return
+        for journal_event in events:
+            point_id, event = journal_event.point_id, journal_event.event
+            if point_id not in connectors:
+                continue
+            if isinstance(event, SessionStateChanged) or (isinstance(event, SessionStarted) and event.tariff_id):
+                self._costs.watch(self.actor(connectors[point_id][0]))
+            if isinstance(event, (SessionMetered, SessionStateChanged, SessionClockNoted, StationStateChanged)):
+                continue
+            if isinstance(event, (SessionStarted, SessionAttached, SessionRecorded)) and event.station_id is not None:
+                self._app_tags.on_used(event.station_id, point_id, event.id_tag, event.transaction_id)
+            if isinstance(event, SessionStarted) and (place := self._connector_of(point_id)) is not None:
+                self._forgotten.on_started(*place)
+            if isinstance(event, SessionSettled) and (point := self._node_actor.point(point_id)) is not None:
+                self._states.on_late_reading(point, event.session_id)
+            if not isinstance(event, SessionSettled) or self.instructions.stops.is_pending(point_id):
+                self.instructions.update(point_id)
+
+    def is_charging(self, point_id: str, id_tag: str) -> bool:
+        """Whether a card is charging at a point. Where the station is away, or shows the connector as available, the transaction
+        may have ended long ago, and its end is reported later.
+        """
+        point, (station_id, connector) = self._node_actor.point(point_id), self.registry.connectors[point_id]
+        actor = self.actors.get(station_id)
+        if point is None or point.session is None or actor is None or actor.connection is None:
+            return False
+        is_over = (
+            actor.status.get(connector) == "Available" or actor.transactions.stopping.get(point_id) == point.session.id
+        )
+        return point.session.id_tag == canonical_tag(id_tag) and not is_over
+
+    def on_status(self, point_id: str) -> None:
+        """See ``StationHost.on_status``."""
+        if (place := self._connector_of(point_id)) is not None:
+            self._forgotten.on_status(*place)
+            if self._power is not None and (watch := self._power.watch(point_id)) is not None:
+                watch.on_status(place[0].status.get(place[1], ""))
+        self._states.on_status(point_id)
+        self.instructions.on_status(point_id)
+
+    def check_history(self) -> None:
+        """See ``StationHost.check_history``."""
+        try:
+            self._check_history()
+        except RequestError as error:
+            raise TryLater(str(error)) from error
+
+
+def _reading_of(report: TransactionReport, payload: Json, *, is_ac: bool) -> Reading | None:
+    """Return what a report shows of the connector's power, if anything."""
+    flows = [each for each in report.samples if each.power_w is not None or each.current_ma is not None]
+    if not flows:
+        return Reading(*report.readings[-1]) if report.readings else None
+    at_ms, _, power_w, current_ma, _ = flows[-1]
+    at_ms, energy_wh = report.readings[-1] if report.readings else (at_ms, None)
+    total_a = current_ma / 1000 if current_ma is not None and is_ac else None
+    return Reading(at_ms, energy_wh, *flow_of(payload.get("meterValue", [])), power_w, total_a)
+
+
+class _LeasedLink:
+    """A ``Link`` that is closed instead of sending without the lease, so that the station finds the process that serves."""
+
+    def __init__(self, link: Link, lease: Lease) -> None:
+        self._link = link
+        self._lease = lease
+
+    def send(self, text: str) -> None:
+        if self._lease.is_valid:
+            self._link.send(text)
+        else:
+            self._link.close(1013, "try again later")
+
+    def close(self, code: int, reason: str) -> None:
+        self._link.close(code, reason)
+
+
+def _hang_up(actor: StationActor) -> None:
+    if actor.connection is not None:
+        actor.connection.close(1000, "the station was deleted")
+        actor.connection = None

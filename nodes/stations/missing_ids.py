@@ -1,0 +1,215 @@
+"""Finds the charge of a start or stop of OCPP 1.6 whose transaction id says nothing: it is missing, made up or mangled.
+
+Stations send -1 or 0 if they never heard the id. Such a stop is compared with all open charges of the station, refused ones
+included, and the first difference in ``_Evidence`` decides. It ends no charge if two fit equally well (``_best``), if it repeats
+a closed charge's stop or may do so (``_repeated``, ``_may_be_repeated``), or if too little speaks for it (``_suffices``): it is
+older than the charge, or at a station with several connectors only its card fits, or it says ``DeAuthorized`` of an accepted one.
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from nodes.domain.point import Point
+from nodes.domain.session import Session
+from nodes.domain.stations.meter import continues
+from nodes.domain.stations.station import canonical_tag
+from nodes.domain.stations.transaction_rules import NOT_RESERVED
+from nodes.ocpp.messages import TransactionReport
+from nodes.stations.connectors import IN_USE, Connectors
+from nodes.stations.pending import STANDBY_WH
+
+NO_IDS = ("-1", "0")
+"""What stations send that never heard the id of their transaction."""
+_CHARGE_WH = 100_000
+"""Meters that count each charge from 0 seldom show more."""
+_CLOCK_MS = 60_000
+"""How far two times of one station may contradict their order."""
+_REFUSED = "DeAuthorized"
+
+
+class _Evidence(NamedTuple):
+    """What speaks for a stop being that of a charge, the strongest first."""
+
+    has_its_start: bool
+    """The stop's own samples begin with the charge's start."""
+    register_fits: bool
+    card: int
+    """1: the same; -1: another; 0: the stop has none."""
+    is_latest: bool
+    """No other charge began at its connector between its start and the stop."""
+    is_timely: bool
+    """The node had not found the charge to be over before the stop's time."""
+    id: int
+    """1: the station uses the stop's id for the charge; -1: another; 0: unknown."""
+    register_is_equal: bool
+    refusal_agrees: bool
+    """A refused charge ends as ``DeAuthorized`` or without energy; others don't."""
+    end_is_due: bool
+    register_fits_the_time: bool
+
+
+def begun_again(connectors: Connectors, start: TransactionReport) -> str | None:
+    """Return the id of the running transaction that a start repeats with another time. A new one can't begin at the same
+    register after energy has flowed, unless the meter counts each from 0.
+    """
+    point = connectors.point(start.connector)
+    session = None if point is None else point.session
+    if session is None or session.station_id != connectors.id or not (session.meter_start_wh and session.energy_wh):
+        return None
+    is_same = _register_of(start) == session.meter_start_wh and session.id_tag == canonical_tag(start.id_tag or "")
+    return session.transaction_id if is_same else None
+
+
+def ended_by(
+    connectors: Connectors,
+    stop: TransactionReport,
+    closed: Sequence[Session] = (),
+    sample_ids: Mapping[str, str | None] | None = None,
+) -> tuple[Session, Point] | tuple[None, None]:
+    """Return the session that a stop ends, or has ended before, if there is no doubt which it is.
+
+    ``closed``: recent sessions that are no longer in memory. ``sample_ids``: by session, the id that the station uses for it.
+    """
+    points = {point.id: point for point in connectors.points()}
+    in_memory = (each for point in points.values() for each in (point.session, *point.open_sessions.values()))
+    running = [each for each in in_memory if each is not None and each.station_id == connectors.id]
+    last = (point.ended_session for point in points.values())
+    over = [each for each in (*last, *closed) if each and each.station_id == connectors.id and not each.is_open]
+    session = _repeated(stop, over, running)
+    if session is None:
+        known = [*running, *over]
+        weighed = [(each, _evidence(connectors, stop, each, sample_ids or {}, known)) for each in running]
+        doubtful = [each for each, evidence in weighed if _may_be_repeated(stop, each, evidence, over)]
+        if not any(0 < (each.meter_stop_wh or 0) == _register_of(stop) for each in doubtful):  # else it is that meter's
+            others = (each for each in weighed if each[0] not in doubtful)
+            session = _best(stop, [each for each in others if _suffices(connectors, stop, *each, over)])
+    if session is None:  # the same register at another time: a repetition by a station whose clock is ahead
+        session = next((each for each in over if each.meter_stop_wh == _register_of(stop)), None)
+    return (None, None) if session is None else (session, points[session.point_id])
+
+
+def _repeated(stop: TransactionReport, closed: Sequence[Session], running: Sequence[Session]) -> Session | None:
+    """Return the closed session that a stop is of, by its start or its register. Low registers may be equal by chance, and the next charge of the
+    connector begins at the same register: then the time has to be equal, too.
+    """
+    register_wh = _register_of(stop)
+    has_running_start = any(_has_start_of(stop, each) for each in running)
+    for session in closed:
+        has_its_start = _has_start_of(stop, session)
+        if has_its_start and not has_running_start:
+            return session
+        if has_running_start and not has_its_start:
+            continue
+        if register_wh is None or register_wh != session.meter_stop_wh:
+            continue
+        is_followed = any(each.meter_start_wh == register_wh and _card(stop, each) >= 0 for each in running)
+        if stop.at_ms in (session.ended_ms, session.metered_ms) or (register_wh > _CHARGE_WH and not is_followed):
+            return session
+    return None
+
+
+def _evidence(
+    connectors: Connectors,
+    stop: TransactionReport,
+    session: Session,
+    sample_ids: Mapping[str, str | None],
+    known: Sequence[Session],
+) -> _Evidence:
+    register_wh, start_wh = _register_of(stop), session.meter_start_wh or 0
+    took_nothing = register_wh is not None and 0 <= register_wh - start_wh <= STANDBY_WH
+    is_timely = session.reason != "station" or stop.at_ms <= (session.ended_ms or 0) + _CLOCK_MS
+    used_id = sample_ids.get(session.id)
+    starts_ms = (each.started_ms for each in known if each.point_id == session.point_id)
+    return _Evidence(
+        has_its_start=_has_start_of(stop, session),
+        register_fits=register_wh is not None and continues(session, stop.at_ms, register_wh, by_the_clock=False),
+        card=_card(stop, session),
+        is_latest=not any(session.started_ms < each < stop.at_ms for each in starts_ms),
+        is_timely=is_timely,
+        id=0 if used_id is None else 1 if used_id == stop.transaction_id else -1,
+        register_is_equal=register_wh == session.meter_stop_wh,
+        refusal_agrees=(session.reason == NOT_RESERVED) == (stop.reason == _REFUSED or took_nothing),
+        end_is_due=is_timely and _is_due(connectors, session),
+        register_fits_the_time=register_wh is not None
+        and continues(session, stop.at_ms, register_wh, by_the_clock=True),
+    )
+
+
+def _has_start_of(stop: TransactionReport, session: Session) -> bool:
+    """Whether a stop's own samples begin with a charge's start. Many charges begin at 0: then the time has to be equal, too,
+    or they include its last sample.
+    """
+    if len(stop.readings) < 2:
+        return False
+    at_ms, register_wh = stop.readings[0]
+    has_last_sample = session.energy_wh > 0 and (session.metered_ms, session.meter_stop_wh) in stop.readings
+    return register_wh == session.meter_start_wh and (register_wh > 0 or at_ms == session.started_ms or has_last_sample)
+
+
+def _is_due(connectors: Connectors, session: Session) -> bool:
+    """Whether a charge's end is expected: its connector is no longer in use, or the node has ended it."""
+    if session.reason not in (None, NOT_RESERVED):
+        return True
+    return connectors.status_of(session.point_id) not in (None, *IN_USE)
+
+
+def _may_be_repeated(stop: TransactionReport, session: Session, evidence: _Evidence, closed: Sequence[Session]) -> bool:
+    """Whether a stop in a charge's first minute may as well repeat that of a closed one. Closing the charge in error would lose
+    its energy; leaving it open loses none.
+    """
+    has_just_begun = session.reason is None and stop.at_ms < session.started_ms + _CLOCK_MS
+    is_known = any(each.meter_stop_wh == (_register_of(stop) or 0) and _card(stop, each) >= 0 for each in closed)
+    return is_known and has_just_begun and not evidence.end_is_due
+
+
+def _suffices(
+    connectors: Connectors, stop: TransactionReport, session: Session, evidence: _Evidence, closed: Sequence[Session]
+) -> bool:
+    """Whether a stop may be that of a charge, if no other fits better."""
+    register_wh, start_wh = _register_of(stop) or 0, session.meter_start_wh or 0
+    is_unread = register_wh in (0, start_wh)
+    if stop.at_ms < session.started_ms - _CLOCK_MS and (register_wh <= start_wh or start_wh == 0):
+        return False  # it is older than the charge
+    if not (evidence.is_latest or evidence.has_its_start or evidence.register_is_equal):
+        return False
+    is_only = session.reason is None and connectors.point(None) is not None
+    is_of_refused_card = stop.reason == _REFUSED and session.reason != NOT_RESERVED
+    if is_of_refused_card and not (is_only or evidence.has_its_start or evidence.end_is_due):
+        return False  # the same card may have been refused at another connector
+    if evidence.card < 0:  # a card of the same group may stop a charge
+        is_of_other = stop.reason == _REFUSED or any(_card(stop, each) > 0 for each in closed)
+        if is_of_other and not (evidence.end_is_due and evidence.register_fits and stop.reason != _REFUSED):
+            return False
+        return is_only or (evidence.register_fits and (evidence.end_is_due or evidence.id > 0))
+    if is_only or evidence.has_its_start or evidence.register_fits_the_time:
+        return True
+    if evidence.register_fits:
+        return evidence.card > 0 or evidence.end_is_due or evidence.id > 0
+    return evidence.end_is_due and (is_unread or evidence.card > 0)
+
+
+def _best(stop: TransactionReport, fitting: Sequence[tuple[Session, _Evidence]]) -> Session | None:
+    """Return the charge with the strongest evidence. Among equals that have samples, that whose last one is nearest by far."""
+    strongest = max((evidence for _, evidence in fitting), default=None)
+    best = [session for session, evidence in fitting if evidence == strongest]
+    if len(best) < 2:
+        return next(iter(best), None)
+    if not all(each.energy_wh for each in best):
+        return None
+
+    def distance_wh(session: Session) -> int:
+        return abs((_register_of(stop) or 0) - (session.meter_stop_wh or 0))
+
+    nearest, second, *_ = sorted(best, key=distance_wh)
+    return nearest if 4 * distance_wh(nearest) < distance_wh(second) else None
+
+
+def _card(stop: TransactionReport, session: Session) -> int:
+    if not stop.id_tag:
+        return 0
+    return 1 if canonical_tag(stop.id_tag) == session.id_tag else -1
+
+
+def _register_of(report: TransactionReport) -> int | None:
+    """Return ``meterStart`` or ``meterStop``."""
+    return report.readings[-1][1] if report.readings else None

@@ -1,0 +1,71 @@
+"""Joins the reports of a transaction that has no session yet. They may be repeated, and come in any order."""
+
+from dataclasses import replace
+
+from nodes.domain.stations.station import PendingTransaction
+from nodes.ocpp.messages import CardUse, Phase, TransactionReport
+
+STANDBY_WH = 20
+"""What a meter may count while a car only waits."""
+_PENDING_MAX = 100
+"""Of one station. One with a hundred connectors may have as many."""
+_READINGS_MAX = 8
+"""Readings that are stored: the first and the last ones give the energy."""
+_SIGNED_MAX = 3
+"""Signed values that are stored: the first ones and the last."""
+
+
+def joined(before: PendingTransaction | None, transaction_id: str, report: TransactionReport) -> PendingTransaction:
+    """Return what is known of a transaction with one more report."""
+    if before is None and report.phase is Phase.UPDATED and report.id_tag is None and not report.signed:
+        readings = tuple(sorted(set(report.readings)))  # the usual sample, without the copies below
+        return PendingTransaction(
+            id=transaction_id, began_ms=report.at_ms, connector=report.connector, readings=readings
+        )
+    known = before or PendingTransaction(id=transaction_id, began_ms=report.at_ms)
+    if report.id_tag is not None and (known.id_tag is None or (authorizes(report) and counted_wh(known) <= STANDBY_WH)):
+        known = replace(known, id_tag=report.id_tag, refused_driver=None)
+    if report.phase is Phase.ENDED:
+        known = replace(known, ended_ms=report.at_ms, reason=report.reason)
+    is_next = report.phase is Phase.STARTED if known.next_seq_no is None else report.seq_no == known.next_seq_no
+    if report.signed:
+        signed = tuple(dict.fromkeys((*known.signed, *report.signed)))
+        known = replace(
+            known, signed=signed if len(signed) <= _SIGNED_MAX else (*signed[: _SIGNED_MAX - 1], signed[-1])
+        )
+    return replace(
+        known,
+        began_ms=min(known.began_ms, report.at_ms),
+        connector=report.connector if known.connector is None else known.connector,
+        readings=tuple(sorted({*known.readings, *report.readings})),
+        next_seq_no=(report.seq_no or 0) % 2**32 + 1 if is_next else known.next_seq_no,
+    )
+
+
+def authorizes(report: TransactionReport) -> bool:
+    """Whether a report's card is to charge in a transaction that has begun before."""
+    return report.phase is Phase.UPDATED and report.card_use in (CardUse.SHOWN, CardUse.REMOTE)
+
+
+def counted_wh(transaction: PendingTransaction) -> int:
+    """Return how far the register has moved."""
+    registers = [register_wh for _, register_wh in transaction.readings] or [0]
+    return max(registers) - min(registers)
+
+
+def needs_no_card(transaction: PendingTransaction, last: TransactionReport) -> bool:
+    """Whether a station charges without a card: it says so, or energy flows and no event that could name one is missing."""
+    is_charging = transaction.next_seq_no == (last.seq_no or 0) + 1 and counted_wh(transaction) > STANDBY_WH
+    return transaction.id_tag is None and (last.card_use is CardUse.NOT_NEEDED or is_charging)
+
+
+def is_whole(transaction: PendingTransaction, last: TransactionReport) -> bool:
+    """Whether a report is the end, and all before it have come."""
+    return last.phase is Phase.ENDED and transaction.next_seq_no == (last.seq_no or 0) + 1
+
+
+def with_pending(others: tuple[PendingTransaction, ...], new: PendingTransaction) -> tuple[PendingTransaction, ...]:
+    """Return a station's pending transactions with one more, within the limits."""
+    if len(new.readings) > _READINGS_MAX:
+        new = replace(new, readings=new.readings[: _READINGS_MAX // 2] + new.readings[-_READINGS_MAX // 2 :])
+    return (*others, new)[-_PENDING_MAX:]

@@ -1,0 +1,309 @@
+"""Brings the limits of a site to its stations, as charging profiles of OCPP 1.6 and 2.0.1.
+
+Each connector has two, with fixed ids: a ``TxDefaultProfile``, and a ``TxProfile`` for the running transaction. Neither
+expires, because a station without a profile offers full power. Both are sent again after a boot or a new connection.
+
+A profile is first sent in the form that the station has last accepted, and then in the others: ``Absolute`` or ``Relative``, at
+stack level 0 or 1, in A or W. An ``Absolute`` schedule begins a day ago, or earlier if the station's timestamps are days behind.
+A grant that falls has a second period, which is moved if they are more than a minute behind.
+
+Foreign profiles stay until the station has accepted the default, and beyond that if they don't override it.
+
+The site's controller decides when: cuts at once, unless they free power for nobody; raises only by 1 A or more, and a minute
+after the last change. It repeats a call that fails after 5 s, 20 s, 1, 5 and then every 15 minutes, the last two only while a
+car is at the site. Other profiles are cleared again at a point that keeps disobeying.
+"""
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
+
+from nodes.domain.session import Session
+from nodes.domain.sites.allotment import Grant, ProfileForm
+from nodes.ocpp.schemas import Json
+from nodes.ocpp.times import time_text
+from nodes.ports import Clock
+from nodes.sites.safety import CLOCK_ERROR_MS, Outcome
+from nodes.sites.slot import Share, Slot
+from nodes.stations.actor import StationActor
+from nodes.stations.profile_calls import MOST_PROFILES, TOP_LEVEL, ProfileCalls
+from nodes.stations.registry import StationRegistry
+
+PROFILE_ACTIONS = ("SetChargingProfile", "ClearChargingProfile")
+_BACKDATED_S = 86_400
+"""A profile whose start is still to come by the station's clock doesn't limit anything. Clocks that show local time are
+wrong by hours. One that is known to be further behind gets an earlier start."""
+_RELINKED_MS = 10_000
+
+
+@dataclass(slots=True)
+class _Known:
+    """What this process has read of a station's settings."""
+
+    turn: asyncio.Lock = field(default_factory=asyncio.Lock)
+    """Held while a default is set and other profiles are cleared."""
+    units: str | None = None
+    """``A``, ``W`` or both; empty if it doesn't say; None: it wasn't asked."""
+    shows_default: bool = False
+    """Whether its schedule has shown the node's default. Some show no limit without a transaction."""
+    sample_s: int | None = None
+    sampling_since_ms: int | None = None
+    """The ``ready_ms`` at which its sampling was last set: a restart may reset it."""
+
+
+class Profiles:
+    """See ``nodes.sites.slot.Stations``."""
+
+    def __init__(self, registry: StationRegistry, actors: dict[str, StationActor], clock: Clock) -> None:
+        self.slot_of: Callable[[str | None], Slot | None] = lambda _point_id: None
+        """Returns the slot of a point that is in a site."""
+        self._registry = registry
+        self._actors = actors
+        self._clock = clock
+        self._known: dict[str, _Known] = {}
+
+    def place_of(self, point_id: str) -> tuple[str, int] | None:
+        """See ``Stations.place_of``. A station that may not charge any more may still be charging."""
+        if point_id in self._registry.connectors or point_id not in self._registry.closed:
+            return self._registry.connectors.get(point_id)
+        stations = self._registry.stations.values()
+        places = ((station.id, each) for station in stations for each in station.connectors)
+        return next(((name, each.connector) for name, each in places if each.point_id == point_id), None)
+
+    def is_ready(self, station_id: str) -> bool:
+        """See ``Stations.is_ready``."""
+        actor = self._actors.get(station_id)
+        return actor is not None and actor.connection is not None and actor.is_ready
+
+    def warn(self, station_id: str, text: str | None, former: str | None) -> None:
+        """See ``Stations.warn``."""
+        if (actor := self._actors.get(station_id)) is not None:
+            if former is not None:
+                actor.warnings.withdraw(former)
+            if text is not None:
+                actor.warnings.warn(text)
+
+    def authorized_ms(self, slot: Slot) -> int:
+        """See ``Stations.authorized_ms``."""
+        actor = self._actors.get(_place(slot)[0])
+        return 0 if actor is None else actor.authorized_ms
+
+    def forget(self, slot: Slot) -> None:
+        """See ``Stations.forget``."""
+        known = self._known_of(slot)
+        known.units = known.sampling_since_ms = None
+
+    async def set_default(self, slot: Slot, power_w: int) -> Outcome:
+        """See ``Stations.set_default``."""
+        known = self._known_of(slot)
+        async with known.turn:
+            if (link := self._link(_place(slot)[0])) is None:
+                return Outcome.NOT_SENT
+            if known.units is None or slot.refusals:
+                known.units = await link.units()
+            is_relinked = self._clock.now_ms() - slot.linked_ms < _RELINKED_MS and slot.is_managed
+            if is_relinked and known.shows_default and slot.session is None and slot.traits.keeps_profiles is not False:
+                slot.learn(keeps_profiles=await self._is_in_force(link, slot, slot.allowed_w(slot.linked_ms)))
+            outcome = await self._set_as_default(link, slot, Share.of(power_w))
+            if outcome is Outcome.ACCEPTED and not slot.allotment.is_cleared:
+                outcome = await self._override_others(link, slot, power_w)
+                slot.change(is_cleared=outcome is Outcome.ACCEPTED)
+            if outcome is Outcome.ACCEPTED:
+                if known.sampling_since_ms != link.actor.ready_ms:
+                    known.sampling_since_ms = link.actor.ready_ms
+                    known.sample_s = await link.set_sampling()
+                slot.learn(sample_s=known.sample_s)
+            return outcome
+
+    async def set_grant(self, slot: Slot, session: Session, grant: Grant) -> Outcome:
+        """See ``Stations.set_grant``."""
+        station_id, connector = _place(slot)
+        if (link := self._link(station_id)) is None or session.transaction_id is None:
+            return Outcome.NOT_SENT
+        share = Share(grant.power_w, grant.until_ms, grant.tail_w)
+        if not slot.traits.takes_tx_profile:
+            return await self._set_as_default(link, slot, share)
+        # If a station's samples have another id than it was given, it may know either. Its first sample may take a minute,
+        # so the last try has that id. The connector tells charges with the same id apart.
+        own_id = None if slot.refusals % 3 == 1 else link.actor.transactions.id_in_samples(session)
+        name, has_former = own_id or session.transaction_id, len(slot.allotment.grants) > 1
+        if slot.traits.replaces_profiles or not has_former:
+            outcome = await self._set(link, slot, share, name)
+            if outcome is not Outcome.REFUSED or not has_former:
+                return outcome
+        # In between the default holds, which is counted too.
+        if await link.clear(link.by_id(2 * connector + 1)) in (Outcome.UNKNOWN, Outcome.NOT_SENT):
+            return Outcome.NOT_SENT
+        if (outcome := await self._set(link, slot, share, name)) is Outcome.ACCEPTED:
+            slot.learn(replaces_profiles=False)
+        return outcome
+
+    async def clear_grant(self, slot: Slot) -> Outcome:
+        """See ``Stations.clear_grant``."""
+        station_id, connector = _place(slot)
+        if (link := self._link(station_id)) is None:
+            return Outcome.NOT_SENT
+        if slot.traits.takes_tx_profile:
+            return await link.clear(link.by_id(2 * connector + 1))
+        return await self._set_as_default(link, slot, Share.of(slot.next_default_w))
+
+    async def ask_power(self, slot: Slot) -> bool:
+        """See ``Stations.ask_power``."""
+        station_id, connector = _place(slot)
+        outcome = Outcome.NOT_SENT if (link := self._link(station_id)) is None else await link.trigger_sample(connector)
+        if outcome in (Outcome.ACCEPTED, Outcome.REFUSED) and slot.session is not None:
+            slot.learn(answers_trigger=outcome is Outcome.ACCEPTED)
+        return outcome is Outcome.ACCEPTED
+
+    async def release(self, station_id: str, connector: int) -> Outcome:
+        """See ``Stations.release``."""
+        async with self._known.setdefault(station_id, _Known()).turn:
+            if (link := self._link(station_id)) is None:
+                return Outcome.NOT_SENT
+            if self.slot_of(link.actor.record.point_of(connector)) is not None:
+                return Outcome.ACCEPTED  # it has become another point of a site
+            outcome = await link.clear(link.by_id(2 * connector))
+            return await link.clear(link.by_id(2 * connector + 1)) if outcome is Outcome.ACCEPTED else outcome
+
+    async def _set_as_default(self, link: ProfileCalls, slot: Slot, share: Share) -> Outcome:
+        """Set a default. If the station refuses every form, it may want the one that it has cleared first.
+
+        A station that refuses all profiles would lose its limit for good. So that order is taken only if it has accepted one of
+        the node's before, or says that it has room for one only; and a foreign limit is read first, to be put back.
+        """
+        if (outcome := await self._set(link, slot, share, None)) is not Outcome.REFUSED:
+            return outcome
+        connector, has_own = _place(slot)[1], slot.allotment.default_w is not None
+        held_w = await link.schedule(connector, slot.ampere_w)
+        is_same = slot.traits.takes_tx_profile and share.power_w == slot.allotment.default_w
+        if is_same and held_w and max(held_w) <= slot.allowed_w(self._clock.now_ms()) + slot.ampere_w:
+            return Outcome.ACCEPTED  # it refuses what it has
+        if not has_own and not (held_w and await link.number(*MOST_PROFILES) == 1):
+            return Outcome.REFUSED
+        if has_own:
+            await link.clear(link.by_id(2 * connector))
+        else:
+            await self._clear_defaults(link, slot)
+        if (outcome := await self._set(link, slot, share, None)) is not Outcome.ACCEPTED and held_w:
+            await self._set(link, slot, Share.of(min(held_w)), None)
+        return outcome
+
+    async def _override_others(self, link: ProfileCalls, slot: Slot, power_w: int) -> Outcome:
+        """Make the accepted default the one in force: by the highest stack level, or else by clearing all defaults."""
+        connector, form, share = _place(slot)[1], slot.traits.form, Share.of(power_w)
+        if await link.clear(link.criteria(connector, "TxProfile")) in (Outcome.UNKNOWN, Outcome.NOT_SENT):
+            return Outcome.UNKNOWN
+        if not slot.allotment.disobeys:  # else neither its schedule nor its stack levels can be believed
+            if await self._is_in_force(link, slot, power_w):
+                return Outcome.ACCEPTED
+            if form is not None and (top := await link.number(*TOP_LEVEL)):
+                outcome = await self._set(link, slot, share, None, [replace(form, stack_level=top)])
+                if outcome is Outcome.ACCEPTED and await self._is_in_force(link, slot, power_w) is not False:
+                    return outcome
+        await self._clear_defaults(link, slot)
+        return await self._set_as_default(link, slot, share)
+
+    async def _clear_defaults(self, link: ProfileCalls, slot: Slot) -> None:
+        """Clear a connector's defaults, and those for all connectors if it is the only one: the others may rest on them."""
+        for each in (0, slot.wiring.connector) if len(link.actor.record.connectors) == 1 else (slot.wiring.connector,):
+            await link.clear(link.criteria(each, "TxDefaultProfile"))
+
+    async def _is_in_force(self, link: ProfileCalls, slot: Slot, limit_w: float) -> bool | None:
+        """Whether the station's schedule shows no more than that; None: it doesn't say."""
+        if not (held_w := await link.schedule(slot.wiring.connector, slot.ampere_w)):
+            return None
+        is_in_force = max(held_w) < limit_w + slot.ampere_w
+        self._known_of(slot).shows_default |= is_in_force
+        return is_in_force
+
+    async def _set(
+        self,
+        link: ProfileCalls,
+        slot: Slot,
+        share: Share,
+        transaction_id: str | None,
+        forms: list[ProfileForm] | None = None,
+    ) -> Outcome:
+        """Send a profile in one form after the other, until the station doesn't refuse it."""
+        for form in forms or self._forms(slot):
+            outcome = await link.set(self._profile(link, slot, form, share, transaction_id))
+            if outcome is Outcome.ACCEPTED:
+                slot.learn(form=form)
+            if outcome is not Outcome.REFUSED:
+                return outcome
+        return Outcome.REFUSED
+
+    def _forms(self, slot: Slot) -> list[ProfileForm]:
+        """Return the forms of profile, the likeliest first."""
+        units = ("WA" if self._known_of(slot).units == "W" else "AW") if slot.is_ac else "W"
+        forms = [
+            ProfileForm(unit=unit, is_relative=is_relative, stack_level=level)
+            for unit in units
+            for level in (0, 1)
+            for is_relative in (False, True)
+        ]
+        return forms if (known := slot.traits.form) is None else list(dict.fromkeys([known, *forms]))
+
+    def _known_of(self, slot: Slot) -> _Known:
+        return self._known.setdefault(_place(slot)[0], _Known())
+
+    def _link(self, station_id: str) -> ProfileCalls | None:
+        actor = self._actors.get(station_id)
+        return None if actor is None or actor.connection is None else ProfileCalls(actor, actor.connection)
+
+    def _periods(
+        self, link: ProfileCalls, slot: Slot, form: ProfileForm, share: Share
+    ) -> tuple[int, list[tuple[int, int]]]:
+        """Return a schedule's start, and its periods as seconds since then and watts."""
+        lag_ms, session = link.actor.lag_ms, slot.session
+        lag_s = (lag_ms or 0) // 1000
+        start_s = max(0, self._clock.now_ms() // 1000 - _BACKDATED_S - (lag_s if lag_s > _BACKDATED_S // 2 else 0))
+        if share.until_ms is None or session is None:
+            return start_s, [(0, share.tail_w)]
+        if lag_ms is None:  # it hasn't reported to this process yet
+            lag_ms = slot.point.updated_ms - (session.metered_ms or session.started_ms)
+        until_s = (share.until_ms - (lag_ms if lag_ms > CLOCK_ERROR_MS else 0)) // 1000
+        lent_s = until_s - (session.started_ms // 1000 + 1 if form.is_relative else start_s)
+        is_repeated = form.is_relative and not slot.traits.takes_tx_profile  # for each transaction
+        return start_s, [(0, share.power_w), (lent_s, share.tail_w)] if lent_s > 0 and not is_repeated else [
+            (0, share.tail_w)
+        ]
+
+    def _profile(
+        self, link: ProfileCalls, slot: Slot, form: ProfileForm, share: Share, transaction_id: str | None
+    ) -> Json:
+        """Return the payload of ``SetChargingProfile``."""
+        connector = _place(slot)[1]
+        start_s, periods = self._periods(link, slot, form, share)
+        schedule: Json = {
+            "chargingRateUnit": form.unit,
+            "chargingSchedulePeriod": [
+                {
+                    "startPeriod": from_s,
+                    "limit": watts * 10 // slot.ampere_w / 10 if form.unit == "A" else watts,
+                    "numberPhases": slot.wiring.phases,
+                }
+                for from_s, watts in periods
+            ],
+        }
+        number = 2 * connector + (transaction_id is not None)
+        profile: Json = {
+            "stackLevel": form.stack_level,
+            "chargingProfilePurpose": "TxDefaultProfile" if transaction_id is None else "TxProfile",
+            "chargingProfileKind": "Relative" if form.is_relative else "Absolute",
+        }
+        if not form.is_relative:
+            profile["validFrom"] = schedule["startSchedule"] = time_text(start_s * 1000).replace(".000", "")
+        if transaction_id is not None:
+            is_number = link.is_16 and transaction_id.removeprefix("-").isdecimal()
+            profile["transactionId"] = int(transaction_id) if is_number else transaction_id
+        if link.is_16:
+            profile |= {"chargingProfileId": number, "chargingSchedule": schedule}
+            return {"connectorId": connector, "csChargingProfiles": profile}
+        profile |= {"id": number, "chargingSchedule": [schedule | {"id": number}]}
+        return {"evseId": connector, "chargingProfile": profile}
+
+
+def _place(slot: Slot) -> tuple[str, int]:
+    assert slot.wiring.station_id is not None
+    return slot.wiring.station_id, slot.wiring.connector

@@ -1,0 +1,272 @@
+"""The stations and cards that a node knows: in memory, and durable before anybody is told."""
+
+import asyncio
+import hashlib
+import secrets
+from base64 import b32encode
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from itertools import chain
+
+from nodes.domain.history.erasure import Person, card_digest
+from nodes.domain.stations.station import Card, CardDeletion, CardStatus, Registration, Station, canonical_tag
+from nodes.errors import NodeBusy
+from nodes.ocpp.messages import CardAnswer
+from nodes.ocpp.passwords import hashed, matches
+from nodes.ports import Clock
+from nodes.store.journal import Journal
+
+STATIONS_MAX = 5_000
+"""Stations of one node, accepted or not."""
+UNKNOWN_MAX = 200
+"""Stations that have connected and that nobody has accepted. They are kept in memory only, so that strangers can't fill the
+database; one that stays away makes room for the next."""
+CARDS_MAX = 200_000
+"""About 300 bytes each."""
+
+
+class StationRegistry:
+    """Stations by id, the stations' connectors by point, and cards by identifier."""
+
+    def __init__(
+        self,
+        journal: Journal,
+        clock: Clock,
+        stations: Iterable[Station],
+        cards: Iterable[Card],
+        random_bytes: Callable[[int], bytes] = secrets.token_bytes,
+    ) -> None:
+        """``random_bytes`` returns that many bytes that nobody can guess."""
+        self.stations = {station.id: station for station in stations}
+        self.unknown: dict[str, Station] = {}
+        """Stations that nobody has accepted, in the order in which they came."""
+        self.cards: dict[str, Card] = {}
+        self._deletions: dict[str, tuple[CardDeletion, ...]] = {}
+        self.erased_cards: set[str] = set()
+        """Hashes of the cards of erased drivers."""
+        self.connectors: dict[str, tuple[str, int]] = {}
+        """Station and connector of each point that has one."""
+        self.closed: set[str] = set()
+        """Points whose station may not charge."""
+        self.on_point: Callable[[str], None] = lambda _point_id: None
+        """Called with the id of a point whose station was changed or deleted by its operator."""
+        self.on_card: Callable[[Card, bool], None] = lambda _card, _was_known: None
+        """Called with a card that is saved or deleted, before that is written."""
+        self.is_blocked: Callable[[str], bool] = lambda _driver_id: False
+        """Whether an operator has blocked a driver. The node sets it."""
+        self._journal = journal
+        self._clock = clock
+        self._random_bytes = random_bytes
+        self._by_driver: dict[str, str] = {}
+        self._verified: dict[str, bytes] = {}
+        """Digests of passwords that have matched, by station: after a restart a thousand stations connect at once."""
+        for station in self.stations.values():
+            self._index(station)
+        for card in cards:
+            if card.deletions:
+                self._deletions[card.id_tag] = card.deletions
+            if not card.is_deleted:
+                self.cards[card.id_tag] = card
+                if not card.is_app:
+                    self._by_driver.setdefault(card.driver_id, card.id_tag)
+
+    def find(self, station_id: str) -> Station | None:
+        """Return a station, also one that nobody has accepted."""
+        return self.stations.get(station_id) or self.unknown.get(station_id)
+
+    def welcome(self, station_id: str, connected: Iterable[str], forget: Callable[[str], object]) -> Station:
+        """Return a station that connects; a new one is ``PENDING``. Raises ``NodeBusy`` if too many such are connected.
+
+        ``forget`` is called with the id of one that makes room.
+        """
+        known = self.find(station_id)
+        if known is not None:
+            return known
+        if len(self.unknown) >= UNKNOWN_MAX:
+            present = set(connected)
+            away = next((each for each in self.unknown if each not in present), None)
+            if away is None:
+                raise NodeBusy(f"{UNKNOWN_MAX} unknown stations are connected")
+            del self.unknown[away]
+            forget(away)
+        station = self.unknown[station_id] = Station(id=station_id, created_ms=self._clock.now_ms())
+        return station
+
+    def note(self, station: Station) -> None:
+        """Keep what a station reports of itself. Doesn't wait for the disk."""
+        if station.id in self.unknown:
+            self.unknown[station.id] = station
+        elif station != self.stations[station.id]:
+            self.stations[station.id] = station
+            self._journal.register(station)
+
+    async def save(self, station: Station) -> Station:
+        """Keep a station as its operator wants it. Returns when that is durable."""
+        if station.id not in self.stations and len(self.stations) >= STATIONS_MAX:
+            raise NodeBusy(f"this node has {STATIONS_MAX} stations, which is its limit")
+        self.unknown.pop(station.id, None)
+        before = self.stations.get(station.id)
+        self.stations[station.id] = station
+        self.connectors = {point: place for point, place in self.connectors.items() if place[0] != station.id}
+        former = () if before is None else before.connectors
+        self.closed -= {each.point_id for each in former}
+        self._index(station)
+        for each in (*former, *station.connectors):
+            self.on_point(each.point_id)
+        await self._journal.flushed(self._journal.register(station))
+        return station
+
+    async def delete(self, station_id: str) -> None:
+        """Forget a station at once. Returns when that is durable."""
+        if self.unknown.pop(station_id, None) is not None:
+            return
+        station = self.stations.pop(station_id)
+        self._verified.pop(station_id, None)
+        self.connectors, self.closed = {}, set()  # a station that isn't accepted may share its points with another
+        for each in self.stations.values():
+            self._index(each)
+        for connector in station.connectors:
+            self.on_point(connector.point_id)
+        await self._journal.flushed(self._journal.register(replace(station, is_deleted=True)))
+
+    async def delete_card(self, card: Card) -> None:
+        """Forget a card, except whose it was. Returns when that is durable."""
+        del self.cards[card.id_tag]
+        if self._by_driver.get(card.driver_id) == card.id_tag:
+            del self._by_driver[card.driver_id]
+            if other := next((each for each in self.cards.values() if each.driver_id == card.driver_id), None):
+                self._by_driver[card.driver_id] = other.id_tag
+        deletions = (*card.deletions, CardDeletion(self._clock.now_ms(), card.driver_id))
+        self._deletions[card.id_tag] = deletions
+        self.on_card(replace(card, is_deleted=True), True)
+        await self._journal.flushed(self._journal.register(replace(card, is_deleted=True, deletions=deletions)))
+
+    def delete_app_cards(self) -> None:
+        """Forget the cards that earlier versions made for apps, and whose they were."""
+        for card in [each for each in self.cards.values() if each.is_app]:
+            del self.cards[card.id_tag]
+            self._journal.register(replace(card, is_deleted=True))
+
+    def erase(self, person: Person) -> None:
+        """Forget a person's cards, also that they were theirs. The erasure changes their rows."""
+        self.erased_cards.update(map(card_digest, person.cards))
+        for id_tag in sorted(person.cards):
+            self.cards.pop(id_tag, None)
+            self._deletions.pop(id_tag, None)
+            self.on_card(Card(id_tag=id_tag, driver_id="", created_ms=0, is_deleted=True), True)
+        for id_tag, deletions in self._deletions.items():
+            self._deletions[id_tag] = tuple(
+                CardDeletion(each.at_ms, person.driver(each.driver_id, is_early=each.at_ms < person.until_ms) or "")
+                for each in deletions
+            )
+        self._by_driver = {name: id_tag for name, id_tag in self._by_driver.items() if id_tag in self.cards}
+        for card in self.cards.values():
+            if card.deletions or person.parent(card.parent) != card.parent:
+                deletions = self._deletions.get(card.id_tag, ())
+                self.cards[card.id_tag] = replace(card, parent=person.parent(card.parent), deletions=deletions)
+            if card.driver_id == person.name:  # a new driver's
+                self._by_driver.setdefault(card.driver_id, card.id_tag)
+
+    def is_erased(self, id_tag: str | None) -> bool:
+        """Whether a card was an erased driver's, and hasn't been registered again. Then it must not be stored."""
+        if id_tag is None or not self.erased_cards:
+            return False
+        return canonical_tag(id_tag) not in self.cards and card_digest(canonical_tag(id_tag)) in self.erased_cards
+
+    def former_driver(self, id_tag: str, at_ms: int) -> str | None:
+        """Return whose card it was at that time, if it has been deleted since."""
+        deletions = self._deletions.get(canonical_tag(id_tag), ())
+        return next((each.driver_id for each in deletions if at_ms < each.at_ms), None)
+
+    async def save_card(self, card: Card) -> Card:
+        """Keep a card in its new state. Returns when it is durable."""
+        if card.id_tag not in self.cards and len(self.cards) >= CARDS_MAX:
+            raise NodeBusy(f"this node has {CARDS_MAX} cards, which is its limit")
+        former = self.cards.get(card.id_tag)
+        if former is not None and self._by_driver.get(former.driver_id) == card.id_tag:
+            del self._by_driver[former.driver_id]
+        card = self.cards[card.id_tag] = replace(card, deletions=self._deletions.get(card.id_tag, ()))
+        self._by_driver.setdefault(card.driver_id, card.id_tag)
+        self.on_card(card, former is not None)
+        await self._journal.flushed(self._journal.register(card))
+        return card
+
+    async def card_of(self, driver_id: str, chars_max: int = 36) -> Card:
+        """Return a card with which the driver may charge, and whose identifier has at most that length.
+
+        For a driver who has none it is a new, random one. That isn't stored here: see ``nodes.stations.app_tags``.
+        """
+        now_ms = self._clock.now_ms()
+        if (id_tag := self._by_driver.get(driver_id)) is not None:
+            others = (each for each in self.cards.values() if each.driver_id == driver_id)
+            for card in chain([self.cards[id_tag]], others):
+                if len(card.id_tag) <= chars_max and card.at(now_ms).status is CardStatus.ACCEPTED:
+                    return card
+        # 65 bits. Some stations garble an identifier of OCPP's full 20 characters.
+        id_tag = f"APP{b32encode(self._random_bytes(10)).decode()[:13]}"
+        return Card(id_tag=id_tag, driver_id=driver_id, is_app=True, created_ms=now_ms)
+
+    def card(self, id_tag: str) -> Card | None:
+        """Return a card as it is now."""
+        card = self.cards.get(canonical_tag(id_tag))
+        return None if card is None else card.at(self._clock.now_ms())
+
+    def group_of(self, card: Card) -> tuple[str, ...]:
+        """Return the other drivers with cards of the same parent."""
+        if card.parent is None:
+            return ()
+        parent = canonical_tag(card.parent)
+        of_group = (
+            each.driver_id for each in self.cards.values() if each.parent and canonical_tag(each.parent) == parent
+        )
+        return tuple(sorted({driver_id for driver_id in of_group if driver_id != card.driver_id}))
+
+    def certificate_fits(self, station_id: str, name: str | None) -> bool:
+        """Whether a station may connect with a valid certificate of that common name; None: without a certificate.
+
+        OCPP puts the serial number there (A00.FR.405). The one in ``BootNotification`` is only the station's claim, so the
+        operator confirms the name, unless it is the station's id.
+        """
+        station = self.find(station_id)
+        if station is not None and station.certificate_name is not None:
+            return name == station.certificate_name
+        if name is None:
+            return True
+        if name != station_id and (station_id in self.stations or name in self.stations):
+            return False
+        return self.certificate_holder(name) is None
+
+    def certificate_holder(self, name: str) -> str | None:
+        """Return the id of the stored station whose certificate has that common name."""
+        return next((each.id for each in self.stations.values() if each.certificate_name == name), None)
+
+    async def is_authentic(self, station: Station, password: bytes) -> bool:
+        """Whether a password is the station's."""
+        stored = [each for each in (station.password_hash, station.next_password_hash) if each is not None]
+        digest = hashlib.sha256(password + "".join(stored).encode()).digest()
+        if self._verified.get(station.id) == digest:
+            return True
+        for each in stored:
+            if await asyncio.to_thread(matches, password, each):
+                self._verified[station.id] = digest
+                present = self.find(station.id)  # it may have changed during the check
+                if present is not None and each == present.next_password_hash:
+                    await self.save(replace(present, password_hash=each, next_password_hash=None))
+                return True
+        return False
+
+    async def hash_of(self, password: str) -> str:
+        """Return the hash of a new password."""
+        return await asyncio.to_thread(hashed, password)
+
+    def _index(self, station: Station) -> None:
+        for each in station.connectors:
+            if station.registration is Registration.ACCEPTED:
+                self.connectors[each.point_id] = station.id, each.connector
+            else:
+                self.closed.add(each.point_id)
+
+
+def card_answer(card: Card | None) -> CardAnswer:
+    """Return what a station is told about a card; None: it is unknown."""
+    return CardAnswer(CardStatus.INVALID) if card is None else CardAnswer(card.status, card.expires_ms, card.parent)

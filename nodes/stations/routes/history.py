@@ -1,0 +1,224 @@
+"""A station's events, messages, uptime and configuration."""
+
+from collections.abc import Callable, Coroutine
+from typing import Annotated, Any, Literal
+
+from fastapi import APIRouter, Path, Query, Response
+from fastapi import Request as HttpRequest
+from pydantic import Field
+
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.parameters import AskedNode
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.api.schemas.fields import Body, Millis, response_field
+from nodes.api.schemas.responses import AnswerModel
+from nodes.domain.stations.history import EventKind, Uptime
+from nodes.domain.stations.station import STATION_ID_PATTERN
+from nodes.ocpp.schemas import Json
+from nodes.responses.answer import Answer
+from nodes.responses.record_json import record_json
+from nodes.responses.record_models import ModelOf
+from nodes.stations.configuration import Configuration
+from nodes.stations.operator import StationOperator
+from nodes.stations.recorder import event_json
+from nodes.stations.schemas import StationEventAnswer
+
+_StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
+_Kinds = Annotated[list[EventKind] | None, Query(alias="kind", description="only these kinds; may be repeated")]
+_Cursor = Annotated[str | None, Query(pattern=r"^[0-9]{1,18}$", description="`next_cursor` of the page before")]
+_Limit = Annotated[int, Query(ge=1, le=200)]
+
+
+class StationEventPage(AnswerModel):
+    """Events, newest first."""
+
+    items: list[StationEventAnswer]
+    next_cursor: str | None
+
+
+class StationMessage(AnswerModel):
+    """An OCPP message."""
+
+    at_ms: Millis
+    direction: Literal["from-station", "to-station"]
+    type: Literal["call", "result", "error", "unreadable"]
+    action: str | None = Field(description="of a response: that of its call")
+    text: str = Field(description="with `***` in place of secrets", examples=['[2,"7","Heartbeat",{}]'])
+    size: int = Field(description="length of the whole message")
+    is_cut: bool
+
+
+class StationMessages(AnswerModel):
+    """Messages, newest first."""
+
+    items: list[StationMessage]
+
+
+class UptimePeriod(ModelOf[AnswerModel, Uptime, response_field]):
+    """How a period that ends now divides."""
+
+
+class StationUptime(AnswerModel):
+    """The last 24 hours, 7 days and 30 days."""
+
+    day: UptimePeriod
+    week: UptimePeriod
+    month: UptimePeriod
+
+
+class ConfigurationKey(AnswerModel):
+    """A setting of a station."""
+
+    key: str = Field(examples=["HeartbeatInterval"])
+    value: str | None
+    is_read_only: bool
+    is_secret: bool = Field(description="whether its value, or a part of it, is hidden")
+
+
+class StationConfiguration(AnswerModel):
+    """The settings of a station, sorted by key."""
+
+    items: list[ConfigurationKey]
+    is_complete: bool = Field(description="false: the station's report has broken off")
+
+
+class ConfigurationBody(Body):
+    """A setting's new value."""
+
+    key: str = Field(
+        min_length=1,
+        max_length=400,
+        description="as the list has it; in OCPP 2.0.1 `Component/Variable`",
+        examples=["HeartbeatInterval"],
+    )
+    value: str = Field(max_length=2_500, examples=["300"])
+
+
+class ConfigurationChange(AnswerModel):
+    """A setting that the station has accepted."""
+
+    key: str
+    needs_restart: bool = Field(description="whether it takes effect only after the station's restart")
+
+
+def station_history_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("stations", "/v1")
+    node = handler.node
+    gateway, operator = node.stations, StationOperator(node.stations, node.actor, node.clock)
+    configuration = Configuration(gateway, operator)
+
+    async def run(
+        http: HttpRequest,
+        asked: str | None,
+        station_id: str | None,
+        read: Callable[[], Coroutine[Any, Any, Json]],
+    ) -> Response:
+        async def answer() -> Answer:
+            if station_id is not None and gateway.registry.find(station_id) is None:
+                return operator.station(station_id)
+            return ok(await read())
+
+        return await handler.answer_at(http, asked, answer)
+
+    async def events(station_id: str | None, kinds: list[EventKind] | None, cursor: str | None, limit: int) -> Json:
+        before = None if cursor is None else int(cursor)
+        found = await gateway.history.read(station_id, tuple(kinds or ()), limit + 1, before)
+        next_cursor = str(found[limit - 1].id) if len(found) > limit else None
+        return {"items": [event_json(each) for each in found[:limit]], "next_cursor": next_cursor}
+
+    @api.get(
+        "/station-events",
+        "listAllStationEvents",
+        "List the events of all stations of this node",
+        OPERATORS,
+        StationEventPage,
+    )
+    async def list_all_events(
+        http: HttpRequest, kinds: _Kinds = None, cursor: _Cursor = None, limit: _Limit = 50, asked: AskedNode = None
+    ) -> Response:
+        """With `kind=card`: the cards that were refused, and why."""
+        return await run(http, asked, None, lambda: events(None, kinds, cursor, limit))
+
+    @api.get(
+        "/stations/{id}/events",
+        "listStationEvents",
+        "List the events of a station",
+        OPERATORS,
+        StationEventPage,
+        "unknown-station",
+    )
+    async def list_events(
+        http: HttpRequest,
+        station_id: _StationPath,
+        kinds: _Kinds = None,
+        cursor: _Cursor = None,
+        limit: _Limit = 50,
+        asked: AskedNode = None,
+    ) -> Response:
+        """The last 100 of each kind. They survive restarts, once an operator has stored the station."""
+        return await run(http, asked, station_id, lambda: events(station_id, kinds, cursor, limit))
+
+    @api.get(
+        "/stations/{id}/messages",
+        "listStationMessages",
+        "List the last OCPP messages of a station",
+        OPERATORS,
+        StationMessages,
+        "unknown-station",
+    )
+    async def list_messages(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
+        """Up to 100, in both directions, since the node's start."""
+
+        async def read() -> Json:
+            return {"items": gateway.actor(station_id).recorder.messages.shown()}
+
+        return await run(http, asked, station_id, read)
+
+    @api.get(
+        "/stations/{id}/uptime",
+        "getStationUptime",
+        "Get the uptime of a station",
+        OPERATORS,
+        StationUptime,
+        "unknown-station",
+    )
+    async def get_uptime(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
+        """How long it was connected. Nothing is known of it while its node is down, so that time is told apart."""
+
+        async def read() -> Json:
+            return {name: record_json(each) for name, each in (await gateway.history.uptimes(station_id)).items()}
+
+        return await run(http, asked, station_id, read)
+
+    @api.get(
+        "/stations/{id}/configuration",
+        "getConfiguration",
+        "Read the configuration of a station",
+        OPERATORS,
+        StationConfiguration,
+        "unknown-station",
+        "station-offline",
+        "station-refused",
+    )
+    async def get_configuration(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
+        """Asks the station, which has 30 s to respond, and in OCPP 2.0.1 another 30 s for its report."""
+        return await handler.answer_at(http, asked, lambda: configuration.read(station_id))
+
+    @api.post(
+        "/stations/{id}/configuration",
+        "changeConfiguration",
+        "Change a key of a station's configuration",
+        OPERATORS,
+        ConfigurationChange,
+        "unknown-station",
+        "station-offline",
+        "station-refused",
+    )
+    async def change_configuration(
+        http: HttpRequest, station_id: _StationPath, body: ConfigurationBody, asked: AskedNode = None
+    ) -> Response:
+        """Responds when the station has. If that refuses, `station_status` of the problem has its word."""
+        return await handler.answer_at(http, asked, lambda: configuration.change(station_id, body.key, body.value))
+
+    return api.router

@@ -1,0 +1,109 @@
+"""``/v1/sessions/{id}/readings`` and ``/signed-values``: what a session's meter has reported."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import Annotated, Any, Literal
+from urllib.parse import urlencode
+
+import orjson
+from fastapi import APIRouter, Query, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.documentation import success
+from nodes.api.middleware.caller import caller_of, check_token_for, driver_of
+from nodes.api.operations import DRIVERS, Operations
+from nodes.api.parameters import SessionPath, WhoseQuery
+from nodes.api.request_handler import RequestHandler, ok, read_headers
+from nodes.domain.billing.usage import billed_states
+from nodes.domain.ids import owner_of, point_of
+from nodes.domain.refusals import UnknownSession
+from nodes.domain.session import Session
+from nodes.domain.stations.readings import Reading, with_energies
+from nodes.history.queries import find_archived_readings
+from nodes.requests.request import CallApi, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import refusal_answer
+from nodes.stations.schemas import ReadingsAnswer, SignedValuesAnswer
+from nodes.stations.signatures import checked, transparency_xml
+from nodes.store.queries import find_readings, find_session, find_signed_values
+
+_Format = Annotated[
+    Literal["json", "xml"], Query(alias="format", description="`xml`: a file for the Transparenzsoftware of S.A.F.E.")
+]
+_Read = Callable[[Session], Awaitable[dict[str, Any]]]
+
+
+def readings_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("sessions", "/v1/sessions")
+    node = handler.node
+
+    async def ask(http: HttpRequest, session_id: str, named: str | None, part: str, read: _Read) -> Answer:
+        """Answer about a session of this node, or have its owner answer."""
+        driver_id, point_id = driver_of(http, named), point_of(session_id)
+        if owner_of(point_id) != node.id:
+            query = "" if driver_id is None else f"?{urlencode({'driver_id': driver_id})}"
+            call = CallApi("GET", f"/v1/sessions/{session_id}/{part}{query}")
+            request = Request(point_id, call, caller=caller_of(http))
+            return await node.handle(request, forwarded_by=read_headers(http).forwarded_by)
+        check_token_for(http, node.id)
+        node.check_history()
+        with node.actor.count_request():
+            session = await node.store.read(find_session, session_id)
+            if session is None or driver_id not in (None, session.driver_id):
+                return refusal_answer(UnknownSession(session_id), None)
+            return ok(await read(session))
+
+    async def readings(session: Session) -> dict[str, Any]:
+        stored = await node.store.read(find_readings, session.id)
+        left = None if stored or session.ended_ms is None else await node.store.read(find_archived_readings, session.id)
+        if left is not None:
+            stored = [Reading(*each) for each in left.curve]
+        items = [
+            {
+                "at_ms": each.at_ms,
+                "energy_wh": energy_wh,
+                "register_wh": each.register_wh,
+                "power_w": each.power_w,
+                "current_a": None if each.current_ma is None else each.current_ma / 1000,
+                "soc": each.soc,
+            }
+            for each, energy_wh in with_energies(session, stored)
+        ]
+        states = [{"at_ms": at_ms, "state": state} for at_ms, state in billed_states(session, node.clock.now_ms())]
+        archived = {} if left is None else {"archived": {"file": left.file, "count": left.count}}
+        return {"session_id": session.id, "readings": items, "states": states, **archived}
+
+    async def signed_values(session: Session) -> dict[str, Any]:
+        values = await node.store.read(find_signed_values, session.id)
+        if not values:
+            return checked(session, (), ())
+        station = node.stations.registry.find(session.station_id or "")
+        return await asyncio.to_thread(checked, session, values, () if station is None else station.meter_keys)
+
+    @api.get("/{id}/readings", "getReadings", "Get a session's readings", DRIVERS, ReadingsAnswer, "unknown-session")
+    async def get_readings(session_id: SessionPath, http: HttpRequest, driver_id: WhoseQuery = None) -> Response:
+        """Of a run of equal readings, the first and the last are kept. Drivers can only get their own."""
+        return await handler.answer(http, lambda: ask(http, session_id, driver_id, "readings", readings))
+
+    @api.get(
+        "/{id}/signed-values",
+        "getSignedValues",
+        "Get and verify a session's signed meter values",
+        DRIVERS,
+        {200: success(SignedValuesAnswer, point=False)[200] | {"content": {"application/xml": {}}}},
+        "unknown-session",
+    )
+    async def get_signed_values(
+        session_id: SessionPath, http: HttpRequest, driver_id: WhoseQuery = None, form: _Format = "json"
+    ) -> Response:
+        """Verified with the station's `meter_keys`, or without any with the key that it has sent. Drivers can only get their
+        own.
+        """
+        response = await handler.answer(http, lambda: ask(http, session_id, driver_id, "signed-values", signed_values))
+        if form == "json" or response.status_code != 200:
+            return response
+        headers = {"Content-Disposition": f'attachment; filename="{session_id}.xml"'}
+        return Response(transparency_xml(orjson.loads(response.body)["values"]), 200, headers, "application/xml")
+
+    return api.router

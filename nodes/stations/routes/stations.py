@@ -1,0 +1,220 @@
+"""``/v1/stations`` and ``/v1/cards``: the OCPP stations of this node, and the cards with which drivers charge."""
+
+from typing import Annotated
+
+from fastapi import APIRouter, Path, Query, Response
+from fastapi import Request as HttpRequest
+from pydantic import Field
+from starlette.convertors import PathConvertor, register_url_convertor
+
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.parameters import AskedNode, IfVersion, check_version
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.api.schemas.fields import DriverId
+from nodes.domain.stations.station import ID_TAG_PATTERN, STATION_ID_PATTERN, Card, canonical_tag
+from nodes.responses.answer import Answer
+from nodes.stations.operator import StationOperator
+from nodes.stations.routes.history import station_history_router
+from nodes.stations.schemas import (
+    CardAnswer,
+    CardBody,
+    CardPage,
+    CommandAnswer,
+    CommandBody,
+    StationAnswer,
+    StationBody,
+    StationList,
+)
+
+StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
+_CardPath = Annotated[str, Path(alias="id", pattern=ID_TAG_PATTERN, examples=["04A1B2C3"])]
+
+
+class _CardConvertor(PathConvertor):
+    """A card's identifier in a path. It may contain slashes (Base64), which are decoded before the route is found."""
+
+    regex = ".*[^/]"
+
+
+register_url_convertor("card", _CardConvertor())
+
+
+def stations_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes. Each concerns one node: a station connects to the node that owns its points."""
+    api = Operations("stations", "/v1")
+    node = handler.node
+    operator = StationOperator(node.stations, node.actor, node.clock)
+
+    @api.get("/stations", "listStations", "List the stations of this node", OPERATORS, StationList)
+    async def list_stations(http: HttpRequest, asked: AskedNode = None) -> Response:
+        """Also those that have connected and wait to be accepted (`PENDING`)."""
+
+        async def answer() -> Answer:
+            return ok({"items": [each async for each in operator.each_station()]})
+
+        return await handler.answer_at(http, asked, answer)
+
+    @api.get("/stations/{id}", "getStation", "Get a station", OPERATORS, StationAnswer, "unknown-station")
+    async def get_station(http: HttpRequest, station_id: StationPath, asked: AskedNode = None) -> Response:
+        """Its connectors have the state that it reported last."""
+        return await handler.answer_at(http, asked, lambda: operator.with_refused_cards(station_id))
+
+    @api.put(
+        "/stations/{id}",
+        "putStation",
+        "Accept, reject or change a station",
+        OPERATORS,
+        StationAnswer,
+        "station-refused",
+        "record-changed",
+    )
+    async def put_station(
+        http: HttpRequest,
+        station_id: StationPath,
+        body: StationBody,
+        asked: AskedNode = None,
+        if_version: IfVersion = None,
+    ) -> Response:
+        """Members that are left out stay as they are; a new station is accepted. A connected station gets a new password by
+        OCPP, and learns that it is accepted when it asks again, after ten seconds at most.
+        """
+
+        async def answer() -> Answer:
+            check_version(if_version, operator.station_version(station_id))
+            return await operator.put(
+                station_id,
+                body.registration,
+                body.connectors,
+                body.password,
+                body.certificate_name,
+                body.lenient,
+                body.meter_keys,
+            )
+
+        return await handler.answer_at(http, asked, answer)
+
+    @api.delete(
+        "/stations/{id}",
+        "deleteStation",
+        "Delete a station",
+        OPERATORS,
+        StationAnswer,
+        "unknown-station",
+        "station-in-use",
+        "reports-outstanding",
+    )
+    async def delete_station(
+        http: HttpRequest,
+        station_id: StationPath,
+        force: Annotated[
+            bool, Query(description="also if it may have unreported energy, which is then not billed")
+        ] = False,
+        asked: AskedNode = None,
+    ) -> Response:
+        """Returns it as it was. Its sessions stay, and its points are free for another station. A connected station has 30 s to
+        show that it responds. If it connects again, it is a new station (`PENDING`).
+
+        `reports-outstanding`: the end of one of its sessions is missing. Or it has points and was ever connected, and is
+        offline, isn't accepted, doesn't respond, has a connector in use, or has connected or reported a transaction in the
+        last 10 s.
+        """
+        return await handler.answer_at(http, asked, lambda: operator.delete(station_id, is_forced=force))
+
+    @api.delete(
+        "/stations/{id}/unassigned/{number}",
+        "dismissUnassigned",
+        "Dismiss a report that fits no charge",
+        OPERATORS,
+        StationAnswer,
+        "unknown-station",
+    )
+    async def dismiss_unassigned(
+        http: HttpRequest,
+        station_id: StationPath,
+        number: Annotated[int, Path(ge=1, examples=[1])],
+        asked: AskedNode = None,
+    ) -> Response:
+        """Removes the entry of `unassigned` with that number, if it is still there. Its energy stays unbilled."""
+        return await handler.answer_at(http, asked, lambda: operator.dismiss(station_id, number))
+
+    @api.post(
+        "/stations/{id}/commands",
+        "commandStation",
+        "Send a command to a station",
+        OPERATORS,
+        CommandAnswer,
+        "unknown-station",
+        "station-offline",
+    )
+    async def command_station(
+        http: HttpRequest, station_id: StationPath, body: CommandBody, asked: AskedNode = None
+    ) -> Response:
+        """Any call of a central system, such as `Reset`, `UnlockConnector` or `GetConfiguration`, with its payload as the
+        station's OCPP version writes it. Responds when the station has, within 30 s of the sending. Before, the command
+        waits up to 90 s for the responses to earlier ones. A node that passes the request on waits 60 s.
+        """
+        return await handler.answer_at(http, asked, lambda: operator.command(station_id, body.action, body.payload))
+
+    _add_card_routes(api, handler, operator)
+    api.router.routes.extend(station_history_router(handler).routes)
+    return api.router
+
+
+def _add_card_routes(api: Operations, handler: RequestHandler, operator: StationOperator) -> None:
+    node = handler.node
+
+    @api.get("/cards", "listCards", "List cards", OPERATORS, CardPage)
+    async def list_cards(
+        http: HttpRequest,
+        cursor: Annotated[
+            str | None, Query(pattern=ID_TAG_PATTERN, description="`next_cursor` of the page before")
+        ] = None,
+        limit: Annotated[int, Query(ge=1, le=node.config.limits.page_size_max)] = node.config.limits.page_size_max,
+        q: Annotated[
+            str, Query(max_length=100, description="part of the identifier or driver; case and accents don't matter")
+        ] = "",
+        driver_id: Annotated[DriverId | None, Query()] = None,
+        id_tag: Annotated[
+            tuple[Annotated[str, Field(pattern=ID_TAG_PATTERN)], ...], Query(max_length=100, description="only these")
+        ] = (),
+        asked: AskedNode = None,
+    ) -> Response:
+        """Sorted by identifier."""
+
+        async def answer() -> Answer:
+            return ok(operator.cards(cursor or "", limit, q, driver_id, id_tag))
+
+        return await handler.answer_at(http, asked, answer)
+
+    @api.put(
+        "/cards/{id:card}", "putCard", "Add or change a card", OPERATORS, CardAnswer, "card-exists", "record-changed"
+    )
+    async def put_card(
+        http: HttpRequest,
+        id_tag: _CardPath,
+        body: CardBody,
+        asked: AskedNode = None,
+        if_new: Annotated[bool, Query(description="refuse if that would change a registered card")] = False,
+        if_version: IfVersion = None,
+    ) -> Response:
+        """Upper and lower case are the same. Takes effect at once, also for stations that ask."""
+        card = Card(
+            id_tag=canonical_tag(id_tag),
+            driver_id=body.driver_id,
+            status=body.status,
+            expires_ms=body.expires_ms,
+            parent=body.parent,
+            concurrent=body.concurrent,
+            created_ms=node.clock.now_ms(),
+        )
+
+        async def answer() -> Answer:
+            check_version(if_version, operator.card_version(card.id_tag))
+            return await operator.put_card(card, if_new=if_new)
+
+        return await handler.answer_at(http, asked, answer)
+
+    @api.delete("/cards/{id:card}", "deleteCard", "Delete a card", OPERATORS, CardAnswer, "unknown-card", "card-in-use")
+    async def delete_card(http: HttpRequest, id_tag: _CardPath, asked: AskedNode = None) -> Response:
+        """Returns it as it was. Its sessions stay. A charge that began before and is reported later is billed to its driver."""
+        return await handler.answer_at(http, asked, lambda: operator.delete_card(id_tag))

@@ -1,0 +1,150 @@
+"""Verifies a session's signed values, compares them with its energy, and writes them for the Transparenzsoftware.
+
+That happens when somebody asks, so a key may be set after the charge.
+"""
+
+import warnings
+from base64 import b64encode
+from collections.abc import Iterable, Sequence
+from xml.etree.ElementTree import Element, SubElement, indent, tostring
+
+from nodes.domain.session import Session
+from nodes.domain.stations.ocmf import SIGNED_TOLERANCE_WH, SignedValue, Verdict, ocmf_text, registers_in, sent_key
+from nodes.ocpp.schemas import Json
+
+_BEGIN, _END = "Transaction.Begin", "Transaction.End"
+_OTHER_CURVES = {
+    "secp192k1": ("3046301006072a8648ce3d020106052b8104001f03320004", 96),
+    "secp256k1": ("3056301006072a8648ce3d020106052b8104000a03420004", 128),
+    "brainpoolP256r1": ("305a301406072a8648ce3d020106092b240303020801010703420004", 128),
+}
+"""By OCMF's name: what precedes the coordinates in DER, and their hexadecimal digits."""
+_PLAIN_CHARS = 512
+"""OCPI's limit."""
+
+
+def checked(session: Session, values: Sequence[SignedValue], meter_keys: Sequence[str]) -> Json:
+    """Return the values with their verdicts. Blocks: a millisecond for each value and key, and half a second the first time."""
+    in_order = sorted(values, key=lambda each: (each.at_ms, each.context != _BEGIN))
+    items = [_checked(each, meter_keys) for each in in_order]
+    verdicts = {each["verdict"] for each in items}
+    records = (each["ocmf"] for each in items if each["ocmf"] and each["verdict"] is not Verdict.FAILED)
+    signed_wh = _signed_wh(records, session.energy_wh)
+    return {
+        "session_id": session.id,
+        "verdict": next((each for each in Verdict if each in verdicts), None),
+        "signed_wh": signed_wh,
+        "billed_wh": session.energy_wh,
+        "energy_matches": None if signed_wh is None else abs(signed_wh - session.energy_wh) <= SIGNED_TOLERANCE_WH,
+        "values": items,
+    }
+
+
+def _checked(value: SignedValue, meter_keys: Sequence[str]) -> Json:
+    """Check one value. A key that came with it counts only if the operator has set none: a forger would send their own."""
+    keys, source = list(dict.fromkeys((*meter_keys, *(value.operator_keys or "").split()))), "operator"
+    if not keys and (sent := sent_key(value)) is not None:
+        keys, source = [sent], "station"
+    record = ocmf_text(value.data)
+    verdict, detail, key = _verify(record, keys)
+    key = key or next(iter(keys), None)
+    shown = {"at_ms": value.at_ms, "context": value.context, "data": value.data, "ocmf": record}
+    return shown | {"public_key": key, "key_source": key and source, "verdict": verdict, "detail": detail}
+
+
+def _verify(record: str | None, keys: Sequence[str]) -> tuple[Verdict, str | None, str | None]:
+    """Return the verdict, its reason, and the key that has verified the record."""
+    if record is None:
+        return Verdict.NOT_CHECKED, "its format is not OCMF", None
+    if not keys:
+        return Verdict.NO_KEY, "the operator has not set the meter's public key", None
+    try:
+        from pyocmf import OCMF, PyOCMFError, SpecWarning
+    except ImportError:
+        return Verdict.NOT_CHECKED, "the node needs an extra for that: pip install 'recarga[ocmf]'", None
+    warnings.filterwarnings("ignore", category=SpecWarning)  # most real meters deviate from the specification
+    record = record.replace("ECDSA-brainpool256", "ECDSA-brainpoolP256")  # pyocmf verifies only under this name
+    errors = []
+    for key in keys:
+        try:
+            if OCMF.from_string(record).verify_signature(named := _on_its_curve(key, record)):
+                return Verdict.VERIFIED, None, named
+        except (PyOCMFError, ValueError, TypeError, AttributeError, ArithmeticError, RecursionError) as error:
+            errors.append(str(error).partition("\n")[0][:200])  # such as a key of another curve
+    if len(errors) == len(keys):
+        return Verdict.NOT_CHECKED, errors[0], None
+    return Verdict.FAILED, "the signature does not fit: the record was changed, or the key is another meter's", None
+
+
+def _on_its_curve(key: str, record: str) -> str:
+    """Return a key for the curve that a record names: a bare point doesn't say which of the curves of its size it is on."""
+    for name, (header, digits) in _OTHER_CURVES.items():
+        if f"ECDSA-{name}-" in record and len(key) - digits in range(46, 58):
+            return header + key[-digits:]
+    return key
+
+
+def _signed_wh(records: Iterable[str], billed_wh: int) -> int | None:
+    """Return end minus beginning, which may be in one record or two. A meter may sign several registers, such as before and
+    after the cable's loss: the one closest to the bill is taken.
+    """
+    registers = [each for record in records for each in registers_in(record)]
+    begins = {each.name: each.wh for each in reversed(registers) if each.is_begin}
+    ends = {each.name: each.wh for each in registers if each.is_end}
+    rises = [end_wh - begins[name] for name, end_wh in ends.items() if name in begins]
+    return min(rises, key=lambda wh: abs(wh - billed_wh), default=None)
+
+
+def transparency_xml(values: Sequence[Json]) -> bytes:
+    """Return the OCMF records among checked values as the XML file of S.A.F.E.'s Transparenzsoftware.
+
+    That pairs a beginning and an end by ``transactionId``, and wants exactly one of each. Other records stand alone.
+    """
+    records = {each["ocmf"]: each["public_key"] for each in values if each["ocmf"]}
+    contexts = {record: _context(record) for record in records}
+    is_pair = sorted(filter(None, contexts.values())) == [_BEGIN, _END]
+    root = Element("values")
+    for record, key in records.items():
+        context = contexts[record] if is_pair else None
+        value = SubElement(root, "value", {"transactionId": "1", "context": context} if context else {})
+        if key is not None:
+            SubElement(value, "publicKey", encoding="hex").text = key
+        is_plain = record.isprintable()  # XML changes line ends, and has no control characters
+        data = SubElement(value, "signedData", format="OCMF", encoding="plain" if is_plain else "hex")
+        data.text = record if is_plain else record.encode().hex()
+    indent(root)
+    xml: bytes = tostring(root, "UTF-8", xml_declaration=True)
+    return xml
+
+
+def ocpi_signed_data(values: Sequence[SignedValue], meter_keys: Sequence[str]) -> Json | None:
+    """Return a CDR's ``signed_data``: the OCMF records, with samples only if there is nothing else. Blocks like ``checked``."""
+    kept = [each for each in values if not each.is_sample] or values
+    in_order = sorted(kept, key=lambda each: (each.at_ms, each.context != _BEGIN))
+    items = {item["ocmf"]: item for each in in_order if (item := _checked(each, meter_keys))["ocmf"]}
+    if not items:
+        return None
+    signed = [
+        {
+            "nature": _nature(record),
+            "plain_data": record.split("|")[1][:_PLAIN_CHARS],
+            "signed_data": b64encode(record.encode()).decode(),
+        }
+        for record in items
+    ]
+    key = next((item["public_key"] for item in items.values() if item["public_key"]), None)
+    public = {} if key is None else {"public_key": b64encode(bytes.fromhex(key)).decode()}
+    return {"encoding_method": "OCMF", **public, "signed_values": signed}
+
+
+def _nature(record: str) -> str:
+    if any(each.is_end for each in registers_in(record)):
+        return "End"
+    return "Start" if _context(record) == _BEGIN else "Intermediate"
+
+
+def _context(record: str) -> str | None:
+    """Return whether a record has only the beginning or only the end. Not all stations say that in OCPP."""
+    registers = list(registers_in(record))
+    has_begin, has_end = any(each.is_begin for each in registers), any(each.is_end for each in registers)
+    return None if has_begin == has_end else _BEGIN if has_begin else _END

@@ -1,0 +1,402 @@
+"""Turns what one station reports of its transactions into sessions of its points.
+
+A transaction is *pending*, and stored with its station, until its point and an accepted card are known, or it charges
+without one. Then it is a session. Either is on disk before the station is answered.
+"""
+
+from dataclasses import replace
+from itertools import pairwise
+
+import orjson
+
+from nodes.actors.node_actor import NodeActor
+from nodes.domain.commands import BeginTransaction, ReportTransaction
+from nodes.domain.decide import point_time_ms
+from nodes.domain.history.erasure import ERASED_CARD
+from nodes.domain.point import Point
+from nodes.domain.session import Session
+from nodes.domain.stations.station import CardStatus, PendingTransaction, UnassignedCause, canonical_tag
+from nodes.domain.stations.transaction_rules import NOT_RESERVED, gets_window, transaction_of
+from nodes.ocpp.messages import (
+    CardAnswer,
+    CardUse,
+    Phase,
+    TransactionAnswer,
+    TransactionReport,
+)
+from nodes.ocpp.samples import readings_for, signed_for
+from nodes.ports import Clock, Store
+from nodes.stations.authorization import Authorization
+from nodes.stations.clock import StationClock
+from nodes.stations.connectors import Connectors
+from nodes.stations.matching import Match, Matcher, follows, start_key
+from nodes.stations.pending import STANDBY_WH, authorizes, counted_wh, is_whole, joined, needs_no_card, with_pending
+from nodes.stations.registry import StationRegistry
+from nodes.stations.unassigned import Unassigned
+from nodes.stations.warnings import StationWarnings
+from nodes.tariffs.catalog import offer_at
+
+_REFUSED_MS = 7 * 86_400_000
+"""Some stations don't report the end of a transaction that was refused at its start. After that time it is closed, if it took no
+energy.
+"""
+_PRICED_MAX = 1_500
+"""Readings of one report that a point's actor looks at: more than a day's, by the minute. All are stored."""
+_RISE_WH = 400
+"""A larger step between two of them may be a jump. Fifty of these together are still believed."""
+_NO_CARD = "NoAuthorization"
+"""``id_tag`` of a session that needs no card. No card has it, because theirs are in upper case. None would mean that the card
+is still to be reported.
+"""
+
+
+class Transactions:
+    """The transactions of one station. Its reports come one at a time."""
+
+    def __init__(
+        self,
+        connectors: Connectors,
+        cards: Authorization,
+        warnings: StationWarnings,
+        registry: StationRegistry,
+        node_actor: NodeActor,
+        store: Store,
+        clock: Clock,
+    ) -> None:
+        self.stopping: dict[str, str] = {}
+        """By point, the last session that a card has stopped. It lasts until the cable is pulled."""
+        self.unassigned = Unassigned(connectors, registry, warnings)
+        self._matcher = Matcher(connectors, cards, node_actor, store)
+        self._station_clock = StationClock(connectors, cards, warnings, clock)
+        self._id = connectors.id
+        self._connectors = connectors
+        self._cards = cards
+        self._warnings = warnings
+        self._registry = registry
+        self._node_actor = node_actor
+        self._store = store
+        self._clock = clock
+
+    async def record(self, report: TransactionReport, *, may_begin: bool = True) -> TransactionAnswer:
+        """Record a report, whatever has been recorded of its transaction before. Raises ``TryLater`` and ``StoreError``.
+
+        Without ``may_begin`` it can only complete a session; anything else is kept as unassigned.
+        """
+        if self._registry.is_erased(report.id_tag):
+            report = replace(report, id_tag=ERASED_CARD, signed=())
+        first, *others = await self._matcher.match(report)
+        answer = await self._record(first, may_begin)
+        for each in others:
+            await self._record(each, may_begin)
+        return answer
+
+    async def read_connector(self, report: TransactionReport) -> None:
+        """Record readings that name no transaction."""
+        await self.record(report, may_begin=False)
+
+    def id_at_station(self, session: Session) -> str | None:
+        """Return the id that the station itself uses for a session's transaction: it may not be the one that it was given."""
+        return self._matcher.id_at_station(session)
+
+    def id_in_samples(self, session: Session) -> str | None:
+        """Return the id that a session's last sample had, if it is known. Other charges may have the same."""
+        return self._matcher.sample_id(session)
+
+    async def _record(self, match: Match, may_begin: bool) -> TransactionAnswer:
+        name, report, session = match.name, match.report, match.session
+        point = self._node_actor.point(session.point_id) if session else None
+        if point and session and transaction_of(point, self._id, name) is session:
+            report = await self._station_clock.adjusted(session, report)
+        before = next((each for each in self._connectors.record.pending if each.id == name), None)
+        known = joined(before, name, report)
+        if known.id_tag == ERASED_CARD:
+            known = replace(known, signed=())
+        if session is None and known.next_seq_no is not None and known.readings:  # it has a start
+            await self._keep_lost_stop(known)
+        if session is None and (match.cause is not None or not may_begin):
+            cause = match.cause or UnassignedCause.NOT_ACCEPTED
+            if report.phase is Phase.STARTED:
+                await self._close_before_unbilled(match)
+            self.unassigned.keep(name, _with_known(report, known), cause, match.former)
+            await self._node_actor.flushed()
+            return TransactionAnswer(name, self._check(report, None) if may_begin else CardAnswer(CardStatus.INVALID))
+        if session is None:
+            return await self._record_new(match, known, is_pending=before is not None)
+        segment = self._keep_readings(session, known, report)  # first, so that they share the commit of the event
+        if point is None or transaction_of(point, self._id, name) is not session:  # it is closed: this is a repetition
+            card = self._check(report, None)
+        elif may_begin:
+            card = await self._go_on(point, session, known, report)
+        else:  # no card pays that didn't before
+            card = self._check(report, None)
+            await self._report(point, known, report.stop_wh)
+        if before is not None:  # after a crash there may be both
+            await self._set_pending(name, None)
+        if not self._node_actor.journal.is_durable(segment):
+            await self._node_actor.journal.flushed(segment)
+        return TransactionAnswer(name, card, (session.cost_minor, session.currency))
+
+    async def _keep_lost_stop(self, new: PendingTransaction) -> None:
+        """Show the operator what a connector has counted since the last reading of a charge whose stop hasn't come."""
+        if (point := self._point_of(new)) and (former := await self._matcher.last_if_open(point)):
+            self.unassigned.keep_lost_stop(former, *new.readings[0])
+
+    async def _record_new(self, match: Match, known: PendingTransaction, *, is_pending: bool) -> TransactionAnswer:
+        """Record a report of a transaction that has no session yet."""
+        name, report, session = match.name, match.report, None
+        await self._give_up_earlier(match)
+        if is_whole(known, report) and None in (known.id_tag, known.connector) and not counted_wh(known):
+            card = self._check(report, None)  # a cable without a card, or a card without a cable
+        elif (point := self._point_of(known)) is None:
+            return await self._keep_without_point(known, report)
+        else:
+            card, pending = await self._begin(point, known, report)
+            if pending is not None:
+                if counted_wh(pending) > STANDBY_WH:  # until a bill has it
+                    self.unassigned.keep(name, _with_known(report, known), UnassignedCause.NO_CHARGE, None)
+                await self._set_pending(name, pending)
+                return TransactionAnswer(name, card)
+            session = transaction_of(point, self._id, name)
+            if session is not None:
+                await self._node_actor.journal.flushed(self._keep_readings(session, known, report, is_new=True))
+        if is_pending:
+            await self._set_pending(name, None)
+        return TransactionAnswer(name, card, None if session is None else (session.cost_minor, session.currency))
+
+    def _keep_readings(
+        self, session: Session, known: PendingTransaction, report: TransactionReport, *, is_new: bool = False
+    ) -> int:
+        """Add a report's readings and signed values to the journal, with those that were pending. Returns their segment."""
+        readings = readings_for(session, report, known.readings, is_new=is_new)
+        keep_s = self._node_actor.config.keep_history_s
+        closed_ms = None if is_new or session.is_open else session.ended_ms
+        if keep_s is not None and closed_ms is not None and closed_ms < self._clock.now_ms() - keep_s * 1000:
+            readings = []  # a repetition of those that may be in the archive
+        signed = []
+        if known.signed and not (session.id_tag or "").startswith(ERASED_CARD):  # they would hold the card
+            values = dict.fromkeys((*known.signed, *report.signed))
+            signed = signed_for(session, values, self._connectors.record.meter_keys)
+        return self._node_actor.journal.add_readings(session, readings, signed, is_end=report.phase is Phase.ENDED)
+
+    async def _close_before_unbilled(self, start: Match) -> None:
+        """Close, at its last reading, a bill that the reports of an unbilled charge would be added to: in OCPP 1.6 that of its
+        connector, whose stop would have come first, and in 2.0.1 one with the same id.
+        """
+        earlier = [start.former]
+        if start.report.seq_no is None and (point := self._connectors.point(start.report.connector)) is not None:
+            earlier = [point.session, *point.open_sessions.values()]
+        for each in earlier:
+            if each is None or each.started_ms > start.report.at_ms:
+                continue
+            if each.is_open and each.station_id == self._id and each.transaction_id is not None:
+                end = each.metered_ms or each.started_ms, "Other"
+                await self._connectors.command(
+                    each.point_id, ReportTransaction(self._id, each.transaction_id, (), *end)
+                )
+
+    async def _give_up_earlier(self, match: Match) -> None:
+        """Stop waiting for transactions that can't be told from a new one: a session with the same id ends at its last
+        reading. In OCPP 1.6, what was pending at the connector stays unassigned.
+        """
+        former, report = match.former, match.report
+        if former is not None and former.is_open and former.transaction_id == match.name:
+            end = former.metered_ms or former.started_ms, "Other"
+            await self._connectors.command(former.point_id, ReportTransaction(self._id, match.name, (), *end))
+        if report.seq_no is None and report.phase is Phase.STARTED:
+            for each in self._connectors.record.pending:
+                if each.connector == report.connector and each.id != match.name:
+                    await self._set_pending(each.id, None)
+
+    async def _begin(
+        self, point: Point, known: PendingTransaction, report: TransactionReport
+    ) -> tuple[CardAnswer | None, PendingTransaction | None]:
+        """Start the session. Returns whether the card may charge, and the transaction if it stays pending."""
+        is_over = known.ended_ms is not None
+        is_free = not is_over and needs_no_card(known, report)
+        if known.id_tag is None and not is_over and not is_free:
+            return None, known
+        await self._end_earlier(point, known)
+        await self._connectors.clear_fault(point)  # it charges
+        wanted, card = await self._beginning(point, known, report)
+        wanted = replace(wanted, reuses_id=True)  # ``Matcher`` has found no session of it
+        if is_free:
+            wanted = replace(wanted, id_tag=_NO_CARD, is_permitted=True)
+        is_late = point.session is not None and point.session.station_id == self._id  # a later transaction is known
+        if is_late or self._cards.is_before_reservation(point, wanted, report.at_ms):
+            wanted = replace(wanted, is_permitted=False)
+        elif wanted.is_permitted and not gets_window(point, wanted, point_time_ms(point, self._clock.now_ms())):
+            if is_free and report.card_use is not CardUse.NOT_NEEDED:
+                return None, known  # the driver who has reserved may still show a card
+            card = _blocked(card)
+        is_refused = not is_free and (card is None or card.status is not CardStatus.ACCEPTED)
+        if is_refused and report.seq_no is not None and not is_over and counted_wh(known) <= STANDBY_WH:
+            return card, replace(known, refused_driver=wanted.driver_id)  # another card may follow
+        answer = await self._connectors.command(point.id, wanted)
+        if session := transaction_of(point, self._id, known.id):
+            await self._station_clock.on_start(session, report)
+        if wanted.is_permitted and orjson.loads(answer.body)["reason"] == NOT_RESERVED:
+            card = _blocked(card)  # somebody has reserved meanwhile
+        if known.id_tag is None and not is_whole(known, report):
+            known = replace(known, reason=None)  # the report with the card may still come: the session stays open
+        if len(known.readings) > 1 or is_over:
+            await self._report(point, known, report.stop_wh)
+        if is_over and known.next_seq_no is None and counted_wh(known):
+            self._warnings.warn(f"transaction {known.id} is billed from its first sample: its start was not reported")
+        return card, None
+
+    async def _go_on(
+        self, point: Point, session: Session, known: PendingTransaction, report: TransactionReport
+    ) -> CardAnswer | None:
+        """Add a report to its session. Returns whether its card may charge."""
+        if session.transaction_id and session.transaction_id != known.id:
+            known = replace(known, id=session.transaction_id)
+        card = self._check(report, point)
+        if report.card_use is not None:
+            self.stopping[point.id] = session.id if report.card_use is CardUse.STOPS else ""
+        is_start, was_nameless = report.phase is Phase.STARTED, session.id_tag is None
+        is_named = was_nameless and report.id_tag is not None
+        has_no_payer = session.energy_wh <= STANDBY_WH or session.id_tag == _NO_CARD
+        takes_over = authorizes(report) and report.id_tag is not None and has_no_payer
+        is_earlier = (
+            report.has_first_reading and known.readings and known.readings[0][1] < (session.meter_start_wh or 0)
+        )
+        if is_start or is_named or takes_over or is_earlier:
+            wanted, begun = await self._beginning(point, known, report)
+            await self._connectors.command(point.id, replace(wanted, replaces_card=takes_over and wanted.is_permitted))
+            if (is_start or takes_over) and not was_nameless:
+                is_late = point.session is not None and point.session.station_id == self._id
+                card = _blocked(begun) if session.reason == NOT_RESERVED and not is_late else begun
+        if was_nameless and session.is_open and (is_start or is_named) and known.ended_ms is None:
+            known = replace(known, ended_ms=session.ended_ms, reason="Other")  # it had only waited for this
+        if not is_start or len(known.readings) > 1 or known.ended_ms is not None:
+            await self._report(point, known, report.stop_wh)
+        return card
+
+    async def _beginning(
+        self, point: Point, known: PendingTransaction, report: TransactionReport
+    ) -> tuple[BeginTransaction, CardAnswer | None]:
+        """Return the command that begins a transaction, and whether its card may charge."""
+        driver_id, is_theirs = self._cards.payer(point, known, is_shown=report.card_use is CardUse.SHOWN)
+        card, record = None, None
+        if known.id_tag is not None and is_theirs:
+            card = self._cards.check(known.id_tag, point if known.ended_ms is None else None)
+            record = self._registry.card(known.id_tag)
+        elif known.id_tag is not None:
+            card = CardAnswer(CardStatus.INVALID)
+        else:
+            card = self._check(report, None)
+        if known.refused_driver is not None:
+            driver_id, card = known.refused_driver, None if report.id_tag is None else _blocked(card)
+        began_ms = min(known.began_ms, self._clock.now_ms())
+        offer = await offer_at(self._node_actor, self._store, point, driver_id, began_ms)
+        wanted = BeginTransaction(
+            station_id=self._id,
+            transaction_id=known.id,
+            driver_id=driver_id,
+            id_tag=None if known.id_tag is None else canonical_tag(known.id_tag),
+            began_ms=known.began_ms,
+            meter_start_wh=known.readings[0][1] if known.readings else None,
+            is_permitted=card is not None and card.status is CardStatus.ACCEPTED,
+            group=() if record is None else self._registry.group_of(record),
+            price=(offer.price_per_kwh_minor, offer.currency),
+            tariff_id=offer.tariff_id,
+            time_zone=offer.time_zone,
+            start_key=start_key(report),
+        )
+        return wanted, card
+
+    async def _report(self, point: Point, known: PendingTransaction, stop_wh: int | None) -> None:
+        """Record readings, and the end."""
+        session = transaction_of(point, self._id, known.id)
+        if session is None or not (known.readings or known.ended_ms):
+            return
+        before = replace(session) if session.is_open and known.ended_ms is not None else None
+        command = ReportTransaction(self._id, known.id, _thinned(known.readings), known.ended_ms, known.reason, stop_wh)
+        await self._connectors.command(point.id, command)
+        self.unassigned.forget_billed(session)
+        if before is not None and (doubt := _doubt(session, before)) is not None:
+            self._warnings.warn(f"session {session.id} is billed {session.energy_wh} Wh, but {doubt}")
+        if known.ended_ms is not None:
+            await self._connectors.apply_waiting_fault(point)
+
+    async def _end_earlier(self, point: Point, first: PendingTransaction) -> None:
+        """End what must be over when a point's next transaction begins."""
+        former, start_wh = point.session, first.readings[0][1] if first.readings else None
+        if former is not None and former.is_open and follows(former, first.began_ms, start_wh):
+            assert former.station_id is not None and former.transaction_id is not None
+            if former.transaction_id != first.id:  # it has ended, and its end is still to be reported
+                over = ReportTransaction(former.station_id, former.transaction_id, ended_ms=first.began_ms)
+                await self._connectors.command(point.id, over)
+        for old in list(point.open_sessions.values()):
+            if old.reason == NOT_RESERVED and not old.energy_wh and old.started_ms + _REFUSED_MS < first.began_ms:
+                assert old.station_id is not None and old.transaction_id is not None
+                end = old.started_ms, "DeAuthorized"
+                await self._connectors.command(
+                    point.id, ReportTransaction(old.station_id, old.transaction_id, (), *end)
+                )
+
+    async def _keep_without_point(self, known: PendingTransaction, report: TransactionReport) -> TransactionAnswer:
+        """Keep a transaction until its point is known, and refuse the card unless that is still to come."""
+        is_to_come = known.connector is None and report.seq_no is not None and bool(self._connectors.record.connectors)
+        is_waiting = is_to_come and known.next_seq_no is not None and known.ended_ms is None
+        if not is_waiting or counted_wh(known) > STANDBY_WH:
+            self.unassigned.keep(known.id, _with_known(report, known), UnassignedCause.NO_POINT, None)
+        await self._set_pending(known.id, known if is_to_come or known.ended_ms is None else None)
+        return TransactionAnswer(known.id, self._check(report, None) if is_waiting else CardAnswer(CardStatus.INVALID))
+
+    async def _set_pending(self, name: str, pending: PendingTransaction | None) -> None:
+        """Store or remove a pending transaction. Returns when that is durable."""
+        station = self._connectors.record
+        others = tuple(each for each in station.pending if each.id != name)
+        self._registry.note(replace(station, pending=others if pending is None else with_pending(others, pending)))
+        await self._node_actor.flushed()
+
+    def _check(self, report: TransactionReport, point: Point | None) -> CardAnswer | None:
+        """Return whether a report's card may charge. One that stops may be charging elsewhere."""
+        if report.card_use is CardUse.NOT_NEEDED:
+            return CardAnswer(CardStatus.ACCEPTED)  # C02.FR.02
+        stops = report.phase is Phase.ENDED or report.card_use is CardUse.STOPS
+        return None if report.id_tag is None else self._cards.check(report.id_tag, None if stops else point)
+
+    def _point_of(self, known: PendingTransaction) -> Point | None:
+        """Return a transaction's point. Without connector and readings, the driver hasn't chosen one yet."""
+        return self._connectors.point(known.connector) if known.connector is not None or known.readings else None
+
+
+def _with_known(report: TransactionReport, known: PendingTransaction) -> TransactionReport:
+    """Return a report with what earlier ones have said of its transaction."""
+    return replace(report, connector=known.connector, id_tag=known.id_tag, readings=known.readings)
+
+
+def _blocked(card: CardAnswer | None) -> CardAnswer | None:
+    """Return the answer for a card that can't have the point."""
+    return replace(card, status=CardStatus.BLOCKED) if card is not None and card.status is CardStatus.ACCEPTED else card
+
+
+def _thinned(readings: tuple[tuple[int, int], ...]) -> tuple[tuple[int, int], ...]:
+    """Return about ``_PRICED_MAX`` of a report's readings, in order. Those around a fall or a jump of the register stay, so
+    that the energy is the same.
+    """
+    if len(readings) <= _PRICED_MAX:
+        return readings
+    ordered, step = sorted(readings), len(readings) // _PRICED_MAX + 1
+    breaks = {at for at, (before, after) in enumerate(pairwise(ordered)) if not 0 <= after[1] - before[1] <= _RISE_WH}
+    kept = {*range(0, len(ordered), step), *(at + near for at in (0, *breaks) for near in range(3)), len(ordered) - 1}
+    return tuple(ordered[at] for at in sorted(kept) if at < len(ordered))
+
+
+def _doubt(ended: Session, before: Session) -> str | None:
+    """Return why an operator should look at a bill. ``before``: the session before its end."""
+    if ended.meter_stop_wh is None:
+        return "the station has sent no energy register. Let it sample Energy.Active.Import.Register"
+    if ended.implausible_wh is not None:
+        return "its last reading is implausible"
+    if ended.meter_peak_wh is not None:
+        return "the meter's register went back"
+    if ended.meter_start_wh is not None and ended.meter_stop_wh - ended.meter_start_wh != ended.energy_wh:
+        return "the meter's register jumped"
+    if before.meter_start_wh == 0 and ended.meter_start_wh:
+        return "its start had no register, so that it is billed from the first sample"
+    if ended.energy_wh < before.energy_wh - STANDBY_WH:
+        return f"its samples had counted {before.energy_wh} Wh"
+    return None

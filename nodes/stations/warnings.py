@@ -1,0 +1,93 @@
+"""What an operator has to know about a station: refused messages, doubtful bills."""
+
+import logging
+from typing import NamedTuple
+
+from nodes.ports import Clock
+from nodes.stations.registry import StationRegistry
+
+CONNECTION_REFUSED = "a connection was refused"
+MAKE_LENIENT = "Make the station lenient to accept it"
+NEEDS_RESTART = "it uses its new password only after a restart. Restart it when nobody charges"
+CARD_REMAINS = "a blocked or deleted card may still charge here offline"
+"""Parts of warnings that are withdrawn when their cause is gone."""
+_WITHDRAWN = (CONNECTION_REFUSED, MAKE_LENIENT, NEEDS_RESTART, CARD_REMAINS)
+_LOG_EVERY_MS = 60_000
+"""A station that deviates from the standard does so in every message."""
+_LOG_HARMLESS_EVERY_MS = 86_400_000
+
+_log = logging.getLogger(__name__)
+
+
+class _Warning(NamedTuple):
+    text: str
+    at_ms: int
+
+
+class StationWarnings:
+    """Keeps the last warning about one station, for the API, and logs it.
+
+    A harmless deviation is shown only while there is no other warning. When a warning is withdrawn, the one before is shown again.
+    """
+
+    def __init__(self, station_id: str, registry: StationRegistry, clock: Clock) -> None:
+        self._id = station_id
+        self._registry = registry
+        self._clock = clock
+        self._warnings: dict[str, _Warning] = {}
+        """The last one with each part of ``_WITHDRAWN``, and the last other one. Oldest first."""
+        self._harmless: _Warning | None = None
+        self._logged_ms: dict[int, int] = {}
+        """By the interval of the kind of warning."""
+
+    @property
+    def last(self) -> str | None:
+        """The warning to show."""
+        return None if (shown := self._shown()) is None else shown.text
+
+    @property
+    def last_ms(self) -> int | None:
+        """When that was last seen."""
+        return None if (shown := self._shown()) is None else shown.at_ms
+
+    def keep(self, text: str) -> None:
+        """Keep a warning without logging it."""
+        kind = next((part for part in _WITHDRAWN if part in text), "")
+        self._warnings.pop(kind, None)
+        self._warnings[kind] = _Warning(_printable(text), self._clock.now_ms())
+
+    def withdraw(self, part: str) -> None:
+        """Forget the warnings that contain that text."""
+        self._warnings = {kind: each for kind, each in self._warnings.items() if part not in each.text}
+
+    def warn(self, text: str) -> None:
+        """Keep and log a warning."""
+        self.keep(text)
+        _log.warning("station %s: %s", self._id, self.last)
+
+    def warn_of_message(self, text: str) -> None:
+        """Keep a warning that may come with every message. It is logged now and then, and never for strangers."""
+        self.keep(text)
+        self._log_now_and_then(text, _LOG_EVERY_MS)
+
+    def warn_of_harmless(self, text: str) -> None:
+        """Keep a deviation that needs no action. It is logged once a day, and never for strangers."""
+        self._harmless = _Warning(_printable(text), self._clock.now_ms())
+        self._log_now_and_then(text, _LOG_HARMLESS_EVERY_MS)
+
+    def _log_now_and_then(self, text: str, every_ms: int) -> None:
+        now_ms, logged_ms = self._clock.now_ms(), self._logged_ms.get(every_ms)
+        if self._id in self._registry.stations and (logged_ms is None or not 0 <= now_ms - logged_ms < every_ms):
+            self._logged_ms[every_ms] = now_ms
+            _log.warning("station %s: %s", self._id, _printable(text))
+
+    def _shown(self) -> _Warning | None:
+        if self._warnings:
+            return next(reversed(self._warnings.values()))
+        station = self._registry.find(self._id)
+        return None if station is not None and station.lenient else self._harmless
+
+
+def _printable(text: str) -> str:
+    """Return a text that may quote the station, without control characters."""
+    return text if text.isprintable() else "".join(each if each.isprintable() else "?" for each in text)

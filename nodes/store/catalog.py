@@ -1,0 +1,56 @@
+"""Loads what the rules of points need of tariffs and groups."""
+
+from collections.abc import Collection, Iterable
+from typing import Any
+
+from sqlalchemy import Connection
+from sqlmodel import col, func, select, tuple_
+
+from nodes.domain.point import Point
+from nodes.domain.tariffs.catalog import Catalog, GroupVersion, TariffVersion
+from nodes.store.models import CompanyRow, GroupRow, TariffRow
+from nodes.store.queries import records
+
+_IDS_AT_ONCE = 500
+"""Databases limit the parameters of a statement."""
+
+
+def load_catalog(connection: Connection, points: Iterable[Point]) -> Catalog:
+    """Return the tariffs, the last version of each group, and the name of the company."""
+    catalog = Catalog(_load_tariffs(connection, points), records(connection, GroupVersion, _last_versions(GroupRow)))
+    catalog.company = connection.scalar(select(CompanyRow.name))
+    return catalog
+
+
+def _load_tariffs(connection: Connection, points: Iterable[Point]) -> list[TariffVersion]:
+    """Return the last version of each tariff, those that the points and their bookings name, and those of their groups."""
+    found = {version.id: version for version in records(connection, TariffVersion, _last_versions(TariffRow))}
+    if not found:
+        return []
+    named = {
+        record.tariff_id
+        for point in points
+        for record in (
+            point.spec,
+            point.session,
+            point.ended_session,
+            *point.reservations.values(),
+            *point.open_sessions.values(),
+        )
+        if record is not None and record.tariff_id is not None
+    }
+    found |= _by_ids(connection, named - found.keys())
+    of_groups = {tariff_id for version in found.values() for _, tariff_id in version.groups}
+    return list((found | _by_ids(connection, of_groups - found.keys())).values())
+
+
+def _last_versions(model: type[TariffRow | GroupRow]) -> Any:
+    last = select(model.name, func.max(model.version)).group_by(model.name)
+    return select(model).where(tuple_(col(model.name), col(model.version)).in_(last)).order_by(model.name)
+
+
+def _by_ids(connection: Connection, ids: Collection[str]) -> dict[str, TariffVersion]:
+    ordered = sorted(ids)
+    parts = (ordered[start : start + _IDS_AT_ONCE] for start in range(0, len(ordered), _IDS_AT_ONCE))
+    queries = (select(TariffRow).where(col(TariffRow.id).in_(part)) for part in parts)
+    return {version.id: version for query in queries for version in records(connection, TariffVersion, query)}

@@ -1,0 +1,24 @@
+"""A batch as one SQLite transaction of prepared statements."""
+
+import sqlite3
+
+from nodes.store.batch import STATEMENTS, Rows
+from nodes.store.sqlite.writer_process import WriterProcess
+
+
+class SqliteBatchWriter:
+    """A ``BatchWriter`` on a connection in autocommit mode."""
+
+    def __init__(self, connection: sqlite3.Connection | WriterProcess) -> None:
+        self._connection = connection
+
+    def write(self, rows: Rows) -> None:
+        """See ``BatchWriter.write``."""
+        if not rows:
+            return
+        connection = self._connection
+        with connection:
+            connection.execute("begin immediate")
+            for statement in STATEMENTS:
+                if parameters := rows.get(statement):
+                    connection.executemany(statement.for_one, parameters)

@@ -1,0 +1,1 @@
+"""Named tariffs, groups of drivers and quotes (docs/guides/write_a_tariff.md)."""

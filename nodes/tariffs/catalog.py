@@ -1,0 +1,249 @@
+"""Changes a node's tariffs, groups and company: makes versions, writes them through the journal, and tells the points."""
+
+import logging
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import replace
+
+from nodes.actors.node_actor import NodeActor
+from nodes.documents import Finding
+from nodes.domain.point import Point
+from nodes.domain.tariffs.catalog import MAX_TARIFFS, Company, GroupVersion, TariffVersion, definition_of, name_in
+from nodes.domain.tariffs.pricing import Tariff
+from nodes.domain.tariffs.rules import Offer, assigned, misfit, offer, why_not_in_force, zone_of
+from nodes.ports import Clock, Store
+from nodes.sites.registry import SiteRegistry
+from nodes.store.queries import price_at, settings_at
+from nodes.tariffs import queries
+from nodes.tariffs.entries import TariffEntry, group_findings, has_groups_itself
+
+_log = logging.getLogger(__name__)
+_POLL_S = 0.005
+
+
+class TariffCatalog:
+    """A node's tariffs and groups. A change is in force at once, and on disk with the journal's next batch."""
+
+    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, sites: SiteRegistry) -> None:
+        self.catalog = node_actor.tariffs
+        self.catalog.site_of = sites.site_of
+        self.was_erased: Callable[[str], object] = lambda _driver_id: None
+        """Whether a driver of this name has been erased. The node sets it."""
+        self._node_actor = node_actor
+        self._company = node_actor.recovered(queries.load) or Company(node_actor.config.node_id)
+        self._store = store
+        self._clock = clock
+        self._sites = sites
+        self._of_sites = {site.id: (site.tariff, site.time_zone, site.points) for site in sites.all()}
+        sites.watch(self._on_site)
+
+    async def start(self) -> None:
+        """Give the points the versions and prices of now: time has passed, or a crash came after a new version."""
+        if not self.catalog.last and all(
+            each.spec.company == self.catalog.company for each in self._node_actor.points()
+        ):
+            return
+        for point in self._node_actor.points():
+            if reason := why_not_in_force(self.catalog, point.id, point.spec, self._sites.site_of(point.id)):
+                _log.warning("%s keeps its former price: %s", point.id, reason)
+            self._node_actor.actors[point.id].reprice()
+        await self.settled()
+
+    async def settled(self) -> None:
+        """Wait until all points have what is in force, and that is on disk. A point that is late has it before its next request."""
+        until_s = self._clock.monotonic_s() + self._node_actor.config.limits.wait_ms(None) / 2000
+        waiting = list(self._node_actor.actors.values())
+        while (waiting := [each for each in waiting if each.is_repricing]) and self._clock.monotonic_s() < until_s:
+            await self._clock.sleep_s(_POLL_S)
+        await self._node_actor.flushed()
+
+    def name_company(self, name: str | None) -> None:
+        """Give the company a name, or none. The points have it when they are ``settled``."""
+        self._save_company(replace(self._company, name=name))
+        for point in self._node_actor.points():
+            self._node_actor.actors[point.id].reprice()
+
+    def import_company(self, name: str | None) -> None:
+        """Take the name in the points file, unless the file had it before. The points get it with ``start``."""
+        if name is not None and name != self._company.file_name:
+            self._save_company(replace(self._company, name=name, file_name=name))
+
+    def _save_company(self, company: Company) -> None:
+        self._company, self.catalog.company = company, company.name
+        self._node_actor.journal.register(company)
+
+    async def find(self, tariff_id: str) -> Tariff:
+        """Return the tariff of any version that a booking names."""
+        return (await _version(self._node_actor, self._store, tariff_id)).tariff
+
+    def points_by_tariff(self) -> dict[str, list[Point]]:
+        """Return the points that each tariff is assigned to, directly or through a site."""
+        points: dict[str, list[Point]] = {}
+        for point in self._node_actor.points():
+            if (name := assigned(point.spec, self._sites.site_of(point.id))) is not None:
+                points.setdefault(name, []).append(point)
+        return points
+
+    def groups_of(self, name: str) -> dict[str, str]:
+        """Return a tariff's groups, each with the name of its tariff."""
+        version = self.catalog.current(name)
+        return {} if version is None else {group: name_in(tariff_id) for group, tariff_id in version.groups}
+
+    def naming(self, name: str) -> list[TariffVersion]:
+        """Return the tariffs that give this one to a group."""
+        with_groups = (each for each in self.catalog.last.values() if each.groups)
+        return [each for each in with_groups if any(name_in(tariff_id) == name for _, tariff_id in each.groups)]
+
+    def uses(self, name: str) -> list[str]:
+        """Return the points, sites and tariffs that name a tariff."""
+        return [
+            *(point.id for point in self.points_by_tariff().get(name, ())),
+            *(f"the site {site.id}" for site in self._sites.all() if site.tariff == name),
+            *(f"the tariff {version.name}" for version in self.naming(name)),
+        ]
+
+    def conflicts(self, name: str, tariff: Tariff, groups: Mapping[str, str]) -> list[Finding]:
+        """Return why a valid tariff can't become the next version of that name."""
+        tariffs = {version.name: version.tariff for version in self.catalog.all_current()}
+        if name not in tariffs and len(tariffs) >= MAX_TARIFFS:
+            return [Finding((), f"a node has at most {MAX_TARIFFS:,} tariffs; delete one first")]
+        known = [group for group in self.catalog.groups if self.catalog.group(group)]
+        findings = list(group_findings(name, tariff, groups, tariffs, known))
+        findings += (has_groups_itself(*each) for each in groups.items() if each[1] != name and self.groups_of(each[1]))
+        for parent in self.naming(name)[:1]:
+            if groups:
+                findings.append(
+                    Finding(("groups",), f"{parent.name} gives this tariff to a group, so it can't have any")
+                )
+            elif parent.tariff.currency != tariff.currency:
+                message = f"expected {parent.tariff.currency}, as in {parent.name}, which gives this tariff to a group"
+                findings.append(Finding(("currency",), message))
+        if findings:
+            return findings
+        used = {name: tariff} | {other: tariffs[other] for other in groups.values()}
+        return self.misfits(name, used, self.points_by_tariff())
+
+    def misfits(
+        self,
+        name: str,
+        tariffs: Mapping[str, Tariff],
+        by_tariff: Mapping[str, list[Point]],
+        without: Collection[str] = (),
+    ) -> list[Finding]:
+        """Return the first reason why the points that ``name`` applies at, but for some, can't have one of the tariffs."""
+        names = (name, *(parent.name for parent in self.naming(name)))
+        for point in (point for each in names for point in by_tariff.get(each, ()) if point.id not in without):
+            zone = zone_of(point.spec, self._sites.site_of(point.id))
+            for other, tariff in tariffs.items():
+                if reason := misfit(other, tariff, point.id, point.spec.currency, zone):
+                    return [Finding((), reason)]
+        return []
+
+    def put(self, entries: Iterable[TariffEntry], by: str | None = None) -> None:
+        """Make the next versions of tariffs without ``conflicts``, unless nothing changes.
+
+        A version names those of its groups, so a new one of these makes a new one of it too.
+        """
+        changed = {entry.name for entry in sorted(entries, key=lambda each: bool(each.groups)) if self._add(entry, by)}
+        for parent in self.catalog.all_current():
+            if any(name_in(tariff_id) in changed for _, tariff_id in parent.groups):
+                self._add(TariffEntry(parent.name, parent.tariff, self.groups_of(parent.name), parent.short_form), by)
+                changed.add(parent.name)
+        for name, points in self.points_by_tariff().items():
+            for point in points if name in changed else ():
+                self._node_actor.actors[point.id].reprice()
+
+    def put_group(
+        self, name: str, drivers: Iterable[str] | None, by: str | None = None, file_digest: str | None = None
+    ) -> GroupVersion:
+        """Make the next version of a group, unless nothing changes. ``drivers`` None deletes it."""
+        last = self.catalog.groups.get(name)
+        members = None if drivers is None else tuple(sorted(set(drivers)))
+        digest = file_digest or (None if last is None else last.file_digest)
+        if last is not None and (last.drivers, last.file_digest) == (members, digest):
+            return last
+        number, created_ms = self._next(last)
+        group = self.catalog.groups[name] = GroupVersion(
+            id=self._id(name, number),
+            name=name,
+            version=number,
+            drivers=members,
+            created_ms=created_ms,
+            created_by=by,
+            file_digest=digest,
+        )
+        self._node_actor.journal.register(group)
+        return group
+
+    def _add(self, entry: TariffEntry, by: str | None) -> bool:
+        name, last = entry.name, self.catalog.last.get(entry.name)
+        definition = None if entry.tariff is None else definition_of(entry.tariff)
+        ids = tuple((group, self.catalog.last[other].id) for group, other in entry.groups.items())
+        digest = entry.file_digest or (None if last is None else last.file_digest)
+        if last is not None and (last.definition, last.groups, last.file_digest) == (definition, ids, digest):
+            return False
+        number, created_ms = self._next(last)
+        version = TariffVersion(
+            id=self._id(name, number),
+            name=name,
+            version=number,
+            definition=definition,
+            groups=ids,
+            short_form=entry.short_form,
+            created_ms=created_ms,
+            created_by=by,
+            file_digest=digest,
+        )
+        self.catalog.add(version)
+        self._node_actor.journal.register(version)
+        return True
+
+    def _next(self, last: TariffVersion | GroupVersion | None) -> tuple[int, int]:
+        """Return the next version's number, and its time, which doesn't go back with the clock."""
+        now_ms = self._clock.now_ms()
+        return (1, now_ms) if last is None else (last.version + 1, max(now_ms, last.created_ms))
+
+    def _id(self, name: str, number: int) -> str:
+        return f"{self._node_actor.config.node_id}.{name}.v{number}"
+
+    def _on_site(self, site_id: str) -> None:
+        """Tell the points that a site had or has, if its tariff may have changed for them."""
+        site = self._sites.get(site_id)
+        before = self._of_sites.get(site_id, (None, None, ()))
+        after = self._of_sites[site_id] = (
+            (None, None, ()) if site is None else (site.tariff, site.time_zone, site.points)
+        )
+        if after != before and self.catalog.last:
+            for wired in (*before[2], *after[2]):
+                self._node_actor.actors[wired.point_id].reprice()
+
+
+async def offer_at(node_actor: NodeActor, store: Store, point: Point, driver_id: str, at_ms: int) -> Offer:
+    """Return what a driver who plugged in at an earlier time pays by; as now, if the point is younger."""
+    catalog, spec = node_actor.tariffs, point.spec
+    if not catalog.last:  # a program's own store needn't know of tariffs
+        price = None if at_ms >= point.changed_ms else await store.read(price_at, point.id, at_ms)
+        return Offer(*(price or (spec.price_per_kwh_minor, spec.currency)))
+    if at_ms < point.changed_ms:
+        await node_actor.flushed()
+        former = await store.read(settings_at, point.id, at_ms)
+        spec = former or spec
+    groups = {}
+    for name, tariff_id in () if spec.tariff_id is None else (await _version(node_actor, store, spec.tariff_id)).groups:
+        await _version(node_actor, store, tariff_id)
+        group = catalog.groups.get(name)
+        if group is not None and at_ms < group.created_ms:
+            await node_actor.flushed()
+            group = await store.read(queries.find_group, name, at_ms)
+        if group is not None:
+            groups[name] = group
+    return offer(catalog, spec, driver_id, at_ms, groups)
+
+
+async def _version(node_actor: NodeActor, store: Store, tariff_id: str) -> TariffVersion:
+    """Return a version that exists, and keep it in memory for the rules."""
+    if tariff_id not in node_actor.tariffs.versions:
+        (version,) = await store.read(
+            queries.list_tariff_versions, name_in(tariff_id), int(tariff_id.rpartition(".v")[2]), 1
+        )
+        node_actor.tariffs.add(version)
+    return node_actor.tariffs.versions[tariff_id]

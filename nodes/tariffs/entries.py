@@ -1,0 +1,88 @@
+"""Reads a tariff as a request or a points file gives it, and checks its groups."""
+
+import json
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass, field
+
+from nodes.documents import Finding, Plain
+from nodes.documents.problems import found, suggestion
+from nodes.domain.ids import is_slug
+from nodes.domain.tariffs.pricing import Tariff, gap, read_tariff
+from nodes.domain.tariffs.rules import NO_TARIFF
+
+_RESERVED_NAMES = (NO_TARIFF, "preview")
+
+
+@dataclass(frozen=True, slots=True)
+class TariffEntry:
+    """A tariff as a request or a points file gives it."""
+
+    name: str
+    tariff: Tariff | None
+    """None: delete it."""
+    groups: Mapping[str, str] = field(default_factory=dict)
+    """The name of each group's tariff."""
+    short_form: str | None = None
+    file_digest: str | None = None
+
+
+def read_entry(
+    name: str, data: Plain, currency: str | None, now_ms: int, *, is_foreign: bool = False
+) -> tuple[TariffEntry | None, list[Finding]]:
+    """Return the entry with its warnings, or None with its problems. ``currency``: that of a tariff which names none."""
+    if not is_slug(name) or name in _RESERVED_NAMES:
+        return None, [
+            Finding((), f"expected a name of a-z, 0-9 and '-', not none or preview, found {found(name)}", True)
+        ]
+    groups: Plain = {}
+    if isinstance(data, dict):
+        groups, data = data.get("groups") or {}, {key: value for key, value in data.items() if key != "groups"}
+        currency = None if data.get("currency") is not None else currency
+    if not isinstance(groups, dict) or not all(isinstance(each, str) for each in groups.values()):
+        return None, [Finding(("groups",), "expected groups with the names of their tariffs, such as {staff: cheap}")]
+    tariff, problems, warnings = read_tariff(data, currency, is_foreign)
+    if tariff is None:
+        return None, [Finding(*each) for each in problems]
+    assert isinstance(data, dict)
+    findings = [Finding(*each) for each in warnings]
+    if warning := gap(tariff, now_ms):
+        findings.append(Finding((), warning))
+    if (tariff.valid_from_s or 0) * 1000 > now_ms:
+        findings.append(Finding(("start_date_time",), "is ignored: a version is in force from the moment it is saved"))
+    if tariff.valid_until_s is not None:
+        findings.append(Finding(("end_date_time",), "is ignored: a version is in force until the next one"))
+    short_form = None if "elements" in data else json.dumps(data | {"currency": tariff.currency})
+    return TariffEntry(name, tariff, {group: str(other) for group, other in groups.items()}, short_form), findings
+
+
+def group_findings(
+    name: str, tariff: Tariff, groups: Mapping[str, str], tariffs: Mapping[str, Tariff], known: Collection[str]
+) -> Iterator[Finding]:
+    """Yield what is wrong with a tariff's ``groups``, given the other tariffs and the names of the groups that exist."""
+    for group, other in groups.items():
+        at = ("groups", group)
+        if group not in known:
+            yield Finding(
+                at, f"there is no group {group}{suggestion(group, known) or '; create it first'}", on_key=True
+            )
+        elif other == name:
+            yield Finding(at, "expected the name of another tariff")
+        elif other not in tariffs:
+            yield Finding(at, f"there is no tariff {other}{suggestion(other, tariffs) or '; create it first'}")
+        elif tariffs[other].currency != tariff.currency:
+            yield Finding(at, f"the tariff {other} is in {tariffs[other].currency}, and this one in {tariff.currency}")
+
+
+def untaxed_groups(tariff: Tariff, groups: Mapping[str, str], tariffs: Mapping[str, Tariff]) -> Iterator[str]:
+    """Yield a warning for each group that pays no tax although others do: its tariff inherits nothing."""
+    if not any(each.taxes for each in tariff.components):
+        return
+    for group, name in groups.items():
+        priced = [each for each in tariffs[name].components if each.price] if name in tariffs else []
+        if priced and not any(each.taxes for each in priced):
+            yield f"groups.{group}: the tariff {name} has no taxes, and doesn't get those of this one"
+
+
+def has_groups_itself(group: str, other: str) -> Finding:
+    """Return the finding that the tariff of a group has groups."""
+    return Finding(("groups", group), f"the tariff {other} has groups itself, which a group's tariff can't have")

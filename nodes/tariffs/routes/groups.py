@@ -1,0 +1,136 @@
+"""``/v1/groups``: a node's groups of drivers, which may have tariffs of their own."""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Annotated, Any
+
+from fastapi import APIRouter, Path, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.api.schemas.fields import DriverId
+from nodes.documents.problems import suggestion
+from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TARIFFS, GroupVersion
+from nodes.node import Node
+from nodes.points.context import named
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import problem
+from nodes.tariffs.routes.tariffs import NAME_HELP, NAME_PATTERN, at_owner, operator
+from nodes.tariffs.schemas import (
+    GroupAnswer,
+    GroupBody,
+    GroupList,
+)
+
+_GroupPath = Annotated[str, Path(pattern=NAME_PATTERN, description=NAME_HELP, examples=["staff"])]
+_DriverPath = Annotated[DriverId, Path(examples=["ana"])]
+
+
+def groups_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("tariffs", "/v1/groups")
+    node = handler.node
+    catalog = node.tariffs.catalog
+
+    @api.get("", "listGroups", "List the groups of drivers of a node", OPERATORS, GroupList)
+    async def list_groups(http: HttpRequest, asked: AskedNode = None) -> Response:
+        """A tariff's `groups` give them tariffs of their own."""
+
+        async def answer(_: str) -> Answer:
+            return ok({"items": [_group_json(group) for group in _present(node)]})
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+
+    @api.get("/{name}", "getGroup", "Get a group", OPERATORS, GroupAnswer, "unknown-group")
+    async def get_group(http: HttpRequest, name: _GroupPath) -> Response:
+        """With its drivers."""
+        return await _run(handler, http, name, lambda group: ok(_group_json(group)))
+
+    @api.put(
+        "/{name}",
+        "putGroup",
+        "Create a group, or replace its drivers",
+        OPERATORS,
+        GroupAnswer,
+        "body-too-large",
+        "record-changed",
+    )
+    async def put_group(http: HttpRequest, name: _GroupPath, body: GroupBody, if_version: IfVersion = None) -> Response:
+        """Reservations and sessions that exist keep their tariff."""
+
+        async def answer(own: str) -> Answer:
+            known = catalog.group(own)
+            check_version(if_version, None if known is None else known.version)
+            if known is None and len(_present(node)) >= MAX_TARIFFS:
+                raise invalid("path", "name", f"a node has at most {MAX_TARIFFS:,} groups; delete one first", own)
+            return ok(_group_json(node.tariffs.put_group(own, body.drivers, operator(http))))
+
+        return await at_owner(handler, http, name, answer, body.model_dump())
+
+    @api.delete(
+        "/{name}",
+        "deleteGroup",
+        "Delete a group that no tariff names",
+        OPERATORS,
+        GroupAnswer,
+        "unknown-group",
+        "group-in-use",
+    )
+    async def delete_group(http: HttpRequest, name: _GroupPath) -> Response:
+        """Returns it as it was. One of the points file returns at the next start."""
+
+        def answer(group: GroupVersion) -> Answer:
+            if uses := [each.name for each in catalog.all_current() if group.name in dict(each.groups)]:
+                return problem(PROBLEM_TYPES["group-in-use"], f"{group.name} is in the groups of {named(uses)}")
+            node.tariffs.put_group(group.name, None, operator(http))
+            return ok(_group_json(group))
+
+        return await _run(handler, http, name, answer)
+
+    of_driver = "/{name}/drivers/{driver_id:path}"  # a driver's id may have slashes
+
+    @api.put(of_driver, "addToGroup", "Add a driver to a group", OPERATORS, GroupAnswer, "unknown-group")
+    async def add_to_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> Response:
+        """Returns the group."""
+        return await _run(handler, http, name, partial(_with_driver, node, http, driver_id))
+
+    @api.delete(of_driver, "removeFromGroup", "Take a driver out of a group", OPERATORS, GroupAnswer, "unknown-group")
+    async def remove_from_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> Response:
+        """Returns the group, also if the driver wasn't in it."""
+        return await _run(handler, http, name, partial(_with_driver, node, http, driver_id))
+
+    return api.router
+
+
+def _present(node: Node) -> list[GroupVersion]:
+    return [group for _, group in sorted(node.tariffs.catalog.groups.items()) if group.drivers is not None]
+
+
+async def _run(
+    handler: RequestHandler, http: HttpRequest, name: str, answer: Callable[[GroupVersion], Answer]
+) -> Response:
+    """Answer about a group that exists, at its node."""
+    node = handler.node
+
+    async def if_known(own: str) -> Answer:
+        if (group := node.tariffs.catalog.group(own)) is not None:
+            return answer(group)
+        near = suggestion(own, [each.name for each in _present(node)])
+        return problem(PROBLEM_TYPES["unknown-group"], f"{node.id} has no group {own}{near}")
+
+    return await at_owner(handler, http, name, if_known, {} if http.method == "PUT" else None)
+
+
+def _with_driver(node: Node, http: HttpRequest, driver_id: str, group: GroupVersion) -> Answer:
+    drivers = set(group.drivers or ())
+    drivers = drivers | {driver_id} if http.method == "PUT" else drivers - {driver_id}
+    if len(drivers) > MAX_GROUP_DRIVERS:
+        raise invalid("path", "driver_id", f"a group has at most {MAX_GROUP_DRIVERS:,} drivers", driver_id)
+    return ok(_group_json(node.tariffs.put_group(group.name, drivers, operator(http))))
+
+
+def _group_json(group: GroupVersion) -> dict[str, Any]:
+    return {name: getattr(group, name) for name in GroupAnswer.model_fields}

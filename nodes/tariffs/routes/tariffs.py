@@ -1,0 +1,338 @@
+"""``/v1/tariffs``: a node's named tariffs with their versions. ``/v1/company``: the name under which drivers see it."""
+
+import asyncio
+import json
+from collections import Counter
+from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import replace
+from datetime import UTC, datetime
+from functools import lru_cache, partial
+from typing import Annotated, Any, Literal
+
+import orjson
+from fastapi import APIRouter, Path, Query, Response
+from fastapi import Request as HttpRequest
+from pydantic import Field
+
+from nodes.api.middleware.caller import check_token_for, identity_of
+from nodes.api.operations import ANY_TOKEN, OPERATORS, Operations
+from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid_body
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.api.schemas.fields import Body, NodeId, Text, TimeZone
+from nodes.api.schemas.responses import AnswerModel
+from nodes.documents import Finding
+from nodes.documents.problems import suggestion
+from nodes.domain.fields import MAX_NAME_CHARS
+from nodes.domain.ids import NODE_ID_PATTERN, SLUG_PATTERN
+from nodes.domain.tariffs.catalog import TariffVersion, name_in
+from nodes.domain.tariffs.pricing import write_tariff
+from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
+from nodes.node import Node
+from nodes.points.context import named
+from nodes.requests.principal import Role
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import problem
+from nodes.tariffs import queries
+from nodes.tariffs.entries import TariffEntry, read_entry, untaxed_groups
+from nodes.tariffs.routes.quotes import described, typical_charges
+from nodes.tariffs.schemas import (
+    PreviewAnswer,
+    TariffAnswer,
+    TariffBody,
+    TariffList,
+)
+
+NAME_PATTERN = rf"^(?:{NODE_ID_PATTERN[1:-1]}\.)?{SLUG_PATTERN[1:-1]}$"
+NAME_HELP = "for one of this node, its name; for one of any node, NODE.NAME"
+_TariffPath = Annotated[str, Path(pattern=NAME_PATTERN, description=NAME_HELP, examples=["standard"])]
+_VersionPath = Annotated[
+    str,
+    Path(
+        pattern=rf"{NAME_PATTERN}|^{NODE_ID_PATTERN[1:-1]}\.{SLUG_PATTERN[1:-1]}\.v[0-9]{{1,9}}$",
+        description=f"{NAME_HELP}; or the id of a version, such as a `tariff_id`",
+        examples=["standard"],
+    ),
+]
+_Form = Annotated[Literal["2.3.0", "2.2.1"], Query(description="the version of OCPI in which `tariff` is written")]
+_VERSION_MAX = 999_999_999
+
+
+def tariffs_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("tariffs", "/v1/tariffs")
+    node = handler.node
+    limits = node.config.limits
+
+    @api.get("", "listTariffs", "List the tariffs of a node", ANY_TOKEN, TariffList)
+    async def list_tariffs(http: HttpRequest, asked: AskedNode = None, form: _Form = "2.3.0") -> Response:
+        """Operators get all. Others get those in force at a point, and a driver also those of their groups."""
+
+        async def answer(_: str) -> Answer:
+            view = _View(node, http, form)
+            return await view.list(each for each in node.tariffs.catalog.all_current() if view.shows(each.name))
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, is_public=True)
+
+    @api.post(
+        "/preview",
+        "previewTariff",
+        "Check a tariff, and price three typical charges",
+        OPERATORS,
+        PreviewAnswer,
+        "body-too-large",
+        is_forwarded=False,
+    )
+    async def preview_tariff(
+        http: HttpRequest, body: TariffBody, time_zone: Annotated[TimeZone, Query()] = "UTC"
+    ) -> Response:
+        """Nothing is saved. The charges are on the next working day in `time_zone`."""
+
+        def answer() -> Answer:
+            check_token_for(http, node.id)
+            now_ms = node.clock.now_ms()
+            entry, warnings = _read("unsaved", body, None, now_ms)
+            assert entry.tariff is not None
+            more = {"tariff": write_tariff(entry.tariff), "warnings": warnings, "time_zone": time_zone}
+            return ok(described(entry.tariff) | more | {"examples": typical_charges(entry.tariff, now_ms, time_zone)})
+
+        return await handler.answer(http, lambda: asyncio.to_thread(answer))
+
+    @api.get("/{name}", "getTariff", "Get a tariff, or one of its versions", ANY_TOKEN, TariffAnswer, "unknown-tariff")
+    async def get_tariff(http: HttpRequest, name: _VersionPath, form: _Form = "2.3.0") -> Response:
+        """`tariff` or `short_form` can be edited and sent back with `PUT`. Who may read a tariff: see the list."""
+        return await at_owner(handler, http, name, partial(_get, node, http, form), is_public=True)
+
+    @api.get(
+        "/{name}/versions", "listVersions", "List the versions of a tariff", OPERATORS, TariffList, "unknown-tariff"
+    )
+    async def list_versions(
+        http: HttpRequest,
+        name: _TariffPath,
+        up_to: Annotated[int, Query(ge=1, le=_VERSION_MAX, description="the newest version to list")] = _VERSION_MAX,
+        limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
+        form: _Form = "2.3.0",
+    ) -> Response:
+        """Newest first, also of a deleted tariff. A deletion has a number, but isn't listed."""
+        return await at_owner(handler, http, name, partial(_versions, node, http, form, up_to, limit))
+
+    @api.put(
+        "/{name}",
+        "putTariff",
+        "Create a tariff, or its next version",
+        OPERATORS,
+        TariffAnswer,
+        "body-too-large",
+        "record-changed",
+    )
+    async def put_tariff(
+        http: HttpRequest, name: _TariffPath, body: TariffBody, if_version: IfVersion = None
+    ) -> Response:
+        """It is in force at once, for those who reserve or plug in from now on. An equal tariff makes no version. Without
+        `groups` or `currency`, those of the last version stay. Each entry of `errors` names a member that is wrong.
+        """
+        _check_forwardable(body)
+        return await at_owner(handler, http, name, partial(_put, node, http, body, if_version), body)
+
+    @api.delete(
+        "/{name}",
+        "deleteTariff",
+        "Delete a tariff that nothing uses",
+        OPERATORS,
+        TariffAnswer,
+        "unknown-tariff",
+        "tariff-in-use",
+    )
+    async def delete_tariff(http: HttpRequest, name: _TariffPath) -> Response:
+        """Returns it as it was. Its versions stay, for bookings and bills. One of the points file returns at the next start."""
+        return await at_owner(handler, http, name, partial(_delete, node, http))
+
+    return api.router
+
+
+async def _get(node: Node, http: HttpRequest, form: str, own: str) -> Answer:
+    tariff_name, _, number = own.partition(".v")
+    view, catalog = _View(node, http, form), node.tariffs.catalog
+    if not view.shows(tariff_name):
+        return view.unknown(own)
+    version = catalog.versions.get(f"{node.id}.{own}") if number else catalog.current(own)
+    if version is None and number:
+        found = await node.store.read(queries.list_tariff_versions, tariff_name, int(number), 1)
+        version = next((each for each in found if each.version == int(number)), None)
+    return view.unknown(own) if version is None or version.definition is None else ok(await view.json(version))
+
+
+async def _versions(node: Node, http: HttpRequest, form: str, up_to: int, limit: int, own: str) -> Answer:
+    view = _View(node, http, form)
+    if not view.shows(own):
+        return view.unknown(own)
+    await node.actor.flushed()
+    found = await node.store.read(queries.list_tariff_versions, own, up_to, limit)
+    return await view.list(each for each in found if each.definition is not None)
+
+
+async def _put(node: Node, http: HttpRequest, body: dict[str, Any], seen_version: int | None, own: str) -> Answer:
+    known, now_ms = node.tariffs.catalog.current(own), node.clock.now_ms()
+    entry, warnings = await asyncio.to_thread(
+        _read, own, body, None if known is None else known.tariff.currency, now_ms
+    )
+    present = node.tariffs.catalog.current(own)
+    check_version(seen_version, None if present is None else present.version)
+    assert entry.tariff is not None
+    if not entry.tariff.is_valid_at(now_ms):
+        is_early = (entry.tariff.valid_from_s or 0) * 1000 > now_ms
+        message = "a version is in force from the moment it is saved; save it when it is valid, or without this"
+        raise invalid_body([Finding(("start_date_time" if is_early else "end_date_time",), message)])
+    groups = entry.groups if "groups" in body else node.tariffs.groups_of(own)
+    if findings := node.tariffs.conflicts(own, entry.tariff, groups):
+        raise invalid_body(findings)
+    others = {each.name: each.tariff for each in node.tariffs.catalog.all_current()}
+    warnings += untaxed_groups(entry.tariff, groups, others)
+    node.tariffs.put([replace(entry, groups=groups)], operator(http))
+    version = node.tariffs.catalog.last[own]
+    await node.tariffs.settled()
+    return ok(await _View(node, http).json(version) | {"warnings": warnings})
+
+
+async def _delete(node: Node, http: HttpRequest, own: str) -> Answer:
+    version, view = node.tariffs.catalog.current(own), _View(node, http)
+    if version is None:
+        return view.unknown(own)
+    if uses := node.tariffs.uses(own):
+        return problem(PROBLEM_TYPES["tariff-in-use"], f"{own} is used by {named(uses)}")
+    node.tariffs.put([TariffEntry(own, None)], operator(http))
+    return ok(await view.json(version))
+
+
+class _View:
+    """What one caller may read of a node's tariffs. A tariff that it may not read doesn't exist for it."""
+
+    def __init__(self, node: Node, http: HttpRequest, form: str = "2.3.0") -> None:
+        identity, catalog = identity_of(http), node.tariffs.catalog
+        self._node = node
+        self._form = form
+        role = Role.OPERATOR if identity is None else identity.principal.role
+        if identity is not None and not identity.principal.is_for(node.id):
+            role = Role.READER
+        self._is_operator = role is Role.OPERATOR
+        self._points = Counter(point.spec.tariff_id for point in node.actor.points())
+        in_force = [catalog.versions[each] for each in self._points if each is not None]
+        self._names = set(catalog.last) if self._is_operator else {each.name for each in in_force}
+        if identity is not None and role is Role.DRIVER:
+            of_groups = (each for version in in_force for each in version.groups)
+            driver_id = identity.principal.sub
+            self._names.update(name_in(id_) for group, id_ in of_groups if driver_id in catalog.groups.get(group, ()))
+
+    def shows(self, name: str) -> bool:
+        return name in self._names
+
+    async def json(self, version: TariffVersion) -> dict[str, Any]:
+        public = await asyncio.to_thread(_public, version, self._form)
+        if not self._is_operator:
+            return public
+        return public | {
+            "groups": {group: name_in(tariff_id) for group, tariff_id in version.groups},
+            "short_form": None if version.short_form is None else json.loads(version.short_form),
+            "created_by": version.created_by,
+            "points": self._points[version.id],
+        }
+
+    async def list(self, versions: Iterable[TariffVersion]) -> Answer:
+        items = [orjson.Fragment(orjson.dumps(await self.json(version))) for version in versions]
+        return ok({"items": items})
+
+    def unknown(self, name: str) -> Answer:
+        near = "" if "." in name else suggestion(name, sorted(self._names - {name}))
+        return problem(PROBLEM_TYPES["unknown-tariff"], f"{self._node.id} has no tariff {name}{near}")
+
+
+@lru_cache(maxsize=256)
+def _public(version: TariffVersion, form: str) -> dict[str, Any]:
+    """Return what everybody may read of a version. That takes 50 ms for 500 elements, and any driver may ask."""
+    updated = f"{datetime.fromtimestamp(version.created_ms // 1000, UTC):%Y-%m-%dT%H:%M:%SZ}"
+    written = write_tariff(version.tariff, form, **party_members(NO_PARTY), id=version.id, last_updated=updated)
+    public = {"id": version.id, "name": version.name, "version": version.version, "created_ms": version.created_ms}
+    return public | described(version.tariff) | {"tariff": written}
+
+
+async def at_owner(
+    handler: RequestHandler,
+    http: HttpRequest,
+    name: str,
+    answer: Callable[[str], Awaitable[Answer]],
+    body: dict[str, Any] | None = None,
+    *,
+    is_public: bool = False,
+) -> Response:
+    """Answer at the node that a name begins with, when all that the answer says is on disk. ``answer`` gets the rest."""
+    node = handler.node
+    owner, own = name.split(".", 1) if "." in name else (node.id, name)
+
+    async def flushed() -> Answer:
+        with node.actor.count_request():
+            done = await answer(own)
+            await node.actor.flushed()
+        return done
+
+    return await handler.answer_at(http, owner, flushed, body, is_public=is_public)
+
+
+def _read(name: str, body: dict[str, Any], currency: str | None, now_ms: int) -> tuple[TariffEntry, list[str]]:
+    entry, findings = read_entry(name, body, currency, now_ms)
+    if entry is None:
+        raise invalid_body(findings)
+    return entry, [f"{'.'.join(map(str, each.path)) or 'tariff'}: {each.message}" for each in findings]
+
+
+def _check_forwardable(body: dict[str, Any]) -> None:
+    """Refuse what JSON between nodes can't carry: huge numbers, halves of surrogate pairs, deep nesting."""
+    try:
+        orjson.dumps(body)
+    except TypeError as error:
+        raise invalid_body([Finding((), f"expected a tariff; {error}")]) from None
+
+
+def operator(http: HttpRequest) -> str | None:
+    """Return the caller's name."""
+    identity = identity_of(http)
+    return None if identity is None else identity.principal.sub
+
+
+class CompanyBody(Body):
+    """A company's name."""
+
+    name: Annotated[Text, Field(max_length=MAX_NAME_CHARS, description="empty: none", examples=["Recarga Sul"])]
+
+
+class CompanyAnswer(AnswerModel):
+    """The company that runs a node."""
+
+    node: NodeId
+    name: str | None = Field(description="null: clients show the node's id")
+
+
+def company_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("points", "/v1/company")
+    node = handler.node
+
+    async def show(_: str) -> Answer:
+        return ok({"node": node.id, "name": node.tariffs.catalog.company})
+
+    @api.get("", "getCompany", "Get the name of a node's company", OPERATORS, CompanyAnswer)
+    async def get_company(http: HttpRequest, asked: AskedNode = None) -> Response:
+        """Drivers find it as `company` in points, and in the `place` of bills."""
+        return await at_owner(handler, http, f"{asked or node.id}.", show)
+
+    @api.put("", "putCompany", "Name a node's company", OPERATORS, CompanyAnswer)
+    async def put_company(http: HttpRequest, body: CompanyBody, asked: AskedNode = None) -> Response:
+        """Bills keep the name that they were issued under. The name stays until `company` in the points file changes."""
+
+        async def answer(own: str) -> Answer:
+            node.tariffs.name_company(body.name.strip() or None)
+            await node.tariffs.settled()
+            return await show(own)
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+
+    return api.router

@@ -1,0 +1,109 @@
+"""Bodies of ``/v1/tariffs``, ``/v1/groups`` and quotes."""
+
+from typing import Annotated, Any
+
+from pydantic import Field
+
+from nodes.api.schemas.fields import Body, DriverId, Millis, PointId
+from nodes.api.schemas.responses import AnswerModel
+from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS
+
+_Json = dict[str, Any]
+TariffBody = Annotated[
+    _Json,
+    Field(
+        description="a tariff of OCPI 2.2.1 or 2.3.0, or in the short form; `groups` may name a tariff for each group"
+    ),
+]
+"""Left to ``read_tariff``, so that the messages are those of files."""
+_Cost = Annotated[
+    _Json, Field(description="`currency`, `excl_vat`, `incl_vat`, `lines` and `taxes`, with decimal text")
+]
+
+
+class GroupBody(Body):
+    """All drivers of a group."""
+
+    drivers: list[DriverId] = Field(max_length=MAX_GROUP_DRIVERS, fail_fast=True)
+
+
+class _Described(AnswerModel):
+    currency: str
+    line: str = Field(description="the gross prices in one line of English")
+    summary: _Json = Field(description="the same as data, and as `lines` for drivers by language: `en`, `pt`")
+
+
+class TariffAnswer(_Described):
+    """A version of a tariff. The members from `groups` on are for operators."""
+
+    id: str = Field(examples=["server1.standard.v3"])
+    name: str
+    version: int
+    created_ms: Millis
+    tariff: _Json = Field(description="in OCPI's form")
+    groups: dict[str, str] | None = Field(None, description="the tariff of each group that has its own")
+    short_form: _Json | None = Field(None, description="the tariff as it was written, if that was in the short form")
+    created_by: str | None = Field(None, description="null: the points file, or a node without authentication")
+    points: int | None = Field(None, description="the number of points at which this version is in force")
+    warnings: list[str] | None = Field(None, description="in the response to `PUT`")
+
+
+class TariffList(AnswerModel):
+    """Tariffs by name, or the versions of one, newest first."""
+
+    items: list[TariffAnswer]
+
+
+class ExampleCharge(AnswerModel):
+    """A charge at constant power, with idle time after it."""
+
+    start_ms: Millis
+    charge_s: int
+    idle_s: int
+    energy_wh: int
+    cost_minor: int = Field(description="with taxes")
+    cost: _Cost
+
+
+class NamedExample(ExampleCharge):
+    """A typical charge."""
+
+    name: str = Field(description="`fast`, `evening` or `overnight`")
+
+
+class PreviewAnswer(_Described):
+    """A tariff that wasn't saved."""
+
+    tariff: _Json
+    warnings: list[str]
+    time_zone: str
+    examples: list[NamedExample]
+
+
+class QuoteAnswer(ExampleCharge, _Described):
+    """The tariff that a driver would get at a point, and what a charge would cost."""
+
+    point_id: PointId
+    tariff_id: str | None = Field(description="null: the point has only a price per kWh")
+    group: str | None = Field(description="the driver's group whose tariff this is")
+    time_zone: str | None
+    price_per_kwh_minor: int = Field(description="at the start")
+    duration_s: int
+    staying_cost_minor: int = Field(description="the cost if the car stays plugged in for all of `duration_s`")
+
+
+class GroupAnswer(AnswerModel):
+    """A version of a group."""
+
+    id: str = Field(examples=["server1.staff.v2"])
+    name: str
+    version: int
+    drivers: list[str]
+    created_ms: Millis
+    created_by: str | None
+
+
+class GroupList(AnswerModel):
+    """Groups by name."""
+
+    items: list[GroupAnswer]

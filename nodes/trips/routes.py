@@ -1,0 +1,175 @@
+"""``/v1/trips``: several reservations on several nodes, all or none. ``/v1/stops``: their two-phase commit, between nodes."""
+
+from typing import Annotated
+
+from fastapi import APIRouter, Depends, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, query_docs, success
+from nodes.api.middleware.caller import check_node, driver_of, driver_who
+from nodes.api.operations import DRIVERS, NODES, Operations
+from nodes.api.parameters import ReservationPath, TripPath, WhoseQuery
+from nodes.api.request_handler import RequestHandler, respond
+from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver
+from nodes.api.schemas.fields import PointId, ReservationId, TripId
+from nodes.api.schemas.requests import AbortBody, CommitBody, PrepareBody, TripBody
+from nodes.api.schemas.responses import DecisionAnswer, KnownAnswer, ReservationAnswer, TripAnswer, TripPage
+from nodes.domain.commands import AbortStop, CommitStop
+from nodes.domain.ids import TRIP_ID_PATTERN, owner_of, point_of
+from nodes.requests.request import BookingKind, CancelTrip, ReadDecision, ReadStop, ReadTrip
+from nodes.responses.problems import COORDINATOR_MISSING, problem
+
+_STOP_PROBLEMS = (
+    "unknown-point",
+    "point-unavailable",
+    *WINDOW_PROBLEMS,
+    "no-point-fits",
+    "stops-overlap",
+    "coordinator-missing",
+    "trip-aborted",
+)
+
+
+def trips_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("trips", "/v1/trips")
+    limits = handler.node.config.limits
+
+    @api.post(
+        "",
+        "planTrip",
+        "Reserve all stops of a trip, or none",
+        DRIVERS,
+        success(TripAnswer, 201, "Confirmed: every stop is reserved", point=False)
+        | success(TripAnswer, 202, "Not decided yet: get the trip from `Location` later", point=False),
+        *_STOP_PROBLEMS,
+        "idempotency-key-missing",
+        docs=command_docs(needs_key=True),
+    )
+    async def plan_trip(body: TripBody, http: HttpRequest) -> Response:
+        """Stops are sorted by time and may be on any nodes. If one cannot be reserved, none is: the response is the
+        problem of that stop, with its index as `stop` and, if its window is taken, the next free one. A retry with the
+        same key finds the same trip, whichever node receives it.
+        """
+        coordinator, plan = body.plan(driver_who(http, body.driver_id))
+        if coordinator is None:
+            detail = "name a point in one of the stops, or a node as coordinator"
+            return respond(problem(COORDINATOR_MISSING, detail))
+        return await handler.send(http, coordinator, plan, needs_key=True)
+
+    @api.get("", "listTrips", "List a driver's trips", DRIVERS, listed(TripPage), docs=query_docs())
+    async def list_trips(
+        http: HttpRequest, page: Annotated[RequestedPage, Depends(page_of_driver(limits, TRIP_ID_PATTERN))]
+    ) -> Response:
+        """From all nodes, newest first. Drivers get their own trips; other callers name a driver. Nodes that did not respond
+        are listed in `missing`.
+        """
+        return await bookings_page(handler, http, BookingKind.TRIPS, page)
+
+    @api.get("/{id}", "getTrip", "Get a trip", DRIVERS, TripAnswer, "unknown-trip", docs=query_docs())
+    async def get_trip(
+        trip_id: TripPath,
+        http: HttpRequest,
+        driver_id: WhoseQuery = None,
+    ) -> Response:
+        """In the state of its decision; a stop's present state is that of its reservation. Drivers can only get their own
+        trips; others are not found.
+        """
+        return await handler.send(http, trip_id, ReadTrip(trip_id, driver_of(http, driver_id)))
+
+    @api.delete(
+        "/{id}",
+        "cancelTrip",
+        "Cancel a trip",
+        DRIVERS,
+        success(TripAnswer, 200, "Cancelled, now or by an earlier request", point=False)
+        | success(TripAnswer, 202, "In progress: get the trip from `Location` later", point=False),
+        "unknown-trip",
+        "trip-pending",
+        "trip-over",
+        docs=command_docs(),
+    )
+    async def cancel_trip(
+        trip_id: TripPath,
+        http: HttpRequest,
+        driver_id: WhoseQuery = None,
+    ) -> Response:
+        """Cancels every stop whose terms still allow it, and keeps the others. Repeating it changes nothing."""
+        return await handler.send(http, trip_id, CancelTrip(trip_id, driver_of(http, driver_id)))
+
+    @api.get(
+        "/{id}/decision",
+        "getDecision",
+        "Get the decision about a trip (between nodes)",
+        NODES,
+        DecisionAnswer,
+        docs=query_docs(),
+    )
+    async def get_decision(trip_id: TripPath, reservation_id: ReservationId, http: HttpRequest) -> Response:
+        """An unknown trip counts as aborted."""
+        check_node(http, owner_of(reservation_id))
+        return await handler.send(http, trip_id, ReadDecision(trip_id, reservation_id))
+
+    return api.router
+
+
+def stops_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("between nodes", "/v1/stops")
+
+    @api.post(
+        "",
+        "prepareStop",
+        "Prepare a stop of a trip",
+        NODES,
+        success(ReservationAnswer, 201, "Prepared: reserved until the trip's decision is known"),
+        "unknown-point",
+        "point-unavailable",
+        "window-taken",
+        "reservation-pending",
+        "idempotency-key-missing",
+        docs=command_docs(needs_key=True),
+    )
+    async def prepare_stop(body: PrepareBody, http: HttpRequest) -> Response:
+        """Creates a `PENDING` reservation, which blocks its window until the trip is decided, however long that takes."""
+        check_node(http, owner_of(body.trip_id))
+        return await handler.send(http, body.point_id, body.action(), needs_key=True)
+
+    @api.post(
+        "/{id}/commit",
+        "commitStop",
+        "Confirm a prepared stop",
+        NODES,
+        success(ReservationAnswer, 200, "Confirmed, now or by an earlier request"),
+        "unknown-point",
+        "unknown-reservation",
+        "reservation-over",
+        docs=command_docs(),
+    )
+    async def commit_stop(reservation_id: ReservationPath, body: CommitBody, http: HttpRequest) -> Response:
+        """Sent when the trip has been confirmed."""
+        check_node(http, owner_of(body.trip_id))
+        return await handler.send(http, point_of(reservation_id), CommitStop(reservation_id, body.trip_id))
+
+    @api.post(
+        "/abort",
+        "abortStop",
+        "Release a prepared stop",
+        NODES,
+        success(ReservationAnswer, 200, "Released"),
+        "unknown-point",
+        "unknown-reservation",
+        docs=command_docs(),
+    )
+    async def abort_stop(body: AbortBody, http: HttpRequest) -> Response:
+        """The response `unknown-reservation` means that nothing is prepared, so that there is nothing to release."""
+        check_node(http, owner_of(body.trip_id))
+        action = AbortStop(body.trip_id, body.stop, body.is_replaced)
+        return await handler.send(http, body.point_id, action)
+
+    @api.get("", "getStop", "Get what the owner of a point knows about a trip", NODES, KnownAnswer, docs=query_docs())
+    async def get_stop(point_id: PointId, trip_id: TripId, http: HttpRequest) -> Response:
+        """For owners of the trip's other stops, while the coordinator is unreachable."""
+        return await handler.send(http, point_id, ReadStop(point_id, trip_id))
+
+    return api.router

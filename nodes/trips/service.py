@@ -1,0 +1,69 @@
+"""The trips component of a node: coordinator and participant."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+
+import orjson
+
+from nodes.actors.node_actor import NodeActor
+from nodes.points.index import PointIndex
+from nodes.ports import Clock, JournalEvent, Store
+from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request, TripAction
+from nodes.responses.answer import Answer
+from nodes.trips import queries
+from nodes.trips.coordinator import Coordinator
+from nodes.trips.participant import InDoubtStops
+from nodes.trips.preparation import candidates
+from nodes.trips.timing import TripTiming
+
+
+class Trips:
+    """Executes requests about trips, as their coordinator or as the owner of a stop."""
+
+    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, point_index: PointIndex, ask: Ask) -> None:
+        """``ask`` sends a request to the node that it is for, this one or another."""
+        limit = node_actor.config.limits.trip_candidates_max
+        self.coordinator = Coordinator(node_actor, store, clock, ask, partial(candidates, point_index, limit=limit))
+        self.in_doubt = InDoubtStops(node_actor, store, clock, ask)
+        self._node_actor = node_actor
+        self._clock = clock
+
+    def start(self) -> None:
+        """Resume what the previous process left unfinished."""
+        self.coordinator.start(self._node_actor.recovered(queries.load))
+        self.in_doubt.start()
+
+    def on_durable(self, events: Sequence[JournalEvent]) -> None:
+        """Deprecated: use ``in_doubt.on_durable``."""
+        self.in_doubt.on_durable(events)
+
+    async def handle(self, request: Request) -> Answer:
+        """Execute a request. Raises ``RequestError`` or ``StoreError``."""
+        action = request.action
+        assert isinstance(action, TripAction)
+        with self._node_actor.count_request():
+            match action:
+                case PlanTrip() | CancelTrip() | ReadTrip():
+                    return await self._handle(request, action)
+                case ReadDecision():
+                    status, belongs = await self.coordinator.decide(action)
+                    return Answer(200, orjson.dumps({"status": status, "belongs": belongs}))
+                case _:
+                    return Answer(200, orjson.dumps({"known": await self.in_doubt.known(action)}))
+
+    async def _handle(self, request: Request, action: PlanTrip | CancelTrip | ReadTrip) -> Answer:
+        """Execute a driver's request, with ``Server-Timing`` if it asks for that."""
+        timing = TripTiming(self._clock, self._node_actor.config.node_id)
+        if isinstance(action, ReadTrip):
+            answer = await self.coordinator.read(action, timing)
+        elif isinstance(action, PlanTrip):
+            answer = await self.coordinator.plan(request, timing)
+        else:
+            answer = await self.coordinator.cancel(request, timing)
+        return replace(answer, timing=timing.timing()) if request.is_timed else answer
+
+    async def stop(self) -> None:
+        """Accept no more trips and wait for those in flight."""
+        await self.coordinator.stop()
+        await self.in_doubt.stop()

@@ -1,0 +1,50 @@
+"""Work that would hold the event loop for too long: scans in steps, and calculations in a thread.
+
+``python -m bench stalls`` shows what needs it.
+"""
+
+import asyncio
+import time
+from collections.abc import AsyncIterator, Callable, Iterable
+from typing import TypeVar, TypeVarTuple
+
+from nodes.errors import NodeBusy
+
+T = TypeVar("T")
+Ts = TypeVarTuple("Ts")
+_WAITING_MAX = 8
+"""Calculations of up to two seconds each."""
+_REST = 3
+"""A calculation holds the interpreter's lock, and slows all requests. So a pause follows that is this many times as long."""
+
+
+async def paced(items: Iterable[T], at_once: int = 500) -> AsyncIterator[T]:
+    """Yield the items as they are now, and let other requests go on after each ``at_once``."""
+    for number, item in enumerate(list(items), 1):
+        yield item
+        if number % at_once == 0:
+            await asyncio.sleep(0)
+
+
+class Calculations:
+    """Runs long pure functions that any caller may ask for, one at a time, for at most a quarter of the time."""
+
+    def __init__(self) -> None:
+        self._turn = asyncio.Lock()
+        self._waiting = 0
+        self._rested_s = 0.0
+
+    async def run(self, function: Callable[[*Ts], T], *arguments: *Ts) -> T:
+        """Return the function's result. Raises ``NodeBusy`` if too many wait."""
+        if self._waiting >= _WAITING_MAX:
+            raise NodeBusy("too many long calculations are waiting", retry_after_s=5)
+        self._waiting += 1
+        try:
+            async with self._turn:
+                await asyncio.sleep(self._rested_s - time.monotonic())
+                began_s = time.monotonic()
+                result = await asyncio.to_thread(function, *arguments)
+                self._rested_s = began_s + (1 + _REST) * (time.monotonic() - began_s)
+                return result
+        finally:
+            self._waiting -= 1

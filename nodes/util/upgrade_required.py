@@ -1,0 +1,19 @@
+"""The answer to a station's handshake that a proxy has turned into a plain request."""
+
+import logging
+
+from starlette.responses import PlainTextResponse
+from starlette.types import Scope
+
+from nodes.util.logs import OnceAMinute
+
+_HINT = "stations connect here by WebSocket: a proxy in between must use HTTP/1.1, and pass on the headers Upgrade and Connection"
+
+_log = logging.getLogger(__name__)
+_log.addFilter(OnceAMinute())
+
+
+def upgrade_required(scope: Scope) -> PlainTextResponse:
+    """Return 426, and log it: nobody reads what a station is answered."""
+    _log.warning("plain HTTP request for %r; %s", scope["path"][:100], _HINT)
+    return PlainTextResponse(_HINT, 426, {"Upgrade": "websocket", "Connection": "Upgrade"})

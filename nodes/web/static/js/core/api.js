@@ -1,0 +1,126 @@
+// HTTP client for the nodes' API.
+
+import { pageSetting } from "./dom.js";
+import { syncClock } from "./server_time.js";
+import { toast } from "./toast.js";
+
+const TIMEOUT_MS = 8_000; // nodes themselves give up after 5 s
+const ROOT = new URL(pageSetting("api") ?? "/", document.baseURI);
+
+/** Path below which the API is: `/`, or a longer one behind a proxy. */
+export const rootPath = ROOT.pathname;
+
+/** Return the URL of an API path such as `/v1/points`. */
+export const apiUrl = (path) => new URL(path.slice(1), ROOT);
+
+/** Return the milliseconds of a response's `Retry-After`, which a proxy may write as a date; null without a valid one. */
+export function retryAfterMs(headers) {
+  const text = headers.get("Retry-After");
+  const ms = /^\d+$/.test(text) ? text * 1000 : Date.parse(text) - (Date.parse(headers.get("Date")) || Date.now());
+  return Number.isNaN(ms) ? null : Math.max(0, ms);
+}
+
+/** An error response with problem details (RFC 9457). */
+export class Problem extends Error {
+  constructor(status, body, waitMs) {
+    super(typeof body.detail === "string" ? body.detail : `HTTP ${status}`);
+    this.status = status;
+    this.body = body;
+    this.kind =
+      String(body.type ?? "")
+        .split(":")
+        .pop() || "http-error";
+    this.retryAfterMs = waitMs;
+  }
+
+  /** Whether the failure is temporary: the request may succeed later, or may have taken effect already. */
+  get isPassing() {
+    return this.status >= 500 || this.status === 429 || this.status === 408;
+  }
+}
+
+/** No response arrived, so it is unknown whether the request took effect. */
+export class Unreachable extends Error {
+  retryAfterMs = null;
+}
+
+let onUnreachable = () => {};
+let onUnauthenticated = null;
+let onForbidden = () => {};
+
+/**
+ * Set the hooks: `onUnreachable` after a request without a response; `onUnauthenticated` after a 401, whose promise
+ * resolves when the user has signed in; `onForbidden` after a 403.
+ */
+export function install(hooks) {
+  ({ onUnreachable = onUnreachable, onUnauthenticated = onUnauthenticated, onForbidden = onForbidden } = hooks);
+}
+
+/**
+ * Send a request and return `{status, data, headers}` of the 2xx response. Throws `Problem` or `Unreachable`. After a
+ * 401 it waits for the user to sign in and repeats the request, unless `signsIn` is false.
+ * @param {string} method
+ * @param {string} path
+ * @param {{body?: object, key?: string, headers?: object, timeoutMs?: number, signsIn?: boolean}} [options]
+ */
+export async function call(method, path, { body, key, headers = {}, timeoutMs = TIMEOUT_MS, signsIn = true } = {}) {
+  for (;;) {
+    const response = await send(method, path, { body, key, headers, timeoutMs });
+    if (response.status === 401 && signsIn && onUnauthenticated !== null) {
+      await onUnauthenticated();
+      continue;
+    }
+    if (response.status === 403) onForbidden();
+    const data = await read(response);
+    const warnings = path.includes("/preview") ? [] : (data?.warnings ?? []); // what was saved has a flaw
+    for (const text of warnings) toast(text, "bad");
+    if (response.ok) return { status: response.status, data, headers: response.headers };
+    throw new Problem(response.status, data ?? {}, retryAfterMs(response.headers));
+  }
+}
+
+/** Return the data of a GET request; `values` are those of its query. */
+export const get = async (path, values = {}, options = {}) => (await call("GET", path + query(values), options)).data;
+
+async function send(method, path, { body, key, headers, timeoutMs }) {
+  const all = { Accept: "application/json", ...headers };
+  if (method !== "GET") all["Recarga-Client"] = "web"; // CSRF protection: a form of another site cannot send headers
+  if (body !== undefined) all["Content-Type"] = "application/json";
+  if (key !== undefined) all["Idempotency-Key"] = key;
+  try {
+    const response = await fetch(apiUrl(path), {
+      method,
+      headers: all,
+      body: body === undefined ? undefined : JSON.stringify(body),
+      signal: AbortSignal.timeout(timeoutMs),
+      cache: "no-store",
+      credentials: "same-origin",
+      redirect: "error",
+    });
+    syncClock(response.headers.get("Date"));
+    return response;
+  } catch (error) {
+    onUnreachable();
+    throw new Unreachable(error.message);
+  }
+}
+
+async function read(response) {
+  try {
+    const text = await response.text();
+    return text === "" ? null : JSON.parse(text);
+  } catch (error) {
+    if (error instanceof SyntaxError) return null;
+    onUnreachable();
+    throw new Unreachable(error.message);
+  }
+}
+
+/** Return a query string without the values that are null, undefined or empty. */
+export function query(values) {
+  const given = Object.entries(values).filter(([, value]) => value !== null && value !== undefined && value !== "");
+  return given.length === 0 ? "" : `?${new URLSearchParams(given)}`;
+}
+
+/** Return the ids of the nodes that a list of all nodes lacks. */
+export const missingNodes = (page) => page.missing.map(({ node }) => node);

@@ -1,0 +1,124 @@
+// Subscription to the points' public topics at the MQTT broker, over WebSocket, if the server names a broker. It
+// shows the points' statuses even if no node responds. Reservations never depend on it.
+
+import { backoff } from "./backoff.js";
+import { connection } from "./connection.js";
+import { pageSetting } from "./dom.js";
+import { emitter } from "./emitter.js";
+import { now } from "./server_time.js";
+
+const STATES = "pontos/+/disponibilidade";
+const VALIDITY = "pontos/+/validade"; // a broker with the access list of an earlier version refuses it
+const VALIDITY_CHECK_MS = 5_000;
+const CONNECT_MS = 10_000;
+const KEEPALIVE_S = 60;
+
+const url = pageSetting("broker") ?? null;
+const heard = new Map(); // the last state of each point
+const validUntilMs = new Map(); // by node: after that, its points' states are unknown
+const messages = emitter();
+const changed = emitter();
+
+/** `isLive`: whether the subscription is active. */
+export const broker = { isLive: false };
+
+/**
+ * Call `listener` with `{point, isRetained}` for every message. `isRetained`: the message is older than the
+ * subscription.
+ */
+export const onPointHeard = messages.subscribe;
+
+/** Call `listener` whenever `isLive` changes. */
+export const onBroker = changed.subscribe;
+
+/** Connect and subscribe for as long as the page is open, if there is a broker. */
+export async function followBroker() {
+  if (url === null) return;
+  const { default: mqtt } = await import("../../vendor/mqtt.esm.js"); // larger than the whole page, so it is loaded only if needed
+  const waits = backoff(1_000, 60_000);
+  const client = mqtt.connect(url, {
+    protocolVersion: 4,
+    clientId: `recarga-web-${crypto.getRandomValues(new Uint32Array(2)).join("-")}`,
+    keepalive: KEEPALIVE_S,
+    connectTimeout: CONNECT_MS,
+    reconnectPeriod: waits.next(),
+    resubscribe: false,
+    timerVariant: "native", // the default is a worker made of a script text, which the policy forbids
+  });
+  client.on("connect", () => {
+    waits.reset();
+    client.subscribe([STATES, VALIDITY], { qos: 0 }, (error, granted) =>
+      setLive(!error && granted.some(({ topic, qos }) => topic === STATES && qos < 128)),
+    );
+  });
+  client.on("close", () => {
+    client.options.reconnectPeriod = waits.next();
+    setLive(false);
+  });
+  client.on("error", () => {}); // `close` follows, and a reconnect
+  client.on("message", (topic, payload, packet) => {
+    if (topic.endsWith("/validade")) return readValidity(topic, payload);
+    const point = read(topic, payload);
+    if (point === null) return;
+    heard.set(point.id, point);
+    messages.emit({ point, isRetained: packet.retain });
+  });
+  setInterval(expire, VALIDITY_CHECK_MS);
+}
+
+/** Mark the points of nodes that have stopped or died as unknown. While a server responds, it knows better. */
+function expire() {
+  if (connection.state !== "away") return;
+  for (const [id, point] of heard) {
+    if (point.status === "UNKNOWN" || (validUntilMs.get(point.node) ?? Infinity) > now()) continue;
+    const unknown = { ...point, status: "UNKNOWN" };
+    heard.set(id, unknown);
+    messages.emit({ point: unknown, isRetained: false });
+  }
+}
+
+function readValidity(topic, payload) {
+  try {
+    const { node, data } = JSON.parse(payload.toString());
+    if (topic === `pontos/${node}/validade` && Number.isFinite(data.valid_until_ms))
+      validUntilMs.set(node, data.valid_until_ms);
+  } catch {
+    // not valid JSON: the last time stays
+  }
+}
+
+/**
+ * Return the point in a message, in the form of the API's lists, or null for an invalid message. Anybody may publish
+ * at some brokers, so a message must come from the point's own node by its fields.
+ */
+function read(topic, payload) {
+  const id = topic.split("/")[1];
+  try {
+    const { type, node, subject, epoch, pointseq, data } = JSON.parse(payload.toString());
+    const isOwn = subject === id && data.id === id && id.startsWith(`${node}.`);
+    if (
+      type !== "recarga.point.availability" ||
+      !isOwn ||
+      !isPoint(data) ||
+      !Number.isSafeInteger(epoch) ||
+      !Number.isSafeInteger(pointseq)
+    )
+      return null;
+    return { ...data, node, witness: [epoch, pointseq], stale: false };
+  } catch {
+    return null;
+  }
+}
+
+/** Whether all members are there that views need: an invalid message must not break them. */
+function isPoint({ name, status, currency, price_per_kwh_minor: price, max_power_w: power, location, terms }) {
+  const areWords = [name, status, currency].every((each) => typeof each === "string");
+  const areObjects = [location, terms].every((each) => typeof each === "object" && each !== null);
+  return areWords && areObjects && Number.isFinite(price) && Number.isFinite(power);
+}
+
+function setLive(isLive) {
+  if (broker.isLive === isLive) return;
+  broker.isLive = isLive;
+  changed.emit(broker);
+}

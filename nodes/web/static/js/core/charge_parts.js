@@ -1,0 +1,106 @@
+// What the operator's and the driver's lists of charges share: reading pages, periods, and the cells of a row.
+
+import { get, missingNodes } from "./api.js";
+import { duration, energy, money } from "./format.js";
+import { language, t } from "./i18n.js";
+import { addStyles } from "./lazy_view.js";
+import { tag } from "./page_parts.js";
+import { points } from "./point_store.js";
+import { now } from "./server_time.js";
+import { localText, midnight, offsetMs } from "./zones.js";
+
+await addStyles("charges.css");
+
+const PAGE = 50;
+const TONES = { running: "busy", waiting: "warn", invalid: "bad" };
+
+/** Return a list that is read page by page. Each read resolves to whether it still counts: a later one overrides it. */
+export function chargeList() {
+  let filters = {};
+  let turn = 0;
+  const list = { items: [], totals: [], missing: [], cursor: null, pages: 0, first, older };
+
+  async function read(more, keep) {
+    const mine = ++turn;
+    const page = await get("/v1/charges", { ...filters, limit: PAGE, ...more }).catch((error) =>
+      mine === turn ? Promise.reject(error) : null,
+    );
+    if (mine !== turn) return false;
+    const items = [...(keep ? list.items : []), ...page.items];
+    list.items = [...new Map(items.map((item) => [item.id, item])).values()]; // one that has ended meanwhile comes again
+    list.missing = [...new Set([...(keep ? list.missing : []), ...missingNodes(page)])];
+    Object.assign(list, {
+      totals: page.totals ?? list.totals,
+      cursor: page.next_cursor,
+      pages: keep ? list.pages + 1 : 1,
+    });
+    return true;
+  }
+
+  function first(wanted) {
+    filters = wanted;
+    list.cursor = null;
+    return read({}, false);
+  }
+
+  function older() {
+    return list.cursor !== null && read({ cursor: list.cursor, totals: false }, true);
+  }
+
+  return list;
+}
+
+/** Return the beginning of a day such as 2026-11-02, `days` later. */
+export function dayStart(text, zone, days = 0) {
+  const noonMs = Date.parse(`${text}T12:00Z`);
+  return midnight(noonMs - offsetMs(noonMs, zone), days, zone);
+}
+
+/** Return the month of a time, `months` later: 2026-11. */
+export function monthOf(ms, zone, months = 0) {
+  const [year, month] = localText(ms, zone).split("-").map(Number);
+  return new Date(Date.UTC(year, month - 1 + months)).toISOString().slice(0, 7);
+}
+
+/** Return the filters of a month such as 2026-11. */
+export function monthSpan(month, zone) {
+  const fromMs = dayStart(`${month}-01`, zone);
+  return { from_ms: fromMs, until_ms: dayStart(`${monthOf(fromMs, zone, 1)}-01`, zone) };
+}
+
+export const count = (number) => number.toLocaleString(language());
+export const sum = (totals, name) => totals.reduce((all, each) => all + each[name], 0);
+
+/** Currencies are not added up. */
+export const amounts = (totals, name = "cost_minor") =>
+  totals
+    .filter((each) => name === "cost_minor" || each[name] !== 0)
+    .map((each) => money(each[name], each.currency))
+    .join(" + ");
+
+export const pointName = (charge) => points.get(charge.point_id)?.name ?? charge.point_name ?? charge.point_id;
+export const lasted = (charge) => duration((charge.ended_ms ?? now()) - charge.started_ms);
+export const energyOf = (charge) => energy(charge.energy_wh);
+export const costOf = (charge) => money(charge.cost_minor, charge.currency);
+
+/** Return a date with its time; with the year unless that is the present one. */
+export function dateTime(ms, timeZone) {
+  const year = localText(ms, timeZone).slice(0, 4) === localText(now(), timeZone).slice(0, 4) ? undefined : "numeric";
+  return new Date(ms).toLocaleString(language(), {
+    year,
+    month: "short",
+    day: "numeric",
+    hour: "2-digit",
+    minute: "2-digit",
+    hourCycle: "h23",
+    timeZone,
+  });
+}
+
+/** Return the mark of a charge that isn't simply billed, or null. */
+export function stateTag({ status, cause }) {
+  if (status !== "billed") return tag(t(`charges.${status}`), TONES[status] ?? "");
+  return ["correction", "refund", "no-show", "cancellation", "assignment"].includes(cause)
+    ? tag(t(`charges.cause.${cause}`), "")
+    : null;
+}

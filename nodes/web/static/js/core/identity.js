@@ -1,0 +1,207 @@
+// The user: signed in with a token or, if the nodes do not require one, known by a name that they chose.
+
+import { call, get, install, Problem, Unreachable } from "./api.js";
+import { closingButton, confirm, openDialog } from "./dialog.js";
+import { buttonRow, errorText, h, setText, softText } from "./dom.js";
+import { emitter } from "./emitter.js";
+import { t } from "./i18n.js";
+import { explain } from "./problems.js";
+import { change, setting } from "./settings.js";
+import { toast } from "./toast.js";
+
+/** `isRead`: whether a node has told the rest. `authentication`: whether the nodes require tokens. `nodes`: those that the token is limited to; null: all. `reportsEnergy`: whether the user may report meter readings. */
+export const identity = {
+  isRead: false,
+  authentication: false,
+  role: null,
+  sub: null,
+  expiresMs: null,
+  nodes: null,
+  reportsEnergy: true,
+};
+
+const changed = emitter();
+let signInDialog = null;
+let isLooking = false;
+
+/** Call `listener` when the user has changed. */
+export const onIdentity = changed.subscribe;
+
+/** Return the driver's id; empty while unknown. */
+export const driver = () => (identity.authentication ? (identity.sub ?? "") : setting("driver"));
+
+/** Whether to show the operator's page. */
+export const isOperator = () => !identity.authentication || identity.role === "operator";
+
+/** Whether the user may change that node's points, as far as their token's limit goes. */
+export const mayManage = (node) => identity.nodes === null || identity.nodes.includes(node);
+
+/** Set the driver's name; only without authentication. */
+export function setDriver(name) {
+  change("driver", name.trim().slice(0, 100));
+  changed.emit();
+}
+
+/** Read the identity and, if needed, wait until the user has signed in. */
+export async function authenticate() {
+  install({ onUnauthenticated: signIn, onForbidden: recheck });
+  addEventListener("focus", recheck);
+  document.addEventListener("visibilitychange", recheck); // the same function as above: adding it again has no effect
+  await readIdentity(true);
+}
+
+/**
+ * Sign out, if the user confirms it. The cookie is `HttpOnly`, so only a server can delete it: without a response, the user stays signed in.
+ */
+export async function signOut() {
+  if (!(await confirm(t("session.leave_ask"), t("session.leave_yes"), t("session.leave_no")))) return;
+  try {
+    await call("DELETE", "/v1/session", { signsIn: false });
+  } catch (error) {
+    if (!(error instanceof Problem || error instanceof Unreachable)) throw error;
+    toast(`${explain(error)} ${t("session.still_in")}`, "bad");
+    return;
+  }
+  Object.assign(identity, { role: null, sub: null, expiresMs: null, nodes: null });
+  changed.emit();
+  await signIn();
+}
+
+/** Read the identity again: another tab of this browser may have signed in as somebody else. */
+async function recheck() {
+  if (document.hidden || !identity.authentication || identity.sub === null || signInDialog !== null || isLooking)
+    return;
+  isLooking = true;
+  try {
+    await readIdentity(false, `${identity.role} ${identity.sub}`);
+  } catch (error) {
+    if (error instanceof Problem && error.status === 401) signIn();
+  } finally {
+    isLooking = false;
+  }
+}
+
+/** Read the identity. Listeners are called unless it is still `known`. */
+async function readIdentity(signsIn, known = null) {
+  try {
+    const found = await get("/v1/session", {}, { signsIn });
+    Object.assign(identity, {
+      authentication: found.authentication === true,
+      role: found.role ?? null,
+      sub: found.sub ?? null,
+      expiresMs: found.expires_ms ?? null,
+      nodes: found.nodes ?? null,
+      reportsEnergy: found.reports_energy ?? true,
+    });
+  } catch (error) {
+    if (error.kind === "driver-blocked") return signIn(explain(error));
+    if (!(error instanceof Problem) || error.status !== 404) throw error;
+    identity.authentication = false; // a node whose version has no authentication
+  }
+  identity.isRead = true;
+  if (`${identity.role} ${identity.sub}` !== known) changed.emit();
+}
+
+/** Show the sign-in dialog until a token is accepted. The page behind it keeps its state. */
+function signIn(why = "") {
+  signInDialog ??= promptForToken(why).finally(() => (signInDialog = null));
+  return signInDialog;
+}
+
+/** @returns {Promise<void>} */
+function promptForToken(why) {
+  identity.authentication = true;
+  return new Promise((resolve) => {
+    const error = errorText(why);
+    const field = h("input", {
+      id: "token",
+      type: "password",
+      autocomplete: "off",
+      spellcheck: "false",
+      required: true,
+      class: "mono",
+    });
+    const button = h("button", { class: "primary", type: "submit" }, t("session.enter"));
+    const form = h(
+      "form",
+      { class: "stack" },
+      h("h2", { id: "sign-in" }, t("session.title")),
+      softText(t("session.why")),
+      h("label", { for: "token" }, t("session.token")),
+      field,
+      error,
+      button,
+    );
+    const dialog = h("dialog", { "aria-labelledby": "sign-in", class: "dialog" }, form);
+    dialog.addEventListener("cancel", (event) => event.preventDefault()); // keep the dialog open on Escape
+    dialog.addEventListener("close", () => dialog.isConnected && dialog.showModal()); // browsers ignore `preventDefault` for a second Escape
+    form.addEventListener("submit", async (event) => {
+      event.preventDefault();
+      button.disabled = true;
+      try {
+        const token = field.value.trim();
+        if (token.includes("#/invite/")) return location.assign(token.slice(token.indexOf("#")));
+        if (!/^[\x21-\x7e]+$/.test(token)) throw new Problem(401, {}, null); // not a valid header value, so `fetch` would throw
+        // with this header, the server's rate limit counts the request for the token and not for the address
+        await call("POST", "/v1/session", { headers: { Authorization: `Bearer ${token}` }, signsIn: false });
+        await readIdentity(false);
+        field.value = "";
+        dialog.close();
+        dialog.remove();
+        resolve();
+      } catch (problem) {
+        setText(
+          error,
+          problem.kind === "driver-blocked"
+            ? explain(problem)
+            : problem instanceof Problem
+              ? t("session.refused")
+              : t("session.away"),
+        );
+        field.focus();
+      } finally {
+        button.disabled = false;
+      }
+    });
+    document.body.append(dialog);
+    dialog.showModal();
+  });
+}
+
+/**
+ * Ask for the driver's name; only without authentication. Resolves when the dialog is closed. `next`: what begins once
+ * the name is given, as the button's text.
+ */
+export async function promptForName(next = null) {
+  const field = h("input", {
+    id: "driver-name",
+    maxlength: 100,
+    required: next !== null,
+    pattern: next === null ? null : ".*\\S.*",
+    autocomplete: "name",
+    value: setting("driver"),
+  });
+  const form = h(
+    "form",
+    { method: "dialog", class: "stack" },
+    h("h2", { id: "who" }, t("driver.title")),
+    softText(t("driver.why")),
+    h("label", { for: "driver-name" }, t("driver.name")),
+    field,
+    buttonRow(h("button", { class: "primary" }, next ?? t("save")), closingButton(t("cancel"))),
+  );
+  const dialog = h("dialog", { "aria-labelledby": "who", class: "dialog" }, form);
+  form.addEventListener("submit", () => setDriver(field.value));
+  await openDialog(dialog);
+}
+
+/** Return the input of a form in which a driver without a token gives their name. */
+export const driverInput = (id) =>
+  h("input", {
+    id,
+    maxlength: 100,
+    required: true,
+    autocomplete: "name",
+    value: driver(),
+    onchange: ({ target }) => setDriver(target.value),
+  });

@@ -1,0 +1,56 @@
+// What lists, forms and searches say about a point.
+
+import { folded } from "./format.js";
+import { t } from "./i18n.js";
+import { isOutOfService, shown } from "./status.js";
+
+const CONNECTORS = {
+  IEC_62196_T2: "Type 2",
+  IEC_62196_T2_COMBO: "CCS 2",
+  IEC_62196_T1: "Type 1",
+  IEC_62196_T1_COMBO: "CCS 1",
+  CHADEMO: "CHAdeMO",
+  GBT_AC: "GB/T AC",
+  GBT_DC: "GB/T DC",
+  SAE_J3400: "NACS",
+  MCS: "MCS",
+};
+
+/** Connector types by their names in the API. */
+export const CONNECTOR_IDS = Object.keys(CONNECTORS);
+
+export const connectorTypeName = (id) => CONNECTORS[id]?.replace("Type", t("connector.type"));
+
+/** Return the common name of a point's connector. */
+export const connectorName = (point) =>
+  connectorTypeName(point.connector) ?? point.connector_label ?? t("connector.unknown");
+
+/** Whether a point's name, address, id, company and connector contain all typed words, regardless of accents and case. */
+export function matches(point, text) {
+  const words = folded(
+    `${point.name} ${point.location.address ?? ""} ${point.id} ${point.company ?? ""} ${connectorName(point)}`,
+  );
+  return folded(text)
+    .split(/\s+/)
+    .every((word) => words.includes(word));
+}
+
+/** Whether nobody can charge at a point now, because of the point or of its station. */
+export const isUnusable = ({ status }) => isOutOfService(status) || status === "UNAVAILABLE";
+
+/** Return why a point is unusable. `fault`: the operator's description, or null. */
+export function whyOut({ status, fault = null, station_state: stationState = null, retired_ms: retiredMs }) {
+  if (retiredMs) return t("out.retired");
+  if (status === "UNAVAILABLE" && stationState === "OFFLINE") return t("out.offline");
+  return shown(status) === "OUTOFORDER" && fault ? t("out.fault", { fault }) : t(`out.${shown(status)}`);
+}
+
+/** Return the distance in metres by the haversine formula; infinite if one of the places is not known. */
+export function metresBetween(from, to) {
+  if (from.lat === null || to.lat === null) return Infinity;
+  const rad = Math.PI / 180;
+  const north = ((to.lat - from.lat) * rad) / 2;
+  const east = ((to.lon - from.lon) * rad) / 2;
+  const chord = Math.sin(north) ** 2 + Math.cos(from.lat * rad) * Math.cos(to.lat * rad) * Math.sin(east) ** 2;
+  return 2 * 6_371_008.8 * Math.asin(Math.min(1, Math.sqrt(chord)));
+}

@@ -1,0 +1,162 @@
+// Store of all charging points. It is filled from the API and updated by events; the newest version of a point wins.
+
+import { get } from "./api.js";
+import { onPointHeard } from "./broker.js";
+import { connection } from "./connection.js";
+import { emitter } from "./emitter.js";
+import { onEvent, onReconnect } from "./event_stream.js";
+import { now } from "./server_time.js";
+import { withShownStatus } from "./status.js";
+import { zoneOf } from "./zones.js";
+
+const PAGE = 1_000;
+const PAGES_MAX = 20;
+const DEBOUNCE_MS = 150; // one change often causes several events
+const SINGLE_READS_MAX = 12; // with more changed points, read the whole list
+const POLL_MS = 30_000; // windows begin and end without an event
+const POLL_PER_POINT_MS = 20;
+
+const known = new Map();
+const retired = new Map(); // kept for their names in a driver's history
+const companies = new Map();
+const changed = emitter();
+let changedIds = new Set();
+// biome-ignore lint/correctness/noUnusedVariables: `??=` reads it
+let readTimer = null;
+let announced = new Set();
+// biome-ignore lint/correctness/noUnusedVariables: `??=` reads it
+let frameTimer = null;
+let refreshing = null;
+
+/** All points in order of id, the retired ones, or one of either. */
+export const points = {
+  all: () => [...known.values()],
+  retired: () => [...retired.values()],
+  get: (id) => known.get(id) ?? retired.get(id),
+  count: () => known.size,
+  isLoaded: false,
+  asOfMs: null,
+};
+
+/** Return the name of a point, or else its id. */
+export const nameOfPoint = (id) => points.get(id)?.name ?? id;
+
+/** Return the time zone of a point by its id. */
+export const zoneAt = (id) => zoneOf(points.get(id));
+
+/** Return the name of a node's company, or else the node's id. */
+export const companyOf = (node) => companies.get(node) ?? node;
+
+/** Call `listener` with the set of changed ids, at most every 16 ms. */
+export const onPoints = changed.subscribe;
+
+/** Start to update the store. */
+export function followPoints() {
+  onReconnect(refreshPoints);
+  onEvent(handleEvent);
+  onPointHeard(handleBrokerPoint);
+  const poll = async () => {
+    if (!document.hidden && connection.state !== "away") await refreshPoints();
+    setTimeout(poll, POLL_MS + POLL_PER_POINT_MS * known.size);
+  };
+  setTimeout(poll, POLL_MS);
+}
+
+/** Read all points. */
+export function refreshPoints() {
+  refreshing ??= readAll().finally(() => (refreshing = null));
+  return refreshing;
+}
+
+/** Read one point from the node that owns it. */
+export async function refreshPoint(id) {
+  storePoint(await get(`/v1/points/${id}?fresh=true`));
+}
+
+/** Store a point unless a newer version is known. */
+export function storePoint(point) {
+  const before = points.get(point.id);
+  if (before !== undefined && isOlder(point, before)) return;
+  (point.retired_ms ? known : retired).delete(point.id);
+  (point.retired_ms ? retired : known).set(point.id, withShownStatus(point));
+  companies.set(point.node, point.company);
+  announce(point.id);
+}
+
+async function readAll() {
+  const listed = new Set();
+  try {
+    let cursor = null;
+    for (let page = 0; page < PAGES_MAX; page += 1) {
+      const { items, next_cursor: next } = await get("/v1/points", { limit: PAGE, cursor, with_retired: true });
+      for (const item of items) {
+        listed.add(item.id);
+        storePoint(item);
+      }
+      cursor = next;
+      if (cursor === null) break;
+    }
+  } catch {
+    return; // the connection's state is shown elsewhere; the next connection reads again
+  }
+  for (const id of known.keys()) {
+    if (!listed.has(id)) {
+      known.delete(id);
+      announce(id);
+    }
+  }
+  points.isLoaded = true;
+  points.asOfMs = now();
+  announce(null);
+}
+
+function handleEvent({ type, node, subject, data }) {
+  points.asOfMs = now();
+  if (type === "point.availability") {
+    storePoint({ ...data.data, node, witness: [data.epoch, data.pointseq], stale: false });
+  } else if (type === "node.state") {
+    refreshPoints();
+  } else if (/^(point|reservation|session)\./.test(type)) {
+    changedIds.add(subject);
+    readTimer ??= setTimeout(readChanged, DEBOUNCE_MS);
+  }
+}
+
+/**
+ * Store a point from the broker. A retained message may be of a point that no longer exists: the API's list takes
+ * precedence.
+ */
+function handleBrokerPoint({ point, isRetained }) {
+  if (isRetained && points.isLoaded) return;
+  points.asOfMs = now();
+  storePoint(point);
+}
+
+async function readChanged() {
+  const ids = changedIds;
+  changedIds = new Set();
+  readTimer = null;
+  if (ids.size > SINGLE_READS_MAX) {
+    await refreshPoints();
+    return;
+  }
+  await Promise.allSettled([...ids].map(async (id) => storePoint(await get(`/v1/points/${id}`))));
+}
+
+function announce(id) {
+  if (id !== null) announced.add(id);
+  frameTimer ??= setTimeout(() => {
+    const ids = announced;
+    announced = new Set();
+    frameTimer = null;
+    changed.emit(ids);
+  }, 16);
+}
+
+function isOlder(a, b) {
+  const [aEpoch, aSeq] = a.witness;
+  const [bEpoch, bSeq] = b.witness;
+  if (aEpoch !== bEpoch) return aEpoch < bEpoch;
+  if (aSeq !== bSeq) return aSeq < bSeq;
+  return a.as_of_ms < b.as_of_ms && a.status !== "UNKNOWN" && b.status !== "UNKNOWN";
+}

@@ -1,0 +1,80 @@
+// Texts for errors of the API.
+
+import { Problem } from "./api.js";
+import { setText } from "./dom.js";
+import { duration, moment, windowText } from "./format.js";
+import { t, tOrNull } from "./i18n.js";
+import { zoneAt } from "./point_store.js";
+import { toast } from "./toast.js";
+
+/**
+ * Return an error as a sentence in the page's language; of an unknown problem type, the node's own text. `zone`: the time
+ * zone of the point that it concerns.
+ */
+export function explain(error, zone) {
+  if (!(error instanceof Problem)) return t("problem.unreachable");
+  const { body, kind } = error;
+  const at =
+    body.start_from_ms ??
+    body.cancel_until_ms ??
+    body.move_until_ms ??
+    body.latest_start_ms ??
+    body.free_from_ms ??
+    null;
+  const values = {
+    when: at === null ? "?" : moment(at, zone),
+    span: duration(1000 * (body.min_window_s ?? body.max_window_s ?? body.max_reserved_s ?? 0)),
+    most: body.max_reservations,
+    taken: "taken_start_ms" in body ? windowText(body.taken_start_ms, body.taken_end_ms, zone) : "?",
+    nodes: Array.isArray(body.nodes) ? body.nodes.join(", ") : "?",
+    detail: Array.isArray(body.errors) ? `: ${body.errors.map(({ field }) => field).join(", ")}` : "",
+  };
+  const text = tOrNull(`problem.${kind}`, values) ?? error.message;
+  const { no_show_ms: noShowMs } = body;
+  return Number.isFinite(noShowMs) ? `${text} ${t("problem.unless_used", { when: moment(noShowMs, zone) })}` : text;
+}
+
+/**
+ * Show a refusal's errors at the form fields that `byPath` has for their members, such as `points.2`, and all else in the
+ * element `rest`. Returns null.
+ */
+export function showRefusal(error, byPath, rest) {
+  for (const each of Object.values(byPath)) each.refuse("");
+  const fieldOf = (path) => byPath[path] ?? (path.includes(".") ? fieldOf(path.replace(/\.[^.]*$/, "")) : undefined);
+  const errors = error.body?.errors ?? [];
+  const placed = errors.filter(({ field }) => fieldOf(field) !== undefined);
+  for (const { field, message } of placed.toReversed()) {
+    fieldOf(field).refuse(message);
+    fieldOf(field).reveal();
+  }
+  setText(
+    rest,
+    errors.length === 0
+      ? explain(error)
+      : errors
+          .filter((each) => !placed.includes(each))
+          .map(({ field, message }) => `${field}: ${message}`)
+          .join("; "),
+  );
+  if (rest.textContent !== "") rest.scrollIntoView({ block: "center" });
+  return null;
+}
+
+/** Return why a request of the outbox has failed: it was refused, or it was abandoned and its outcome is unknown. */
+export const explainFailure = (entry) =>
+  entry.state === "refused" ? explain(entry.problem, zoneAt(pointOf(entry))) : t("outbox.abandoned");
+
+/** Return the id of the point that a request concerns. Ids of reservations and sessions begin with it. */
+const pointOf = ({ path, body }) => body?.point_id ?? path.match(/[a-z0-9-]+\.[a-z0-9-]+/)?.[0];
+
+/**
+ * Return the next free window in a refusal as `[startMs, endMs]`, or null.
+ * @returns {[number, number] | null}
+ */
+export function alternative(error) {
+  const { next_free_start_ms: start, next_free_end_ms: end } = error instanceof Problem ? error.body : {};
+  return Number.isFinite(start) && Number.isFinite(end) ? [start, end] : null;
+}
+
+/** Show an error as a notification. */
+export const toastError = (error) => toast(explain(error), "bad");

@@ -1,0 +1,295 @@
+// Form that reserves a point: calendar, start, length, driver. A refusal offers the next free window.
+
+import { get } from "../core/api.js";
+import { onConnection } from "../core/connection.js";
+import {
+  actionButton,
+  h,
+  insteadOfDefault,
+  keyed,
+  labelled,
+  linkTo,
+  outcomeArea,
+  primaryButton,
+  setChildren,
+  setProp,
+  setText,
+  showText,
+  statusText,
+} from "../core/dom.js";
+import { estimate, estimateText, showWhenKnown } from "../core/estimate.js";
+import { capital, moment, windowText, zoneName } from "../core/format.js";
+import { t } from "../core/i18n.js";
+import { icon, warningNote } from "../core/icons.js";
+import { driver, driverInput, identity, onIdentity, setDriver } from "../core/identity.js";
+import { markReported, submit, unreported } from "../core/outbox.js";
+import { onPoints, points } from "../core/point_store.js";
+import { alternative, explain } from "../core/problems.js";
+import { showProgress } from "../core/progress.js";
+import { now } from "../core/server_time.js";
+import { isOutOfService } from "../core/status.js";
+import { isElsewhere, localText, midnight, zoneOf } from "../core/zones.js";
+import { bookings, onBookings, storeBooking } from "./bookings.js";
+import { dayCalendar } from "./calendar.js";
+import { allowedLength, lengthSelect } from "./length_select.js";
+import { needsFields } from "./needs_fields.js";
+import { moveButton } from "./request_buttons.js";
+import { timeInput } from "./time_input.js";
+
+const MINUTE_MS = 60_000;
+const LENGTH_MS = 60 * MINUTE_MS; // until the user chooses another
+const drafts = new Map(); // chosen windows by point id, for as long as the page is open
+
+/** Return `{element, end}`. `onTrip(startMs, endMs)` is called to add the window to a trip instead. */
+export function bookingForm(point, { onTrip }) {
+  const draft = drafts.get(point.id) ?? { startMs: null, endMs: null };
+  drafts.set(point.id, draft);
+  let isOver = false; // the view has ended
+  let calendarData = null; // as last read, for the time until `untilMs`
+  let untilMs = 0;
+  const zone = zoneOf(point);
+  const calendar = dayCalendar({
+    onPick: pick,
+    onDay: () => {
+      showZone();
+      readCalendar();
+    },
+    zone,
+  });
+  const zoneNote = h("p", { class: "small" });
+  const mine = h("div", { class: "stack", hidden: true });
+  const asOf = statusText();
+  const start = timeInput({
+    type: "time",
+    id: "start",
+    day: () => localText(calendar.dayMs(), zone).slice(0, 10),
+    onPick: typed,
+  });
+  const length = lengthSelect({
+    id: "length",
+    onchange: () => draft.startMs !== null && pick(draft.startMs, draft.startMs + length.ms()),
+  });
+  const name = driverInput("driver");
+  const needs = needsFields("booking");
+  needs.show({}, zone);
+  const summary = h("p", { class: "summary offer" });
+  const cost = h("span", { class: "cost", role: "status" });
+  needs.element.addEventListener("change", showOffer);
+  const outcome = outcomeArea();
+  const reserve = h("button", { class: "primary wide", type: "submit" }, t("booking.reserve"));
+  const toTrip = actionButton(
+    [icon("trip"), t("booking.to_trip")],
+    () => start.input.reportValidity() && onTrip(draft.startMs, draft.endMs),
+    { class: "wide" },
+  );
+  const choice = h(
+    "fieldset",
+    { class: "stack" },
+    h(
+      "div",
+      { class: "fields" },
+      labelled(t("booking.start"), start.input),
+      labelled(t("booking.length"), length.select),
+    ),
+    start.note,
+    !identity.authentication && labelled(t("booking.driver"), name),
+    needs.element,
+    outcome,
+    reserve,
+    toTrip,
+  );
+  const form = h(
+    "form",
+    { class: "stack", onsubmit: insteadOfDefault(send) },
+    zoneNote,
+    calendar.element,
+    mine,
+    asOf,
+    summary,
+    choice,
+  );
+
+  function pick(startMs, endMs) {
+    Object.assign(draft, { startMs, endMs });
+    setChildren(outcome);
+    show();
+  }
+
+  function showZone() {
+    const dayMs = calendar.dayMs();
+    showText(
+      zoneNote,
+      isElsewhere(dayMs, zone) &&
+        t("booking.zone", {
+          name: zoneName(dayMs, zone, "longGeneric"),
+          offset: zoneName(dayMs, zone, "shortOffset"),
+        }),
+    );
+  }
+
+  function show() {
+    const { startMs, endMs } = draft;
+    calendar.pick(startMs, endMs);
+    length.show(startMs === null ? allowedLength(LENGTH_MS, point.terms) : endMs - startMs, point.terms);
+    start.show(startMs, zone);
+    reserve.disabled = toTrip.disabled = startMs === null;
+    showOffer();
+  }
+
+  /** Show what the chosen window will probably cost, or that the point is out of service. */
+  function showOffer() {
+    const { startMs, endMs } = draft;
+    choice.disabled = isOutOfService(point.status);
+    calendar.show({ isOut: choice.disabled });
+    if (choice.disabled) return setText(summary, t("problem.point-unavailable"));
+    if (startMs === null) return setText(summary, t("booking.pick"));
+    showWhenKnown(
+      cost,
+      `${startMs} ${endMs}`,
+      "…",
+      estimateText(estimate(point, startMs, endMs - startMs, needs.wantedWh())),
+    );
+    return setChildren(summary, h("strong", {}, capital(windowText(startMs, endMs, zone))), cost);
+  }
+
+  /** Use a typed start. If the minute is free only in part, because something ends in it, begin with the next. */
+  function typed(startMs) {
+    const fromMs = calendar.freeFrom(startMs);
+    const beginMs = fromMs <= startMs + MINUTE_MS ? fromMs : startMs;
+    pick(beginMs, beginMs + length.ms());
+  }
+
+  async function readCalendar() {
+    const from = Math.max(midnight(now(), 0, zone), midnight(calendar.dayMs(), -1, zone));
+    const window = { from_ms: from, until_ms: midnight(calendar.dayMs(), 2, zone) };
+    const path = `/v1/points/${point.id}/calendar`;
+    try {
+      calendarData = await get(path, { ...window, fresh: true });
+      setText(asOf, "");
+    } catch {
+      try {
+        calendarData = await get(path, window);
+        setText(asOf, t("calendar.as_of", { when: moment(calendarData.as_of_ms ?? now()) }));
+      } catch {
+        setText(asOf, t("calendar.away"));
+        return;
+      }
+    }
+    untilMs = window.until_ms;
+    drawCalendar();
+  }
+
+  function drawCalendar() {
+    if (isOver || calendarData === null) return;
+    const held = bookings("reservations").filter(
+      (item) => item.point_id === point.id && ["RESERVED", "ACTIVE", "PENDING"].includes(item.status),
+    );
+    const own = held.map((item) => [item.start_ms, item.end_ms]);
+    keyed(
+      mine,
+      held.filter(({ status }) => status !== "PENDING").reverse(),
+      ({ id }) => id,
+      () => {
+        const row = h(
+          "p",
+          { class: "own-window" },
+          h("span", {}),
+          moveButton("mine.move", () => row.item),
+        );
+        return row;
+      },
+      (row, item) => {
+        row.item = item;
+        setText(row.firstChild, `${capital(t("calendar.own"))}: ${windowText(item.start_ms, item.end_ms, zone)}`);
+      },
+    );
+    mine.hidden = mine.firstChild === null;
+    calendar.show({
+      busy: calendarData.busy,
+      own,
+      terms: point.terms,
+      knownUntilMs: calendarData.known_until_ms >= untilMs ? null : calendarData.known_until_ms,
+    });
+  }
+
+  async function send() {
+    const stated = needs.read();
+    if (draft.startMs === null || stated === null) return;
+    if (!identity.authentication) setDriver(name.value);
+    const entry = submit({
+      kind: "reserve",
+      method: "POST",
+      path: "/v1/reservations",
+      body: { point_id: point.id, driver_id: driver(), start_ms: draft.startMs, end_ms: draft.endMs, ...stated },
+    });
+    await watch(entry);
+  }
+
+  async function watch(entry) {
+    reserve.disabled = true;
+    await showProgress(outcome, entry);
+    reserve.disabled = false;
+    if (!isOver) markReported(entry);
+    if (entry.state === "done") {
+      storeBooking("reservations", entry.answer);
+      draft.startMs = draft.endMs = null;
+      if (isOver) return;
+      needs.show({}, zone);
+      show();
+      setChildren(
+        outcome,
+        h(
+          "div",
+          { class: "note good" },
+          icon("check"),
+          h(
+            "p",
+            {},
+            t("booking.done", { when: windowText(entry.answer.start_ms, entry.answer.end_ms, zone) }),
+            " ",
+            linkTo("#/mine", t("booking.see")),
+          ),
+        ),
+      );
+    } else if (entry.state === "refused" && !isOver) refused(entry);
+    else if (entry.state === "abandoned" && !isOver)
+      setChildren(outcome, warningNote(h("p", {}, t("outbox.abandoned"))));
+    readCalendar();
+  }
+
+  function refused({ problem, body }) {
+    const free = alternative(problem);
+    const take =
+      free !== null &&
+      primaryButton(t("booking.take", { when: windowText(...free, zone) }), () => {
+        pick(...free);
+        send();
+      });
+    setChildren(outcome, warningNote(h("div", {}, h("p", {}, explain(problem, zone)), take), { role: "alert" }));
+    if (free !== null && body.start_ms === draft.startMs) take.focus();
+  }
+
+  const unsubscribes = [
+    onPoints((ids) => {
+      if (!ids.has(point.id)) return;
+      point = points.get(point.id) ?? point;
+      showOffer();
+      readCalendar();
+    }),
+    onBookings(drawCalendar),
+    onIdentity(showOffer),
+    onConnection(({ state }) => state === "live" && readCalendar()),
+  ];
+  show();
+  showZone();
+  readCalendar();
+  for (const entry of unreported("reserve")) if (entry.body.point_id === point.id) watch(entry);
+  setProp(form, "aria-label", t("booking.title"));
+  return {
+    element: form,
+    end() {
+      isOver = true;
+      for (const end of unsubscribes) end();
+    },
+  };
+}

@@ -1,0 +1,173 @@
+// Store of the driver's reservations, charging sessions and trips. They are read from the nodes, so that all of a
+// driver's devices show the same; the browser stores none of it.
+
+import { get, missingNodes, Problem } from "../core/api.js";
+import { emitter } from "../core/emitter.js";
+import { onEvent, onReconnect } from "../core/event_stream.js";
+import { driver, onIdentity } from "../core/identity.js";
+import { forget } from "../core/settings.js";
+
+const OPEN_MAX = 500;
+const PAST_MAX = 60;
+const DEBOUNCE_MS = 200; // one change often causes several events
+// Events do not say whose booking has changed, so the shortest interval between two reads depends on what is known:
+const INTERVAL_PENDING_MS = 1_000; // a trip is being decided, and most events may concern it
+const INTERVAL_OTHER_MS = 5_000; // the event concerns no known booking; it may be of one made on another device
+const PATHS = { reservations: "/v1/reservations", sessions: "/v1/sessions", trips: "/v1/trips" };
+const OPEN_LISTS = [
+  ["reservations", { active: true, limit: OPEN_MAX }],
+  ["sessions", { active: true, limit: OPEN_MAX }],
+];
+const PAST_LISTS = [
+  ["reservations", { active: false, limit: PAST_MAX }],
+  ["sessions", { active: false, limit: PAST_MAX }],
+  ["trips", { limit: PAST_MAX }],
+];
+const ENDED = ["FULFILLED", "CANCELED", "NO_SHOW", "REJECTED", "COMPLETED", "INVALID", "ABORTED"];
+
+const changed = emitter();
+let store = emptyStore("");
+let scheduled = null; // {atMs, timer} of the next read
+let readMs = 0; // time of the last read
+
+function emptyStore(driverId) {
+  return { driverId, reservations: {}, sessions: {}, trips: {}, missing: [] };
+}
+
+/** Return the store, emptied if the driver has changed. Responses to requests of another driver's store are dropped. */
+function currentStore() {
+  if (store.driverId !== driver()) store = emptyStore(driver());
+  return store;
+}
+
+/** Call `listener` when any booking has changed. */
+export const onBookings = changed.subscribe;
+
+/** Return the driver's bookings of a kind (`reservations`, `sessions` or `trips`), newest first. */
+export const bookings = (kind) => Object.values(currentStore()[kind]).sort((a, b) => startOf(b) - startOf(a));
+
+const startOf = (item) => item.start_ms ?? item.started_ms ?? item.created_ms;
+
+/** Return the nodes that did not answer, so that their bookings are missing. */
+export const unavailableNodes = () => currentStore().missing;
+
+/** Whether a booking has ended. */
+export const isOver = (item) => ENDED.includes(item.status);
+
+/** Store a booking that a request has returned. */
+export function storeBooking(kind, item) {
+  currentStore();
+  insert(kind, item);
+  changed.emit();
+}
+
+function insert(kind, item) {
+  if (item.driver_id !== store.driverId) return;
+  store[kind][item.id] = item;
+  if (kind === "trips")
+    for (const stop of item.stops) store.reservations[stop.id] ??= { ...stop, released_ms: null, reason: null };
+}
+
+/** Start to update the store by events. */
+export function followBookings() {
+  forget("mine."); // stored by earlier versions
+  onEvent(({ type, subject, data }) => {
+    if (!/^(reservation|session|trip|point\.(reservations|charging))/.test(type)) return;
+    const { reservations, sessions, trips } = currentStore();
+    const isKnown =
+      subject in trips ||
+      [reservations, sessions].some((items) =>
+        Object.values(items).some((item) => item.point_id === subject && !isOver(item)),
+      );
+    const isPending = Object.values(trips).some(({ status }) => status === "PENDING");
+    schedule(isKnown ? 0 : isPending ? INTERVAL_PENDING_MS : INTERVAL_OTHER_MS);
+    readCompletedBills(data.data);
+  });
+  onReconnect(readOpen);
+  onIdentity(readOpen);
+  document.addEventListener("visibilitychange", () => document.hidden || readOpen());
+}
+
+/** Read the ended sessions that an event changes: the charger's last reading, or its stop, came after their end. */
+async function readCompletedBills(news) {
+  const { sessions } = currentStore();
+  const changes = (news?.sessions ?? [news ?? {}]).map((each) => [
+    sessions[each.id ?? each.session_id],
+    each.energy_wh,
+  ]);
+  const completed = changes.filter(
+    ([item, energyWh]) =>
+      item !== undefined &&
+      isOver(item) &&
+      energyWh !== undefined &&
+      (item.stop_pending || energyWh !== item.energy_wh),
+  );
+  if (completed.length === 0) return;
+  await Promise.allSettled(completed.map(([item]) => readOne("sessions", item)));
+  changed.emit();
+}
+
+/** Read all bookings again. */
+export async function refreshBookings() {
+  await Promise.allSettled([readOpen(), readLists(PAST_LISTS)]);
+}
+
+/** Schedule a read of the open bookings, at least `intervalMs` after the last one. */
+function schedule(intervalMs) {
+  if (driver() === "" || document.hidden) return;
+  const atMs = Math.max(Date.now() + DEBOUNCE_MS, readMs + intervalMs);
+  if (scheduled !== null && scheduled.atMs <= atMs) return;
+  clearTimeout(scheduled?.timer);
+  scheduled = { atMs, timer: setTimeout(readOpen, atMs - Date.now()) };
+}
+
+/** Read the open bookings. Those that are no longer listed as open are read one by one, since they have ended. */
+async function readOpen() {
+  clearTimeout(scheduled?.timer);
+  scheduled = null;
+  readMs = Date.now();
+  const before = currentStore();
+  const listed = await readLists(OPEN_LISTS);
+  if (store !== before) return;
+  const hasEnded = (kind, item) =>
+    !isOver(item) && !listed.has(item.id) && (kind !== "trips" || item.status === "PENDING"); // trips are not listed
+  const reads = Object.keys(PATHS).flatMap((kind) =>
+    Object.values(store[kind])
+      .filter((item) => hasEnded(kind, item))
+      .map((item) => readOne(kind, item)),
+  );
+  await Promise.allSettled(reads);
+  changed.emit();
+}
+
+/** Read lists of bookings into the store. Returns the ids. */
+async function readLists(lists) {
+  const before = store;
+  const ids = new Set();
+  if (before.driverId === "") return ids;
+  const results = await Promise.allSettled(
+    lists.map(async ([kind, more]) => [kind, await get(PATHS[kind], { driver_id: before.driverId, ...more })]),
+  );
+  if (store !== before) return ids;
+  const pages = results.filter((result) => result.status === "fulfilled").map(({ value }) => value);
+  for (const [kind, { items }] of pages) {
+    for (const item of items) {
+      insert(kind, item);
+      ids.add(item.id);
+    }
+  }
+  if (pages.length > 0) store.missing = [...new Set(pages.flatMap(([, page]) => missingNodes(page)))].sort();
+  changed.emit();
+  return ids;
+}
+
+async function readOne(kind, item) {
+  const before = store;
+  try {
+    const current = await get(`${PATHS[kind]}/${item.id}`);
+    if (store === before) insert(kind, current);
+  } catch (error) {
+    if (!(error instanceof Problem) || error.status !== 404) throw error;
+    delete before[kind][item.id];
+  }
+}

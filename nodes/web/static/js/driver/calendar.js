@@ -1,0 +1,224 @@
+// Calendar of one day in half hours. A free window is chosen by pointer or keyboard.
+
+import { actionButton, h, keyed, setChildren, setProp, setProps, setText } from "../core/dom.js";
+import { capital, clock, day, dayOfMonth, time, weekday } from "../core/format.js";
+import { t } from "../core/i18n.js";
+import { now } from "../core/server_time.js";
+import { midnight } from "../core/zones.js";
+
+const SLOT_MS = 30 * 60_000;
+const MINUTE_MS = 60_000;
+const DAYS = 14;
+let calendars = 0; // a dialog may show a second one
+
+/**
+ * Return `{element, show, pick, dayMs, freeFrom}`. `onPick(startMs, endMs)` is called for a chosen window,
+ * `onDay(startMs)` for another day. Days and hours are those of the time zone `zone`. `show({busy, own, terms, knownUntilMs})` sets the reserved windows `[startMs, endMs]`, the driver's
+ * own ones among them, and the point's terms; `isOut`: the point is out of service, so that nothing can be chosen.
+ */
+export function dayCalendar({ onPick, onDay, zone }) {
+  const state = {
+    dayMs: midnight(now(), 0, zone),
+    busy: [],
+    own: [],
+    terms: null,
+    knownUntilMs: null,
+    isOut: false,
+    picked: null,
+    anchor: null,
+  };
+  const keysId = `calendar-keys-${++calendars}`;
+  const days = h("div", { class: "days", role: "group", "aria-label": t("calendar.days") });
+  const grid = h("div", {
+    class: "slots",
+    role: "group",
+    "aria-label": t("calendar.slots"),
+    "aria-describedby": keysId,
+  });
+  const keys = h(
+    "p",
+    { id: keysId, class: "soft small" },
+    t("calendar.how"),
+    " ",
+    h("span", { class: "for-keys" }, t("calendar.keys")),
+  );
+  const element = h("div", { class: "calendar" }, days, grid, legend(), keys);
+
+  setChildren(
+    days,
+    Array.from({ length: DAYS }, (_, at) => midnight(now(), at, zone)).map((ms) =>
+      actionButton([h("small", {}, weekday(ms, zone)), h("b", {}, dayOfMonth(ms, zone))], () => goTo(ms), {
+        dataset: { ms },
+        "aria-label": capital(day(ms, zone)),
+      }),
+    ),
+  );
+
+  function goTo(ms) {
+    state.dayMs = ms;
+    state.anchor = null;
+    draw();
+    onDay(ms);
+  }
+
+  function draw() {
+    for (const button of days.children)
+      setProp(button, "aria-pressed", String(Number(button.dataset.ms) === state.dayMs));
+    const slots = [];
+    for (let ms = firstMs(); ms < midnight(state.dayMs, 1, zone); ms += SLOT_MS) slots.push(slotAt(ms));
+    keyed(grid, slots, ({ ms }) => String((ms - state.dayMs) / SLOT_MS), makeSlot, fillSlot);
+    if (grid.querySelector("[tabindex='0']") === null) {
+      const first = [...grid.children].find(({ half }) => half.isFree) ?? grid.firstElementChild;
+      if (first !== null) first.tabIndex = 0;
+    }
+  }
+
+  /** The start of the grid: the present hour for today, since past times cannot be reserved. */
+  function firstMs() {
+    const hour = Math.floor((now() - state.dayMs) / 3_600_000);
+    return hour > 0 && hour < 24 ? state.dayMs + hour * 3_600_000 : state.dayMs;
+  }
+
+  function slotAt(ms) {
+    const end = ms + SLOT_MS;
+    const taken = state.busy.filter(([from, until]) => from < end && until > ms);
+    const own = state.own.filter(([from, until]) => from < end && until > ms);
+    const isPast = end <= now();
+    const isUnknown = state.knownUntilMs !== null && ms >= state.knownUntilMs;
+    const picked = !state.isOut && state.picked !== null && state.picked[0] < end && state.picked[1] > ms;
+    const from = freeFrom(ms);
+    return {
+      ms,
+      end,
+      isPast,
+      isUnknown,
+      isOwn: own.length > 0,
+      isTaken: taken.length > 0,
+      isFree: !state.isOut && from < end,
+      freeFrom: from,
+      picked,
+    };
+  }
+
+  /** Return the first full minute from a time on that is free and not over. */
+  function freeFrom(ms) {
+    return state.busy.reduce(
+      (from, [start, end]) => (start <= from && end > from ? nextMinute(end) : from),
+      nextMinute(Math.max(ms, now())),
+    );
+  }
+
+  function makeSlot() {
+    return actionButton(h("span", {}), (event) => select(event.currentTarget.half, event.shiftKey), { tabindex: -1 });
+  }
+
+  function fillSlot(button, slot) {
+    button.half = slot;
+    const kind = slot.isPast
+      ? "past"
+      : slot.isOwn
+        ? "own"
+        : state.isOut
+          ? "out"
+          : !slot.isFree
+            ? "busy"
+            : slot.isTaken
+              ? "partly"
+              : slot.isUnknown
+                ? "unknown"
+                : "free";
+    setProps(button, {
+      class: `slot ${kind}${slot.picked ? " picked" : ""}`,
+      "aria-disabled": slot.isFree ? null : "true",
+      "aria-pressed": String(slot.picked),
+    });
+    setProp(
+      button,
+      "aria-label",
+      `${clock(slot.ms, zone)} – ${clock(slot.end, zone)}, ${t(slot.picked ? "calendar.picked" : `calendar.${kind}`)}`,
+    );
+    setText(button.firstChild, time(slot.ms, zone).endsWith(":00") ? time(slot.ms, zone).slice(0, 2) : "");
+  }
+
+  function select(slot, extends_) {
+    if (!slot.isFree) return;
+    const anchor =
+      extends_ || (state.anchor !== null && state.picked !== null && slot.ms > state.anchor && isOneSlot())
+        ? state.anchor
+        : null;
+    if (anchor !== null && slot.ms >= anchor) choose(state.picked[0], slot.end);
+    else {
+      state.anchor = slot.ms;
+      choose(slot.freeFrom, Math.max(slot.end, slot.freeFrom + leastMs()));
+    }
+  }
+
+  const isOneSlot = () => state.picked[1] - state.picked[0] <= SLOT_MS;
+  const leastMs = () => (state.terms?.min_window_s ?? 0) * 1000;
+
+  function choose(startMs, endMs) {
+    const next = state.busy.map(([from]) => from).filter((from) => from > startMs);
+    const mostMs = Math.min(endMs, startMs + (state.terms?.max_window_s ?? Infinity) * 1000, ...next);
+    onPick(startMs, Math.max(Math.floor(mostMs / MINUTE_MS) * MINUTE_MS, startMs + MINUTE_MS));
+  }
+
+  grid.addEventListener("keydown", (event) => {
+    const columns = getComputedStyle(grid).gridTemplateColumns.split(" ").length;
+    const by = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -columns, ArrowDown: columns, Home: -999, End: 999 }[event.key];
+    if (by === undefined) return;
+    event.preventDefault();
+    const all = [...grid.children];
+    const at = all.indexOf(document.activeElement);
+    if (at + by < 0 && by === -1) return changeDay(-1, all.length - 1);
+    if (at + by >= all.length && by === 1) return changeDay(1, 0);
+    const next = all[Math.min(all.length - 1, Math.max(0, at + by))];
+    focusSlot(next);
+    if (event.shiftKey && state.anchor !== null) select(next.half, true);
+    return undefined;
+  });
+
+  function changeDay(by, at) {
+    const to = midnight(state.dayMs, by, zone);
+    if (to < midnight(now(), 0, zone)) return;
+    goTo(to);
+    focusSlot(grid.children[at]);
+  }
+
+  function focusSlot(button) {
+    for (const other of grid.children) other.tabIndex = -1;
+    button.tabIndex = 0;
+    button.focus();
+  }
+
+  draw();
+  return {
+    element,
+    dayMs: () => state.dayMs,
+    freeFrom,
+    show(what) {
+      Object.assign(state, what);
+      draw();
+    },
+    /** Mark a window as chosen, and show its day. */
+    pick(startMs, endMs) {
+      state.picked = startMs === null ? null : [startMs, endMs];
+      if (startMs !== null && midnight(startMs, 0, zone) !== state.dayMs) {
+        state.dayMs = midnight(startMs, 0, zone);
+        onDay(state.dayMs);
+      }
+      draw();
+    },
+  };
+}
+
+function legend() {
+  return h(
+    "ul",
+    { class: "legend row-legend" },
+    ["free", "busy", "own", "picked"].map((kind) =>
+      h("li", {}, h("i", { class: `slot ${kind}` }), t(`calendar.${kind}`)),
+    ),
+  );
+}
+
+const nextMinute = (ms) => Math.ceil(ms / MINUTE_MS) * MINUTE_MS;

@@ -1,0 +1,125 @@
+// Page with the map and, beside it, the list of points, one point, or the trip planner.
+
+import { h, setChildren, setText } from "../../core/dom.js";
+import { t } from "../../core/i18n.js";
+import { createMap } from "../../core/map/map.js";
+import { onPoints, points } from "../../core/point_store.js";
+import { now } from "../../core/server_time.js";
+import { toast } from "../../core/toast.js";
+import { addStop, draftStops, onDraft } from "../trips/trip_draft.js";
+import { tripView } from "../trips/trip_view.js";
+import { filterForm, filters, isWanted } from "./filters.js";
+import { pointList } from "./point_list.js";
+import { pointView } from "./point_view.js";
+
+/** Return `{element, panel, show, end}`. `panel` is what is beside the map. `show(view, id)` selects what is beside the map: `""`, `point` or `trip`. */
+export function mapPage() {
+  let view = "";
+  let selected = null;
+  let endPanel = () => {};
+  const map = createMap({
+    onPick(point) {
+      if (view === "trip") addStop({ point_id: point.id }, now());
+      else location.hash = `#/point/${point.id}`;
+    },
+  });
+  const list = pointList();
+  const count = h("p", { class: "found", role: "status" });
+  const form = filterForm({ onChange: draw, onNear: toggleNear, onEnter: openOnly });
+  const panel = h("div", { class: "panel" });
+  const element = h("div", { class: "map-page" }, panel, map.element);
+
+  function draw() {
+    const all = points.all();
+    const wanted = all.filter(isWanted);
+    const visible =
+      view === "trip"
+        ? all
+        : wanted.some(({ id }) => id === selected) || selected === null
+          ? wanted
+          : [...wanted, ...all.filter(({ id }) => id === selected)];
+    element.classList.toggle("no-positions", all.length > 0 && all.every(({ location }) => location.lat === null));
+    map.show(visible, points.isLoaded);
+    drawRoute();
+    if (view !== "") return;
+    form.offer(all);
+    list.show(wanted, selected);
+    list.element.classList.toggle("loading", !points.isLoaded);
+    const free = wanted.filter(({ status }) => status === "AVAILABLE").length;
+    setText(count, points.isLoaded ? t("list.found", { n: wanted.length, free }) : t("list.loading"));
+  }
+
+  function openOnly() {
+    const wanted = points.all().filter(isWanted);
+    if (wanted.length === 1) location.hash = `#/point/${wanted[0].id}`;
+  }
+
+  function drawRoute() {
+    map.route(
+      view === "trip"
+        ? draftStops()
+            .map(({ point_id: id }) => points.get(id))
+            .filter((point) => point !== undefined)
+        : [],
+    );
+  }
+
+  function toggleNear() {
+    if (filters.near !== null) {
+      filters.near = null;
+      map.you(null);
+      return applyFilters();
+    }
+    const fallBack = () => {
+      filters.near = map.center();
+      toast(t("filter.from_middle"));
+      applyFilters();
+    };
+    if (navigator.geolocation === undefined || !isSecureContext) return fallBack();
+    navigator.geolocation.getCurrentPosition(
+      ({ coords }) => {
+        filters.near = { lat: coords.latitude, lon: coords.longitude };
+        map.you(filters.near);
+        applyFilters();
+      },
+      fallBack,
+      { maximumAge: 60_000, timeout: 8_000 },
+    );
+    return undefined;
+  }
+
+  function applyFilters() {
+    form.showState();
+    draw();
+  }
+
+  const unsubscribes = [onPoints(draw), onDraft(drawRoute)];
+  return {
+    element,
+    panel,
+    show(next, id) {
+      endPanel();
+      view = next;
+      selected = id ?? null;
+      element.dataset.view = next || "list";
+      if (next === "point") endPanel = pointView(setChildren(panel), id, { onReady: (point) => map.select(point) });
+      else if (next === "trip") endPanel = tripView(setChildren(panel));
+      else {
+        endPanel = () => {};
+        setChildren(
+          panel,
+          h("h1", { class: "hidden", tabindex: -1 }, t("list.title")),
+          form.element,
+          count,
+          list.element,
+        );
+      }
+      if (next !== "point") map.select(null);
+      draw();
+    },
+    end() {
+      endPanel();
+      for (const end of unsubscribes) end();
+    },
+  };
+}

@@ -1,0 +1,92 @@
+// Dialog for choosing a point by name.
+
+import { openDialog } from "../../core/dialog.js";
+import { actionButton, h, keyed, searchInput, setText } from "../../core/dom.js";
+import { money, power } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { icon } from "../../core/icons.js";
+import { connectorName, matches } from "../../core/point_facts.js";
+import { onPoints, points } from "../../core/point_store.js";
+import { badge, isOutOfService, STATUSES, shown } from "../../core/status.js";
+import { availability } from "../points/point_list.js";
+
+const MOST = 40;
+
+/** Resolves to the chosen point, or to null. */
+export async function pickPoint() {
+  let chosen = null;
+  const search = searchInput(t("filter.text"), { oninput: draw });
+  const list = h("ul", { class: "points" });
+  const none = h("p", { class: "empty", role: "status" }, t("operator.none"));
+  const close = actionButton(icon("close"), () => dialog.close(), { class: "small", "aria-label": t("close") });
+  const dialog = h(
+    "dialog",
+    { class: "dialog picker", "aria-labelledby": "picker" },
+    h("header", {}, h("h2", { id: "picker" }, t("trip.add")), close),
+    h("div", { class: "search" }, icon("search"), search),
+    none,
+    list,
+  );
+
+  function draw() {
+    const found = points
+      .all()
+      .filter((point) => matches(point, search.value.trim()))
+      .sort(
+        (a, b) => STATUSES.indexOf(shown(a.status)) - STATUSES.indexOf(shown(b.status)) || a.name.localeCompare(b.name),
+      );
+    none.hidden = found.length > 0;
+    keyed(
+      list,
+      found.slice(0, MOST),
+      ({ id, status }) => `${id} ${status}`,
+      row,
+      (line, point) => setText(line.querySelector(".when").lastChild, availability(point)),
+    );
+  }
+
+  function row(point) {
+    const choose = () => {
+      chosen = point;
+      dialog.close();
+    };
+    const facts = [power(point.max_power_w), connectorName(point), point.company ?? point.node].join(" · ");
+    return h(
+      "li",
+      {},
+      actionButton(
+        [
+          h("span", { class: "sign" }, badge(point.status)),
+          h("span", { class: "what" }, h("strong", {}, point.name), h("small", {}, facts)),
+          h(
+            "span",
+            { class: "when" },
+            h("span", {}, h("b", {}, money(point.price_per_kwh_minor, point.currency)), h("small", {}, " / kWh")),
+            h("small", { class: shown(point.status) }),
+          ),
+        ],
+        choose,
+        { class: "row", disabled: isOutOfService(point.status) },
+      ),
+    );
+  }
+
+  const unlisten = onPoints(draw);
+  dialog.addEventListener("keydown", (event) => {
+    if (event.key === "Enter" && event.target === search) {
+      event.preventDefault(); // else it would press the button that has the focus once the dialog is closed
+      if (list.children.length === 1) list.querySelector("button").click();
+    }
+    const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (by === undefined) return;
+    event.preventDefault();
+    const all = [search, ...list.querySelectorAll("button:enabled")];
+    all[Math.min(all.length - 1, Math.max(0, all.indexOf(document.activeElement) + by))].focus();
+  });
+  draw();
+  const closed = openDialog(dialog);
+  search.focus();
+  await closed;
+  unlisten();
+  return chosen;
+}

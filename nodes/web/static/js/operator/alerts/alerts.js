@@ -1,0 +1,28 @@
+// The network's open alerts, read once for all that show them.
+
+import { get } from "../../core/api.js";
+import { emitter } from "../../core/emitter.js";
+import { poll } from "../../core/page_parts.js";
+
+const POLL_MS = 10_000;
+const changed = emitter();
+let followers = 0;
+let end = () => {};
+
+async function read() {
+  const { items = null, missing = [], error = null } = await get("/v1/alerts").catch((failure) => ({ error: failure }));
+  changed.emit({ items, missing: missing.map(({ node }) => node), error });
+}
+
+/** Call `listener(items, missingNodeIds)` after each reading, and `onError(error)` after a failed one. Returns a function that ends that. */
+export function followAlerts(listener, onError = (_error) => {}) {
+  const unsubscribe = changed.subscribe(({ items, missing, error }) =>
+    error === null ? listener(items, missing) : onError(error),
+  );
+  followers += 1;
+  end();
+  end = poll(read, POLL_MS); // anew, so that this listener needn't wait
+  return () => {
+    if (unsubscribe() && --followers === 0) end();
+  };
+}

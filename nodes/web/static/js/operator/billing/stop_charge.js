@@ -1,0 +1,67 @@
+// An operator ends a driver's charge.
+
+import { call, get } from "../../core/api.js";
+import { confirm } from "../../core/dialog.js";
+import { actionButton, buttonRow, h } from "../../core/dom.js";
+import { energy } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { nameOfPoint, refreshPoint } from "../../core/point_store.js";
+import { toastError } from "../../core/problems.js";
+import { toast } from "../../core/toast.js";
+
+/** Ask, saying what a stop does at this point, and then stop the charge. Resolves to whether it is over. */
+export async function stopCharge(sessionId) {
+  const path = `/v1/sessions/${sessionId}`;
+  try {
+    const session = await get(path);
+    const values = {
+      driver: session.driver_id,
+      point: nameOfPoint(session.point_id),
+      station: session.station_id,
+      energy: energy(session.energy_wh),
+    };
+    if (session.status === "ACTIVE") {
+      const link = await linkOf(session);
+      const effect = h("p", { class: link === "offline" ? "note bad" : "soft" }, t(`stop.${link}`, values));
+      if (!(await confirm(t("stop.ask", values), t("stop.button"), t("stop.no"), effect))) return false;
+      await call("POST", `${path}/stop`, { body: {} });
+      toast(t(link === "offline" ? "stop.done_offline" : "stop.done", values));
+    } else toast(t("stop.over", values));
+    refreshPoint(session.point_id).catch(() => {}); // events bring it, too
+    return true;
+  } catch (error) {
+    toastError(error);
+    return false;
+  }
+}
+
+/** Return `online`, `offline` or `no_station`. A point's state says "offline" only after some seconds, so ask its node. */
+async function linkOf({ station_id: stationId, point_id: pointId }) {
+  if (stationId === null) return "no_station";
+  const station = await get(`/v1/stations/${encodeURIComponent(stationId)}`, { node: pointId.split(".")[0] }).catch(
+    () => null,
+  );
+  return station?.connected ? "online" : "offline";
+}
+
+/** Return the button. `label` names it for screen readers; `onStopped` is called when the charge is over. */
+export function stopButton(sessionId, { label = null, onStopped = () => {} } = {}) {
+  let isBusy = false; // a disabled button would lose the focus, which the dialog gives back
+  async function onclick() {
+    if (isBusy) return;
+    isBusy = true;
+    if (await stopCharge(sessionId)) onStopped();
+    isBusy = false;
+  }
+  return actionButton(t(label === null ? "stop.button" : "stop.short"), onclick, {
+    class: "danger",
+    "aria-label": label,
+  });
+}
+
+/** Return what an operator sees of a running charge on its point's page. */
+export const operatorsCharge = (sessionId) =>
+  buttonRow(
+    stopButton(sessionId),
+    h("a", { class: "button", href: `#/operator/charges/${sessionId}` }, t("stop.show")),
+  );

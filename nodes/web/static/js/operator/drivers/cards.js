@@ -1,0 +1,115 @@
+// Requests about drivers' cards. Each node has its own copy of a card, so all are asked.
+
+import { call, get, query } from "../../core/api.js";
+import { mayManage } from "../../core/identity.js";
+
+const EVENTS_MOST = 50;
+const path = (tag, values) => `/v1/cards/${encodeURIComponent(tag)}${query(values)}`;
+
+/** Return `{answers, missing, errors}` of `ask(node)` at the user's nodes. Throws if none succeeds. */
+async function everywhere(ask) {
+  const nodes = (await get("/v1/nodes")).items.filter(
+    ({ id, state }) => mayManage(id) && ["ALIVE", "SUSPECT", "DEAD"].includes(state),
+  );
+  const result = { answers: [], missing: [], errors: [] };
+  /** @type {{status: string, value?: any, reason?: any}[]} */
+  const outcomes = await Promise.allSettled(
+    nodes.map(({ id, state }) => (state === "DEAD" ? Promise.reject(null) : ask(id))),
+  );
+  outcomes.forEach(({ status, value, reason }, at) => {
+    if (status === "fulfilled") result.answers.push(value);
+    else result.missing.push(nodes[at].id);
+    if (reason) result.errors.push(reason);
+  });
+  if (result.answers.length === 0) throw result.errors[0] ?? new Error("no server responds");
+  return result;
+}
+
+/** Return `{cards, hasMore, missing}`. `filter`: `q`, `driver_id`, or `tags`. Each card has its `copies`, and shows one that may charge, if any. */
+export async function findCards({ tags = [], limit = 100, ...filter }) {
+  const named = tags.map((tag) => `&id_tag=${encodeURIComponent(tag)}`).join("");
+  const { answers, missing } = await everywhere(async (node) => ({
+    node,
+    ...(await get(`/v1/cards${query({ node, limit, ...filter })}${named}`)),
+  }));
+  const byTag = new Map();
+  for (const card of answers.flatMap(({ node, items }) => items.map((item) => ({ ...item, node }))))
+    byTag.set(card.id_tag, [...(byTag.get(card.id_tag) ?? []), card]);
+  const cards = [...byTag.keys()]
+    .filter((tag) => tags.length === 0 || tags.includes(tag))
+    .sort()
+    .slice(0, limit)
+    .map((tag) => {
+      const copies = byTag.get(tag);
+      const shown = copies.find(({ status }) => status === "ACCEPTED") ?? copies[0];
+      const differs =
+        copies.length < answers.length ||
+        copies.some((each) => each.status !== shown.status || each.driver_id !== shown.driver_id);
+      return {
+        ...shown,
+        copies,
+        differs,
+        stations_behind: copies.reduce((sum, each) => sum + (each.stations_behind ?? 0), 0),
+      };
+    });
+  return { cards, hasMore: byTag.size > limit || answers.some(({ next_cursor: next }) => next !== null), missing };
+}
+
+/** Save a card on all nodes; `ifNew`: unless they know it otherwise. Its `copies` must be as they were read. Returns `{card, missing}`. */
+export async function saveCard(
+  { id_tag: tag, driver_id, status, expires_ms, parent, concurrent, copies },
+  ifNew = false,
+) {
+  const body = { driver_id, status, expires_ms, parent, ...(concurrent && { concurrent }) }; // older nodes refuse the member
+  const { answers, missing } = await changeEverywhere((node) =>
+    call(
+      "PUT",
+      path(tag, { node, if_new: ifNew || null, if_version: copies?.find((each) => each.node === node)?.version }),
+      { body },
+    ),
+  );
+  return { card: answers[0].data, missing };
+}
+
+/** Delete a card on all nodes that have it. Returns those that are missing. */
+export async function deleteCard(tag) {
+  const { missing } = await changeEverywhere((node) =>
+    call("DELETE", path(tag, { node })).catch((error) =>
+      error.kind === "unknown-card" ? null : Promise.reject(error),
+    ),
+  );
+  return missing;
+}
+
+/** Return the last refusal of up to `most` cards, newest first, with `isKnown`. Cards that were registered since are left out. */
+export async function refusedCards(most) {
+  const { answers } = await everywhere(async (node) =>
+    (await get("/v1/station-events", { node, kind: "card", limit: EVENTS_MOST })).items.map((event) => ({
+      ...event,
+      node,
+    })),
+  );
+  const oldestFirst = answers
+    .flat()
+    .filter(({ id_tag: tag }) => /^[ -~]{1,36}$/.test(tag ?? ""))
+    .sort((a, b) => a.last_ms - b.last_ms);
+  const last = [...new Map(oldestFirst.map((event) => [event.id_tag, event])).values()]
+    .sort((a, b) => b.last_ms - a.last_ms)
+    .slice(0, EVENTS_MOST);
+  if (last.length === 0) return [];
+  const known = new Set(
+    (await findCards({ tags: last.map(({ id_tag: tag }) => tag) })).cards.map(({ id_tag: tag }) => tag),
+  );
+  return last
+    .map((event) => ({ ...event, isKnown: known.has(event.id_tag) }))
+    .filter(({ code, isKnown }) => !(code === "unknown" && isKnown))
+    .slice(0, most);
+}
+
+/** As `everywhere`, for a change: also throws if any node refuses it. */
+async function changeEverywhere(ask) {
+  const result = await everywhere(ask);
+  const refusal = result.errors.find(({ isPassing }) => isPassing === false);
+  if (refusal !== undefined) throw refusal;
+  return result;
+}

@@ -1,0 +1,212 @@
+// The operator's page of drivers: their list, and one driver with devices, cards, block and data.
+
+import { call, get, missingNodes } from "../../core/api.js";
+import { confirm } from "../../core/dialog.js";
+import { actionButton, h, linkTo, primaryButton, setChildren, smallText, softText } from "../../core/dom.js";
+import { endAll } from "../../core/emitter.js";
+import { date, joinWords } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { emptyState, icon } from "../../core/icons.js";
+import { identity } from "../../core/identity.js";
+import {
+  address,
+  dataTable,
+  filterBar,
+  olderButton,
+  pageHeader,
+  poll,
+  section,
+  statusNote,
+  tableColumn,
+  tag,
+  twoLines,
+} from "../../core/page_parts.js";
+import { toast } from "../../core/toast.js";
+import { driverCards } from "./card_list.js";
+import { dataSection, erasureText } from "./driver_erasure.js";
+import { explainForDrivers } from "./driver_name.js";
+import { invite } from "./invite_dialog.js";
+
+const PAGE = 50;
+const POLL_MS = 5_000;
+
+export const view = (root, { id, query }) => (id === null ? listView(root, query) : driverView(root, id));
+
+const isUsed = (device) => device.signed_in_ms !== null;
+
+function stateOf({ blocked, devices }) {
+  if (blocked) return tag(t("drivers.blocked"), "bad");
+  if (devices.some(isUsed)) return tag(t("drivers.signed_in"), "good");
+  return devices.length > 0 ? tag(t("drivers.invited"), "warn") : "";
+}
+
+function listView(root, query) {
+  let items = [];
+  let cursor = null;
+  let asked = 0;
+  const note = statusNote();
+  const nobody = h("div", {});
+  const filters = filterBar([{ name: "q", label: t("drivers.search"), type: "search" }], query, () => first());
+  const more = olderButton(() => read(cursor), t("drivers.more"));
+  const table = dataTable({
+    label: t("page.drivers"),
+    columns: [
+      tableColumn("drivers.name", ({ id }) => id),
+      tableColumn("drivers.devices", ({ devices }) => String(devices.filter(isUsed).length), { numeric: true }),
+      tableColumn("page.cards", ({ cards }) => String(cards), { numeric: true }),
+      tableColumn("drivers.state", stateOf),
+    ],
+    key: ({ id }) => id,
+    href: ({ id }) => address("drivers", id),
+    empty: nobody,
+  });
+
+  async function read(after) {
+    const mine = ++asked;
+    const q = filters.values().q.slice(0, 100);
+    const page = await get("/v1/drivers", { q, cursor: after, limit: PAGE });
+    if (mine !== asked) return; // the filter has changed meanwhile
+    items = [...(after === null ? [] : items), ...page.items];
+    cursor = page.next_cursor;
+    more.hidden = cursor === null;
+    note.missing(missingNodes(page));
+    setChildren(nobody, emptyState("person", t(q === "" ? "drivers.none" : "drivers.no_match")));
+    table.show(items);
+  }
+
+  const first = () => read(null).catch(note.failed);
+  const inviting = primaryButton([icon("link"), t("drivers.invite")], () => invite().then(first));
+  setChildren(
+    root,
+    pageHeader({ title: t("page.drivers"), actions: [inviting] }),
+    note.element,
+    filters.element,
+    table.element,
+    more,
+  );
+  return poll(() => items.length > PAGE || first(), POLL_MS);
+}
+
+function driverView(root, name) {
+  let isBlocked = false;
+  let erasure = null; // its state at each server, once that is read
+  const note = statusNote();
+  const about = h("div", { class: "note", role: "status", hidden: true });
+  const cards = h("div", {});
+  const data = h("div", {});
+  const charges = h(
+    "a",
+    { class: "button", href: address("charges", null, { driver: name, period: "all" }) },
+    icon("list"),
+    t("page.charges"),
+  );
+  const blocking = actionButton(t("drivers.block"), switchBlock, { disabled: true });
+  const inviting = primaryButton([icon("link"), t("drivers.invite_device")], () => invite(name).then(read));
+  const devices = dataTable({
+    label: t("drivers.devices"),
+    columns: [
+      tableColumn("drivers.device", (each) =>
+        twoLines(
+          isUsed(each) ? (each.name ?? t("drivers.device")) : t("drivers.open_link"),
+          t(each.invited_by === null ? "drivers.invited_on" : "drivers.invited_by", {
+            date: date(each.invited_ms),
+            name: each.invited_by,
+          }),
+        ),
+      ),
+      tableColumn("drivers.since", (each) =>
+        isUsed(each) ? date(each.signed_in_ms) : tag(t("drivers.not_yet"), "warn"),
+      ),
+      tableColumn("drivers.until", (each) => date(each.expires_ms)),
+      {
+        label: "",
+        wide: true,
+        cell: (each) => actionButton(t(isUsed(each) ? "drivers.sign_out" : "drivers.withdraw"), () => signOut(each)),
+      },
+    ],
+    key: ({ id }) => id,
+    empty: t("drivers.no_devices"),
+  });
+
+  async function read() {
+    try {
+      const page = await get("/v1/drivers", { like: name });
+      const driver = page.items.find(({ id }) => id === name);
+      const others = page.items
+        .filter(({ id }) => id !== name)
+        .map(({ id }) => [" ", linkTo(address("drivers", id), id)]);
+      isBlocked = driver?.blocked ?? false;
+      const erased = erasureText(erasure ?? [], driver !== undefined);
+      const texts = [
+        erased ??
+          (isBlocked ? t("drivers.is_blocked") : driver === undefined && erasure !== null && t("drivers.unknown")),
+        others.length > 0 && t("drivers.others"),
+      ].filter(Boolean);
+      const content = h("p", {}, texts.join(" "), others);
+      if (!content.isEqualNode(about.lastChild)) setChildren(about, icon(erased === null ? "warn" : "check"), content);
+      about.hidden = texts.length === 0;
+      about.classList.toggle("bad", isBlocked && erased === null);
+      about.classList.toggle("good", erased !== null);
+      blocking.textContent = t(isBlocked ? "drivers.unblock" : "drivers.block");
+      blocking.disabled = false;
+      inviting.disabled = isBlocked;
+      note.missing(missingNodes(page));
+      devices.show(driver?.devices ?? []);
+    } catch (error) {
+      note.failed(error);
+    }
+  }
+
+  async function followErasure(nodes) {
+    await cardList.read();
+    erasure = nodes;
+    await read();
+  }
+
+  /** Ask, send a block or a sign-out, and say which servers don't have it yet. */
+  async function decide(kind, values, method, path, body) {
+    const where = identity.nodes === null ? null : softText(t("drivers.only_at", { nodes: identity.nodes.join(", ") }));
+    if (!(await confirm(t(`drivers.${kind}_ask`, values), t(`drivers.${kind}`), t("cancel"), where))) return;
+    try {
+      const { pending } = (await call(method, path, { body })).data;
+      toast(
+        joinWords([
+          t(`drivers.${kind}_done`, values),
+          pending.length > 0 && t("drivers.pending", { nodes: pending.join(", ") }),
+        ]),
+      );
+    } catch (error) {
+      toast(explainForDrivers(error), "bad");
+    }
+    await read();
+  }
+
+  function switchBlock() {
+    return decide(isBlocked ? "unblock" : "block", { name }, "POST", "/v1/blocks", {
+      driver_id: name,
+      blocked: !isBlocked,
+    });
+  }
+
+  const signOut = (device) =>
+    decide(
+      isUsed(device) ? "sign_out" : "withdraw",
+      { name, device: device.name ?? t("drivers.device") },
+      "DELETE",
+      `/v1/devices/${encodeURIComponent(device.id)}`,
+    );
+
+  const header = pageHeader({
+    title: name,
+    back: [address("drivers"), t("page.drivers")],
+    actions: [charges, blocking, inviting],
+  });
+  const open = identity.authentication ? null : smallText(t("drivers.no_keys"));
+  setChildren(root, header, note.element, about, section(t("drivers.devices"), {}, devices.element, open), cards, data);
+  const cardList = driverCards(cards, name);
+  return endAll([
+    poll(read, POLL_MS),
+    cardList.end,
+    dataSection(data, name, followErasure, () => about.scrollIntoView({ block: "center" })),
+  ]);
+}

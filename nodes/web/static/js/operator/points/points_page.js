@@ -1,0 +1,172 @@
+// Operator's page of points and sites, with the company's name; and the page of one point.
+
+import { call, get, query as queryText } from "../../core/api.js";
+import { askWithForm } from "../../core/dialog.js";
+import {
+  actionButton,
+  h,
+  keyed,
+  searchInput,
+  setChildren,
+  setText,
+  smallText,
+  softText,
+  statusText,
+} from "../../core/dom.js";
+import { endAll } from "../../core/emitter.js";
+import { formField } from "../../core/form_field.js";
+import { compareTexts, moment } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { icon } from "../../core/icons.js";
+import { mayManage } from "../../core/identity.js";
+import { addStyles } from "../../core/lazy_view.js";
+import { address, dataTable, pageHeader, section, setQuery, tableColumn, twoLines } from "../../core/page_parts.js";
+import { matches } from "../../core/point_facts.js";
+import { onPoints, points } from "../../core/point_store.js";
+import { explain } from "../../core/problems.js";
+import { toast } from "../../core/toast.js";
+import { zoneOf } from "../../core/zones.js";
+import { down, followNodes, nodes, present } from "../cluster.js";
+import { siteList } from "../sites/site_list.js";
+import { newPointPage, pointPage } from "./point_page.js";
+import { fillRow, newRow } from "./point_row.js";
+
+await addStyles("points.css");
+
+const ROWS_MOST = 200;
+const byId = (a, b) => compareTexts(a.id, b.id);
+
+/** Show the page; returns a function that ends it. */
+export function view(root, { id, query }) {
+  if (id !== null) return id === "new" ? newPointPage(root) : pointPage(root, id);
+  let searched = query.q ?? "";
+  const rows = h("tbody", { role: "rowgroup" });
+  const count = statusText();
+  const search = searchInput(t("filter.text"), {
+    value: searched,
+    oninput: () => {
+      searched = search.value.trim();
+      setQuery({ q: searched });
+      draw();
+    },
+  });
+  const columns = ["point", "node", "power", "price", "service"].map((name) =>
+    h("th", { scope: "col", role: "columnheader" }, t(`operator.${name}`)),
+  );
+  const table = h(
+    "table",
+    { class: "table", role: "table" },
+    h("thead", { role: "rowgroup" }, h("tr", { role: "row" }, columns)),
+    rows,
+  ); // explicit roles: on phones, CSS shows the rows as cards, which removes the implicit ones
+  const retired = dataTable({
+    label: t("points.retired"),
+    columns: [
+      tableColumn("operator.point", (point) => twoLines(point.name, point.id)),
+      tableColumn("points.is_retired", (point) => moment(point.retired_ms, zoneOf(point))),
+    ],
+    key: (point) => point.id,
+    href: (point) => address("points", point.id),
+  });
+  const retiredPart = section(t("points.retired"), {}, retired.element);
+  const sites = siteList({ down, chosen: query.site });
+  const companies = companyList();
+  setChildren(
+    root,
+    pageHeader({
+      title: t("page.points"),
+      actions: [h("a", { class: "button primary", href: address("points", "new") }, icon("plus"), t("operator.new"))],
+    }),
+    section(
+      t("operator.points"),
+      { actions: [h("div", { class: "search" }, icon("search"), search)] },
+      h("div", { class: "scrolls", tabindex: 0, role: "group", "aria-label": t("operator.points") }, table),
+      count,
+    ),
+    retiredPart,
+    sites.element,
+    section(t("points.company"), {}, softText(t("points.company_help")), companies.element),
+  );
+
+  function draw() {
+    const wanted = (all) => [...all].filter((point) => mayManage(point.node) && matches(point, searched)).sort(byId);
+    const all = wanted(points.all());
+    setText(
+      count,
+      all.length === 0
+        ? t(!points.isLoaded ? "list.loading" : searched === "" ? "points.empty" : "operator.none")
+        : all.length > ROWS_MOST
+          ? t("operator.most", { shown: ROWS_MOST, all: all.length })
+          : "",
+    );
+    keyed(rows, all.slice(0, ROWS_MOST), (point) => point.id, newRow, fillRow);
+    const gone = wanted(points.retired());
+    retiredPart.hidden = gone.length === 0;
+    retired.show(gone.slice(0, ROWS_MOST));
+  }
+
+  const ends = [
+    onPoints(draw),
+    sites.end,
+    followNodes(() => {
+      sites.read(present());
+      companies.read();
+    }),
+  ];
+  draw();
+  return endAll(ends);
+}
+
+/** Return `{element, read}`: the name of each node's company. `read()` asks the nodes that weren't asked yet. */
+function companyList() {
+  const names = new Map();
+  const path = (node) => `/v1/company${queryText({ node })}`;
+  const table = dataTable({
+    label: t("points.company"),
+    columns: [
+      tableColumn("operator.node", (node) => node),
+      tableColumn("new.name", (node) => (names.has(node) ? (names.get(node) ?? t("points.no_company")) : "–")),
+      {
+        label: "",
+        cell: (node) =>
+          actionButton(t("points.rename"), () => rename(node), {
+            disabled: !names.has(node),
+            "aria-label": t("points.rename_of", { node }),
+          }),
+      },
+    ],
+    key: (node) => node,
+  });
+  const draw = () =>
+    table.show(
+      nodes()
+        .map(({ id }) => id)
+        .filter(mayManage),
+    );
+
+  async function rename(node) {
+    const name = formField({ id: "company-name", label: t("new.name"), value: names.get(node) ?? "", maxlength: 200 });
+    const save = () =>
+      call("PUT", path(node), { body: { name: name.input.value } }).catch(
+        (error) => name.refuse(explain(error)) ?? null,
+      );
+    if (
+      (await askWithForm(
+        t("points.rename_of", { node }),
+        [name.element, smallText(t("points.company_file"))],
+        t("points.save"),
+        save,
+      )) === null
+    )
+      return;
+    toast(t("points.renamed"));
+    await read([node]);
+  }
+
+  async function read(asked = present().filter((node) => mayManage(node) && !names.has(node))) {
+    await Promise.allSettled(asked.map(async (node) => names.set(node, (await get(path(node))).name)));
+    draw();
+  }
+
+  return { element: table.element, read };
+}

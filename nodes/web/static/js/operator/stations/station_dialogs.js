@@ -1,0 +1,196 @@
+// Dialogs for charging stations: a new one, the points of its connectors, and the card for a remote start.
+
+import { askWithForm } from "../../core/dialog.js";
+import { caption, errorText, h, linkButton, linkTo, setChildren } from "../../core/dom.js";
+import { formField } from "../../core/form_field.js";
+import { compareTexts } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { mayManage } from "../../core/identity.js";
+import { address } from "../../core/page_parts.js";
+import { points } from "../../core/point_store.js";
+import { explain } from "../../core/problems.js";
+import { present } from "../cluster.js";
+import { stationAddress } from "./station_address.js";
+import { CARD_TAG, changeStation, readStations } from "./stations.js";
+
+const PASSWORD = /^[!-~]{16,40}$/;
+const STATION_ID = /^[ -.0-~À-ɏ]{1,48}$/; // of a trimmed text
+const CONNECTORS_MOST = 20;
+
+/** Return `{elements, read, node}`: a select for each connector. A station without `node` may get the points of any. */
+function connectorFields(station, stations, onChange = () => {}) {
+  const taken = new Set(
+    stations
+      .filter((each) => each.id !== station.id || each.node !== station.node)
+      .flatMap(({ connectors }) => Object.values(connectors).map(({ point_id: id }) => id)),
+  );
+  const free = points
+    .all()
+    .filter(({ id, node }) => (station.node === undefined ? mayManage(node) : node === station.node) && !taken.has(id))
+    .sort((a, b) => compareTexts(a.name, b.name));
+  const options = [
+    ["", t("station.no_point")],
+    ...free.map(({ id, name }) => [id, `${name} (${station.node === undefined ? id : id.split(".")[1]})`]),
+  ];
+  const fields = h("div", { class: "stack", onchange: onChange });
+  const selects = [];
+  const error = errorText();
+  const more = linkButton(t("station.more"), () => add(""));
+
+  function add(pointId) {
+    const number = selects.length + 1;
+    const field = formField({ id: `connector-${number}`, label: t("station.connector", { number }), options });
+    field.fill(pointId);
+    selects.push(field.input);
+    fields.append(field.element);
+    more.hidden = selects.length >= CONNECTORS_MOST;
+  }
+  const known = Math.max(1, ...Object.keys(station.connectors).map(Number));
+  for (let number = 1; number <= Math.min(known, CONNECTORS_MOST); number++)
+    add(station.connectors[number]?.point_id ?? "");
+  if (station.node === undefined && free.length === 1) selects[0].value = free[0].id;
+  const chosen = () => selects.map((select, at) => [at + 1, select.value]).filter(([, id]) => id !== "");
+  const owners = () => [...new Set(chosen().map(([, id]) => points.get(id)?.node))];
+
+  function read() {
+    const ids = chosen().map(([, id]) => id);
+    setChildren(
+      error,
+      ids.length === 0
+        ? t("station.choose")
+        : new Set(ids).size < ids.length
+          ? t("station.twice")
+          : owners().length > 1
+            ? t("stations.one_server")
+            : "",
+    );
+    return error.textContent === "" ? Object.fromEntries(chosen()) : null;
+  }
+
+  const none = free.length === 0 && h("p", {}, linkTo(address("points"), t("stations.no_free_point")));
+  return { elements: [none, fields, more, error], read, node: () => owners()[0] ?? free[0]?.node };
+}
+
+const passwordField = () =>
+  formField({
+    id: "station-password",
+    label: t("station.password"),
+    check: (text) =>
+      text === "" || PASSWORD.test(text) ? { value: text || undefined } : { flaw: t("station.password_rule") },
+    spellcheck: "false",
+  });
+
+/** Ask for a new station, and store it as accepted. Resolves to `{id, node}`, or to null. */
+export function askToAttach(stations) {
+  const where = stationAddress();
+  const isAttached = (name) => stations.some((each) => each.id === name && each.registration === "ACCEPTED");
+  const check = (text) =>
+    !STATION_ID.test(text.trim())
+      ? { flaw: t("stations.id_rule") }
+      : isAttached(text.trim())
+        ? { flaw: t("stations.exists", { id: text.trim() }) }
+        : { value: text.trim() };
+  const id = formField({
+    id: "station-id",
+    label: t("stations.id"),
+    check,
+    spellcheck: "false",
+    autocapitalize: "none",
+  });
+  id.element.append(caption(t("stations.id_hint")));
+  const connectors = connectorFields({ connectors: {} }, stations, showAddress);
+  const password = passwordField();
+  const error = errorText();
+  function showAddress() {
+    where.show(connectors.node() ?? present()[0], "");
+  }
+  showAddress();
+  return askWithForm(
+    t("stations.attach"),
+    [id.element, connectors.elements, password.element, where.element, error],
+    t("stations.attach_yes"),
+    async () => {
+      const [name, chosen, secret] = [id.read(), connectors.read(), password.read()];
+      if (chosen === null || (name.flaw ?? secret.flaw) !== undefined) return null;
+      const station = { id: name.value, node: connectors.node() };
+      try {
+        await changeStation(station, { registration: "ACCEPTED", connectors: chosen, password: secret.value });
+        return station;
+      } catch (failure) {
+        setChildren(error, explain(failure));
+        return null;
+      }
+    },
+  );
+}
+
+/** Ask for the charging points of a station's connectors. Resolves to the body for the API, or to null. */
+export async function askForPoints(station) {
+  const fields = connectorFields(station, await readStations([station.node]).catch(() => [])); // the node refuses a taken point, too
+  const password = passwordField();
+  const nameBefore = station.certificate_name ?? "";
+  const certificate = formField({
+    id: "station-certificate",
+    label: t("station.certificate_name"),
+    check: (text) =>
+      text.trim() === nameBefore
+        ? {}
+        : /^[ -~]*$/.test(text)
+          ? { value: text.trim() }
+          : { flaw: t("station.certificate_rule") },
+    maxlength: 64,
+    spellcheck: "false",
+  });
+  certificate.fill(nameBefore);
+  certificate.element.append(caption(t("station.certificate_hint")));
+  const deviations = formField({
+    id: "station-lenient",
+    label: t("station.deviations"),
+    options: [
+      ["", t("station.strict")],
+      ["lenient", t("station.lenient")],
+    ],
+  });
+  deviations.fill(station.lenient ? "lenient" : "");
+  const title = t(station.registration === "ACCEPTED" ? "station.points_of" : "station.accept_ask", { id: station.id });
+  const yes = t(station.registration === "ACCEPTED" ? "save" : "station.accept");
+  return askWithForm(title, [fields.elements, password.element, certificate.element, deviations.element], yes, () => {
+    const connectors = fields.read();
+    const { value, flaw } = password.read();
+    const name = certificate.read();
+    const lenient = deviations.input.value === "lenient";
+    return connectors === null || (flaw ?? name.flaw) !== undefined
+      ? null
+      : {
+          connectors,
+          password: value,
+          certificate_name: name.value,
+          lenient: lenient === Boolean(station.lenient) ? undefined : lenient,
+        };
+  });
+}
+
+/** Ask for the card that pays for a charge. Resolves to its identifier, or to null. */
+export function askForCard(station, number, cards) {
+  const usable = cards.filter(({ status }) => status === "ACCEPTED");
+  const field = formField({
+    id: "start-card",
+    label: t("card.tag"),
+    check: (text) => (CARD_TAG.test(text.trim()) ? { value: text.trim() } : { flaw: t("card.tag_rule") }),
+    list: "start-cards",
+    spellcheck: "false",
+    autocapitalize: "characters",
+  });
+  if (usable.length > 0) field.fill(usable[0].id_tag);
+  const list = h(
+    "datalist",
+    { id: "start-cards" },
+    usable.map(({ id_tag: tag, driver_id: driver }) => h("option", { value: tag }, driver)),
+  );
+  return askWithForm(
+    t("station.start_ask", { id: station.id, number }),
+    [field.element, list],
+    t("station.start"),
+    () => field.read().value ?? null,
+  );
+}

@@ -1,0 +1,178 @@
+"""Passes the WebSockets of stations through ``recarga web`` to their nodes.
+
+``/ocpp/NODE/STATION`` goes to that node, ``/ocpp/STATION`` to the first one. Never to another: a station is a stranger there.
+After the handshake, bytes are copied unread, so that the node's own limits, pings and tolerance apply.
+"""
+
+import asyncio
+import re
+import ssl
+from collections.abc import Callable
+from contextlib import suppress
+from functools import cache
+from http import HTTPStatus
+from typing import Any
+from urllib.parse import urlsplit
+from weakref import WeakValueDictionary
+
+from nodes.http_server.forwarded import FORWARDED_FOR
+from nodes.util.tasks import end
+from nodes.web.proxy import CONNECT_TIMEOUT_S, Upstream
+
+_HEAD_END = b"\r\n\r\n"
+_HANDSHAKE_S = 30.0
+"""A node may first read the station's earlier connection to its end."""
+_NODE_SILENT_S = 120.0
+"""Nodes ping every 30 s."""
+_LINGER_S = 5.0
+_PIECE_BYTES = 65_536
+_ACCEPTED = re.compile(rb"\r\nrecarga-station: *(\S+)", re.IGNORECASE)
+"""In a node's response to an accepted station, with its id."""
+_SETTLED_S = 90.0
+"""A tunnel that lasts this long doesn't count for its address either: the station may have been accepted since, and a node
+keeps only 200 others."""
+
+
+class _Refused(Exception):
+    def __init__(self, status: HTTPStatus, reason: str) -> None:
+        body = reason.encode()
+        head = f"HTTP/1.1 {status.value} {status.phrase}\r\nContent-Type: text/plain\r\nContent-Length: {len(body)}"
+        self.response = head.encode() + b"\r\nConnection: close" + _HEAD_END + body
+
+
+class StationTunnel(asyncio.StreamReaderProtocol):
+    """A connection that asks for a WebSocket. uvicorn hands it over with the head of its request."""
+
+    def __init__(
+        self,
+        upstream: Upstream,
+        root_path: str,
+        accepted: "WeakValueDictionary[tuple[str, bytes], StationTunnel]",
+        *,
+        server_state: Any,
+        leave: Callable[[], None],
+        exempt: Callable[[bool], None],
+        caller: tuple[str, int] | None,
+        stalled_timeout_s: float,
+        **_: object,
+    ) -> None:
+        """``accepted``: the latest tunnel of each accepted station, by its node's URL and its id. All tunnels share it."""
+        super().__init__(asyncio.StreamReader(), self._serve)
+        self._upstream = upstream
+        self._root = root_path.encode()
+        self._connections = server_state.connections
+        self._accepted = accepted
+        self._leave = leave
+        self._exempt = exempt
+        self._caller = b"unknown" if caller is None else caller[0].encode()
+        self._settled_s = asyncio.get_running_loop().time() + _SETTLED_S
+        self._stalled_timeout_s = stalled_timeout_s
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        """See ``asyncio.BaseProtocol``."""
+        self._station = transport
+        self._connections.add(self)
+        super().connection_made(transport)
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        """See ``asyncio.BaseProtocol``. With the error, the reader would drop what has arrived, such as a last stop."""
+        del exc
+        self._connections.discard(self)
+        self._leave()
+        super().connection_lost(None)
+
+    def shutdown(self) -> None:
+        """The server stops. The station connects again, and repeats what wasn't answered."""
+        self._station.close()
+
+    def check_timeouts(self, now_s: float) -> None:
+        """See ``LimitedHttpProtocol.check_timeouts``. Here each wait has its own."""
+        if now_s >= self._settled_s:
+            self._exempt(True)
+
+    async def _serve(self, station: asyncio.StreamReader, to_station: asyncio.StreamWriter) -> None:
+        to_node = None
+        try:
+            async with asyncio.timeout(_HANDSHAKE_S):
+                head = await station.readuntil(_HEAD_END)
+                url, node, to_node = await self._connect(head)
+                response = await node.readuntil(_HEAD_END)
+                to_station.write(response)
+                if response.split(b" ")[1:2] != [b"101"]:  # it is still HTTP: nothing more may reach the node
+                    to_station.write(await node.read(_PIECE_BYTES))
+                    return
+            if found := _ACCEPTED.search(response):
+                self._replace((url, found[1]))
+            await self._copy_both(station, to_station, node, to_node)
+        except _Refused as refusal:
+            to_station.write(refusal.response)
+        except (OSError, EOFError, asyncio.LimitOverrunError):
+            to_station.write(_Refused(HTTPStatus.BAD_GATEWAY, "the station's node doesn't respond").response)
+        finally:
+            for writer in filter(None, (to_node, to_station)):
+                writer.close()
+                if writer.transport.get_write_buffer_size():
+                    asyncio.get_running_loop().call_later(_LINGER_S, writer.transport.abort)
+
+    def _replace(self, station: tuple[str, bytes]) -> None:
+        """Be the one tunnel of a station that doesn't count for its address."""
+        if (earlier := self._accepted.get(station)) is not None:
+            earlier._exempt(False)  # noqa: SLF001 - this class's own
+        self._accepted[station] = self
+        self._exempt(True)
+
+    async def _connect(self, head: bytes) -> tuple[str, asyncio.StreamReader, asyncio.StreamWriter]:
+        """Send the request to the node that its path names. Returns that node's URL, too."""
+        method, target, rest = head.split(b" ", 2)
+        if target.startswith(self._root + b"/ocpp/"):
+            target = target.removeprefix(self._root)
+        segments = [each.decode("latin-1") for each in target.partition(b"?")[0].split(b"/") if each]
+        if method != b"GET" or not target.startswith(b"/ocpp/") or len(segments) < 2:
+            raise _Refused(HTTPStatus.NOT_FOUND, "expected /ocpp/{node id}/{station id}")
+        node_id = segments[1] if len(segments) > 2 else None
+        if (url := await self._upstream.url_for_station(node_id)) is None:
+            raise _Refused(HTTPStatus.BAD_GATEWAY, "the path names no node that responds behind this server")
+        parts = urlsplit(url)
+        tls = _tls() if parts.scheme == "https" else None
+        async with asyncio.timeout(CONNECT_TIMEOUT_S):
+            node, to_node = await asyncio.open_connection(parts.hostname, parts.port or (443 if tls else 80), ssl=tls)
+        # The node may trust this server, so the station's own header must not reach it.
+        lines = [each for each in rest.split(b"\r\n") if each and not each.lower().startswith(FORWARDED_FOR + b":")]
+        lines.append(FORWARDED_FOR + b": " + self._caller)
+        to_node.write(b" ".join((method, target, b"\r\n".join(lines))) + _HEAD_END)
+        return url, node, to_node
+
+    async def _copy_both(
+        self,
+        station: asyncio.StreamReader,
+        to_station: asyncio.StreamWriter,
+        node: asyncio.StreamReader,
+        to_node: asyncio.StreamWriter,
+    ) -> None:
+        """Copy until either side has closed. The node decides when a station has been silent or waited for too long."""
+        up = asyncio.ensure_future(_copy(station, to_node, None, None))
+        down = asyncio.ensure_future(_copy(node, to_station, _NODE_SILENT_S, self._stalled_timeout_s))
+        try:
+            await asyncio.wait((up, down), return_when=asyncio.FIRST_COMPLETED)
+            if not down.done() and to_node.can_write_eof():  # closing with unread data would reset the connection
+                to_node.write_eof()
+                await asyncio.wait([down], timeout=_LINGER_S)
+        finally:
+            await end(up)
+            await end(down)
+
+
+async def _copy(
+    source: asyncio.StreamReader, target: asyncio.StreamWriter, silent_s: float | None, stalled_s: float | None
+) -> None:
+    with suppress(OSError):  # also a timeout
+        while data := await asyncio.wait_for(source.read(_PIECE_BYTES), silent_s):
+            if not target.is_closing():
+                target.write(data)
+                with suppress(ConnectionError):  # the other direction may still have data
+                    await asyncio.wait_for(target.drain(), stalled_s)
+
+
+@cache
+def _tls() -> ssl.SSLContext:
+    return ssl.create_default_context()

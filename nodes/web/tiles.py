@@ -1,0 +1,37 @@
+"""The tile server from which browsers load the map's streets (``--web-tiles``)."""
+
+import re
+from dataclasses import dataclass
+
+from nodes.errors import ConfigError
+from nodes.redaction import redacted_url
+
+_URL = re.compile(r"https?://[a-z0-9-]+(?:\.[a-z0-9-]+)*(?::(?P<port>[0-9]{1,5}))?/[^\s#]*", re.ASCII | re.IGNORECASE)
+"""Its origin becomes part of the Content Security Policy, which takes neither a user nor an IPv6 address."""
+
+
+@dataclass(frozen=True, slots=True)
+class Tiles:
+    """By default OpenStreetMap's server."""
+
+    url: str = "https://tile.openstreetmap.org/{z}/{x}/{y}.png"
+    credit: str = "© OpenStreetMap contributors"
+    """The attribution that the map shows."""
+
+
+OPENSTREETMAP = Tiles()
+
+
+def parse_tiles(url: str | None, credit: str | None) -> Tiles | None:
+    """Return the server that the options name, or None if streets are ``off``. Raises ``ConfigError``."""
+    url = (url or OPENSTREETMAP.url).strip()
+    if url.lower() == "off":
+        return None
+    found = _URL.fullmatch(url)
+    is_grid = set(re.findall(r"\{[^{}]*\}", url)) == {"{z}", "{x}", "{y}"}
+    if found is None or not is_grid or not 0 < int(found["port"] or 1) < 65_536:
+        raise ConfigError(
+            "--web-tiles: expected off, or a URL such as https://host/{z}/{x}/{y}.png without a user or other "
+            f"placeholders, got {redacted_url(url)[:100]!r}"
+        )
+    return Tiles(url, credit or OPENSTREETMAP.credit)

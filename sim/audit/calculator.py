@@ -1,0 +1,295 @@
+"""The audit's own calculator of tariffs, written from the rules in docs/reference/pricing_rules.md.
+
+Nodes make one period for each price. This one cuts a charge on a fixed grid, whether a price changes there or not, and down to
+single seconds where a tier of energy ends. It prices every slice on its own.
+"""
+
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from datetime import datetime
+from fractions import Fraction
+from itertools import pairwise
+from math import ceil, floor, gcd
+from typing import Any, NamedTuple
+from zoneinfo import ZoneInfo
+
+Json = dict[str, Any]
+Interval = tuple[int, int]
+
+_GRID_S = 900
+"""Offsets of time zones, and so midnights and changes of the clocks, are multiples of it."""
+_DAY_S = 86_400
+_DAYS = ("MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY", "SUNDAY")
+_DIGITS = {
+    **dict.fromkeys("BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF".split(), 0),  # noqa: SIM905 - shorter
+    **dict.fromkeys(("BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND"), 3),
+}
+"""Decimals of the currencies that don't have two (ISO 4217)."""
+_TIME_OF = {"charging": "TIME", "idle": "PARKING_TIME", "reserved": "TIME", "expired": "TIME"}
+"""The dimension that prices the time in each state. Paused time and the grace period are free."""
+_RESERVATION_OF = {"reserved": ("RESERVATION",), "expired": ("RESERVATION_EXPIRES", "RESERVATION")}
+_PER_PRICE = {"FLAT": 1, "ENERGY": 1000, "TIME": 3600, "PARKING_TIME": 3600}
+
+
+class Usage(NamedTuple):
+    """What a driver has used. Times are milliseconds."""
+
+    start_ms: int
+    end_ms: int
+    curve: Sequence[tuple[int, int]] = ()
+    """Times and watt-hours since the start."""
+    idle: Sequence[Interval] = ()
+    paused: Sequence[Interval] = ()
+    reserved: tuple[int, int, bool] | None = None
+    """From when, until when, and whether it expired."""
+    currents: Sequence[tuple[int, float]] = ()
+    has_session: bool = True
+
+
+class Slice(NamedTuple):
+    """A time that is priced as at its beginning."""
+
+    start_s: int
+    duration_s: int
+    state: str
+    """``reserved``, ``expired``, ``charging``, ``paused``, ``grace`` or ``idle``."""
+    energy_wh: int | Fraction = 0
+    power_w: float | Fraction | None = None
+    current_a: float | Fraction | None = None
+
+
+def exact(number: object) -> Fraction:
+    """Return a number of a JSON document as it was written."""
+    return Fraction(str(number))
+
+
+def rounded(amount: Fraction) -> int:
+    """Round half away from zero."""
+    whole = floor(abs(amount) + Fraction(1, 2))
+    return whole if amount >= 0 else -whole
+
+
+class Meter:
+    """The energy of a session at any second: linear in charging time between two readings."""
+
+    def __init__(self, usage: Usage) -> None:
+        self._start_s, self._end_s = usage.start_ms // 1000, max(usage.start_ms, usage.end_ms) // 1000
+        self._stops = merged([*usage.idle, *usage.paused])
+        self.times_ms, self._energies_wh = [usage.start_ms], [0]
+        for at_ms, energy_wh in usage.curve:
+            self.times_ms.append(max(self.times_ms[-1], min(at_ms, usage.end_ms)))
+            self._energies_wh.append(max(0, energy_wh))
+        for number in reversed(range(len(usage.curve))):
+            self._energies_wh[number] = min(self._energies_wh[number : number + 2])
+        self.total_wh = self._energies_wh[-1]
+
+    def energy_wh(self, at_s: int) -> int:
+        """Return the energy until a second."""
+        if at_s <= self._start_s:
+            return 0
+        following = bisect_right(self.times_ms, at_s * 1000)
+        if at_s >= self._end_s or following == len(self.times_ms):
+            return self.total_wh
+        from_ms, until_ms = self.times_ms[following - 1 : following + 1]
+        first_wh, last_wh = self._energies_wh[following - 1 : following + 1]
+        part_ms, whole_ms = self._charging_ms(from_ms, at_s * 1000), self._charging_ms(from_ms, until_ms)
+        if not whole_ms:
+            part_ms, whole_ms = at_s * 1000 - from_ms, until_ms - from_ms
+        return first_wh + (last_wh - first_wh) * part_ms // whole_ms
+
+    def power_w(self, at_s: int) -> int:
+        """Return the mean power while charging between the readings around a second."""
+        following = bisect_right(self.times_ms, at_s * 1000 + 999)
+        if following == len(self.times_ms):
+            return 0
+        charging_ms = self._charging_ms(*self.times_ms[following - 1 : following + 1])
+        rise_wh = self._energies_wh[following] - self._energies_wh[following - 1]
+        return rise_wh * 3_600_000 // charging_ms if charging_ms else 0
+
+    def _charging_ms(self, from_ms: int, until_ms: int) -> int:
+        return until_ms - from_ms - overlap(self._stops, from_ms, until_ms)
+
+
+def merged(intervals: Iterable[Interval]) -> list[Interval]:
+    """Return the same times as intervals that are sorted, not empty, and don't touch."""
+    found: list[Interval] = []
+    for begin, end in sorted(each for each in intervals if each[0] < each[1]):
+        if found and begin <= found[-1][1]:
+            found[-1] = found[-1][0], max(end, found[-1][1])
+        else:
+            found.append((begin, end))
+    return found
+
+
+def overlap(intervals: Iterable[Interval], begin: int, end: int) -> int:
+    """Return how much of a time lies in intervals that don't overlap one another."""
+    return sum(max(0, min(end, last) - max(begin, first)) for first, last in intervals)
+
+
+class Calculator:
+    """Prices by one tariff, as nodes store it (OCPI 2.3.0 with ``idle``), in one time zone."""
+
+    def __init__(self, tariff: Json, zone: str | None) -> None:
+        self._tariff = tariff
+        self._zone = ZoneInfo(zone or "UTC")
+        self._elements: list[tuple[Json, list[Json]]] = [
+            (_restrictions(each.get("restrictions") or {}), each["price_components"]) for each in tariff["elements"]
+        ]
+        self._grace_s = rounded(60 * exact((tariff.get("idle") or {}).get("after_min", 0)))
+        self._grid_s = gcd(_GRID_S, *self._bounds("start_time", "end_time"))
+        self._tiers_wh = self._bounds("min_kwh", "max_kwh")
+
+    def _bounds(self, *names: str) -> list[int]:
+        return sorted({ceil(found[name]) for found, _ in self._elements for name in names if name in found})
+
+    def slices(self, usage: Usage) -> Iterator[Slice]:
+        """Yield slices so short that no price changes within one."""
+        if usage.reserved is not None:
+            from_s, until_s = usage.reserved[0] // 1000, usage.reserved[1] // 1000
+            state = "expired" if usage.reserved[2] else "reserved"
+            for begin_s, end_s in self._cut(from_s, until_s, ()):
+                yield Slice(begin_s, end_s - begin_s, state)
+        if usage.has_session:
+            yield from self._session_slices(usage)
+
+    def _cut(self, from_s: int, until_s: int, marks_s: Iterable[int]) -> list[Interval]:
+        grid_s = range(from_s - from_s % self._grid_s, until_s, self._grid_s)
+        durations_s = (from_s + each for each in self._bounds("min_duration", "max_duration"))
+        inner_s = sorted({each for each in (*grid_s, *durations_s, *marks_s) if from_s < each < until_s})
+        return list(pairwise([from_s, *inner_s, max(from_s, until_s)]))
+
+    def _session_slices(self, usage: Usage) -> Iterator[Slice]:
+        meter, idle_since_s = Meter(usage), None
+        idle, paused = ([(a // 1000, b // 1000) for a, b in each] for each in (usage.idle, usage.paused))
+        marks_s = [edge for interval in (*idle, *paused) for edge in interval]
+        marks_s += [each + self._grace_s for each in (usage.start_ms // 1000, *marks_s)]
+        if self._bounds("min_power", "max_power", "min_current", "max_current"):
+            marks_s += [at_ms // 1000 for at_ms in (*meter.times_ms, *(at_ms for at_ms, _ in usage.currents))]
+        for from_s, until_s in self._cut(usage.start_ms // 1000, usage.end_ms // 1000, marks_s):
+            currents = [amperes for at_ms, amperes in usage.currents if at_ms // 1000 <= from_s]
+            current_a = currents[-1] if currents else next((amperes for _, amperes in usage.currents), None)
+            state = "paused" if overlap(paused, from_s, until_s) else "charging"
+            if state == "charging" and overlap(idle, from_s, until_s):
+                idle_since_s = from_s if idle_since_s is None else idle_since_s
+                state = "grace" if from_s < idle_since_s + self._grace_s else "idle"
+            else:
+                idle_since_s = None
+            flow = (meter.power_w(from_s), current_a) if state == "charging" else (0, current_a and 0)
+            for start_s, duration_s, energy_wh in self._by_tiers(meter, from_s, until_s):
+                yield Slice(start_s, duration_s, state, energy_wh, *flow)
+
+    def _by_tiers(self, meter: Meter, from_s: int, until_s: int) -> Iterator[tuple[int, int, int]]:
+        """Yield start, duration and energy of the parts of a time, each within one tier."""
+        first_wh, last_wh = meter.energy_wh(from_s), meter.energy_wh(until_s) if until_s > from_s else meter.total_wh
+        reached_wh = [each for each in self._tiers_wh if first_wh < each <= last_wh]
+        if reached_wh and until_s - from_s > 1:
+            yield from self._by_tiers(meter, from_s, (from_s + until_s) // 2)
+            yield from self._by_tiers(meter, (from_s + until_s) // 2, until_s)
+            return
+        for low_wh, high_wh in pairwise([first_wh, *(each for each in reached_wh if each < last_wh), last_wh]):
+            yield from_s, until_s - from_s if high_wh == last_wh else 0, high_wh - low_wh
+
+    def totals_minor(self, slices: Iterable[Slice]) -> tuple[int, int]:
+        """Return the net and the gross total."""
+        used: dict[tuple[bool, str], list[tuple[Json, int | Fraction]]] = defaultdict(list)
+        began_s: dict[bool, int] = {}
+        energy_wh: int | Fraction = 0
+        for part in slices:
+            is_reserved = part.state in _RESERVATION_OF
+            facts = self._facts(part, part.start_s - began_s.setdefault(is_reserved, part.start_s), energy_wh)
+            volumes = {"FLAT": int(not used[is_reserved, "FLAT"]), "ENERGY": part.energy_wh}
+            if part.state in _TIME_OF:
+                volumes[_TIME_OF[part.state]] = part.duration_s
+            for dimension, volume in volumes.items():
+                if volume and (component := self._component(dimension, part.state, facts)) is not None:
+                    used[is_reserved, dimension].append((component, volume))
+            energy_wh += part.energy_wh
+        stepped = (False, "ENERGY"), (True, "TIME"), (False, "PARKING_TIME" if used[False, "PARKING_TIME"] else "TIME")
+        for parts in filter(None, map(used.get, stepped)):
+            if step := parts[-1][0].get("step_size"):
+                parts.append((parts[-1][0], -sum(volume for _, volume in parts) % step))
+        net = gross = Fraction(0)
+        idle_fee = sum(exact(each["price"]) * volume / 3600 for each, volume in used[False, "PARKING_TIME"])
+        most = exact((self._tariff.get("idle") or {}).get("max", idle_fee))
+        for (_, dimension), parts in used.items():
+            for component, volume in parts:
+                amount, factor = exact(component["price"]) * volume / _PER_PRICE[dimension], self._factor(component)
+                amount *= most / idle_fee if dimension == "PARKING_TIME" and idle_fee > most else 1
+                amount /= factor if self._tariff.get("tax_included") == "YES" else 1
+                net, gross = net + amount, gross + amount * factor
+        if False in began_s:
+            net, gross = self._limited(net, gross, "min_price")
+        net, gross = self._limited(net, gross, "max_price")
+        minor = 10 ** _DIGITS.get(self._tariff["currency"], 2)
+        return rounded(net * minor), rounded(gross * minor)
+
+    def _facts(self, part: Slice, duration_s: int, energy_wh: int | Fraction) -> Json:
+        """Return what restrictions are compared with, by their names without ``min_`` and ``max_``."""
+        local = datetime.fromtimestamp(part.start_s, self._zone)
+        return {
+            "time": local.hour * 3600 + local.minute * 60 + local.second,
+            "date": local.date().isoformat(),
+            "day": _DAYS[local.weekday()],
+            "duration": duration_s,
+            "kwh": energy_wh,
+            "power": part.power_w,
+            "current": part.current_a,
+        }
+
+    def _component(self, dimension: str, state: str, facts: Json) -> Json | None:
+        for reservation in _RESERVATION_OF.get(state, (None,)):
+            for restrictions, components in self._elements:
+                component = next((each for each in components if each["type"] == dimension), None)
+                if component and restrictions.get("reservation") == reservation and _hold(restrictions, facts):
+                    return component
+        return None
+
+    def _factor(self, component: Json) -> Fraction:
+        """Return gross divided by net."""
+        taxes = (component.get("taxes") or {}).values()
+        if of_gross := sum(exact(each["percent"]) for each in taxes if isinstance(each, dict)):
+            return (100 + sum(exact(each) for each in taxes if not isinstance(each, dict))) / Fraction(100 - of_gross)
+        return 1 + exact(0 if self._tariff.get("tax_included") == "N/A" else component.get("vat") or 0) / 100
+
+    def _limited(self, net: Fraction, gross: Fraction, name: str) -> tuple[Fraction, Fraction]:
+        if not (limit := self._tariff.get(name)):
+            return net, gross
+        bound = max if name == "min_price" else min
+        has_net, has_gross = not limit.get("gross_only"), limit.get("after_taxes") is not None
+        new_net = bound(net, exact(limit["before_taxes"])) if has_net else net
+        new_gross = bound(gross, exact(limit["after_taxes"])) if has_gross else gross
+        factors = {self._factor(each) for _, components in self._elements for each in components}
+        factor = gross / net if net and gross else factors.pop() if len(factors) == 1 else Fraction(1)
+        if not has_gross and new_net != net:
+            new_gross = new_net * factor
+        if not has_net and new_gross != gross:
+            new_net = new_gross / factor
+        return (new_gross if 0 <= new_gross < new_net else new_net), new_gross
+
+
+def _restrictions(written: Json) -> Json:
+    """Return restrictions in seconds, watt-hours and watts."""
+    found = {name: value for name, value in written.items() if value not in (None, [])}
+    for name, value in found.items():
+        if name.endswith("_time"):
+            found[name] = int(value[:2]) * 3600 + int(value[3:5]) * 60
+        elif name.endswith("_kwh"):
+            found[name] = ceil(exact(value) * 1000)
+        elif name.startswith(("min_", "max_")):
+            found[name] = exact(value) * (1000 if name.endswith("_power") else 1)
+    return found
+
+
+def _hold(restrictions: Json, facts: Json) -> bool:
+    begin_s, end_s = restrictions.get("start_time", 0), restrictions.get("end_time") or _DAY_S
+    is_in_hours = begin_s <= facts["time"] < end_s if begin_s <= end_s else not end_s <= facts["time"] < begin_s
+    if not is_in_hours or facts["day"] not in restrictions.get("day_of_week", _DAYS):
+        return False
+    for name, bound in restrictions.items():
+        side, _, fact = name.partition("_")
+        if fact in ("date", "duration", "kwh", "power", "current"):
+            is_lower = side in ("min", "start")
+            if facts[fact] is None or (facts[fact] >= bound) != is_lower:
+                return False
+    return True

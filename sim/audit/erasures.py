@@ -1,0 +1,63 @@
+"""Databases in which drivers have been erased. A pseudonym gets back the name that the run knows for one of its rows.
+
+One pseudonym stands for one name, so a row that went to the wrong driver is still found.
+"""
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from sim.audit.bill_rows import FILE, read_operator_log
+from sim.audit.databases import Database
+from sim.audit.history import History
+from sim.audit.stations import read_stations
+
+ERASED = "erased"
+"""What nodes write in place of free text about the driver."""
+_PSEUDONYM = re.compile(r"erased-[0-9a-f]{12}|card:ERASED-[0-9A-F]{12}")
+
+
+def with_names(database: Database, history: History, folder: Path) -> Database:
+    """Return the database as it was before its erasures, as far as names go."""
+    bills = database.books.bills
+    rows: list[Any] = [
+        *database.reservations.values(),
+        *database.sessions.values(),
+        *database.trips.values(),
+        *(bills or ()),
+    ]
+    pseudonyms = {row.id: row.driver_id for row in rows if _PSEUDONYM.fullmatch(str(row.driver_id))}
+    if not pseudonyms:
+        return database
+    names: dict[str, str] = {}
+    for identifier, name in _witnessed(database, history, folder):
+        if identifier in pseudonyms and not _PSEUDONYM.fullmatch(name):
+            names.setdefault(pseudonyms[identifier], name)
+
+    def named(value: Any) -> Any:
+        if isinstance(value, str):
+            return _PSEUDONYM.sub(lambda found: names.get(found[0], found[0]), value)
+        if isinstance(value, dict):
+            return {key: named(each) for key, each in value.items()}
+        if isinstance(value, list):
+            return list(map(named, value))
+        return type(value)(*map(named, value)) if hasattr(value, "_fields") else value
+
+    tables = ("reservations", "sessions", "trips", "journal", "answers", "books")
+    return replace(database, **{name: named(getattr(database, name)) for name in tables})
+
+
+def _witnessed(database: Database, history: History, folder: Path) -> Iterator[tuple[str | None, str]]:
+    """Yield ids of bookings and bills, each with the driver that a vehicle, a station or the operator has seen."""
+    for operation in history.operations:
+        if operation.f in ("reserve", "start", "trip") and (name := operation.asked.get("driver_id")):
+            yield operation.told.get("id") or operation.trip, name
+    for line in (read_operator_log(folder / FILE) or {"bill": []})["bill"]:
+        yield line["bill"]["id"], line["bill"]["driver_id"]
+    if (stations := read_stations(folder)) is not None:
+        sessions = {(row.station_id, row.transaction_id): row.id for row in database.sessions.values()}
+        for each in stations.transactions:
+            if name := stations.driver_of(each):
+                yield sessions.get((each.station, each.id)), name

@@ -1,0 +1,107 @@
+"""P9, continued: each booking has the version of its point's tariff that was in force, or that of its driver's group."""
+
+from collections.abc import Iterator
+
+from sim.audit.audit_input import AuditInput
+from sim.audit.bill_rows import Books, Json, parsed
+from sim.audit.point_model import PointLog
+from sim.audit.point_prices import began_ms_of, new_starts
+from sim.audit.rows import Event
+from sim.audit.verdicts import Findings
+
+_BOOKED = ("reservation.reserved", "reservation.prepared", "session.recorded")
+_JUMP_MS = 300_000
+
+
+def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Findings) -> None:
+    """Check the tariff of every booking, and that the versions in ``published`` were in force once acknowledged."""
+    for database in audit_input.databases.values():
+        books = database.books
+        logs = [log for name, log in audit_input.logs.items() if database.owns(name)]
+        is_bent = database.node.id in audit_input.history.metadata.bent_clocks()
+        for log in logs if books.tariffs else ():
+            for event, message in _wrong_bookings(books, log, findings, is_bent=is_bent):
+                asked = audit_input.askers(event.data["reservation_id"]) if "reservation_id" in event.data else ()
+                findings.violated("tariff-differs", log.point_id, message, operations=asked, events=[event])
+        for line in published:
+            if database.owns(line["id"]):
+                _check_published(books, logs, line, findings)
+
+
+def _wrong_bookings(books: Books, log: PointLog, findings: Findings, *, is_bent: bool) -> Iterator[tuple[Event, str]]:
+    """``is_bent``: whether the node's clock jumps, so that a group that was changed later may have an earlier time."""
+    descriptions: list[Event] = []
+    booked: dict[str, tuple[Event, Json, int]] = {}
+    """By reservation: its event, the point's settings that count for it, and their time."""
+    anew = {event.ver for event, _ in new_starts(log.events)}
+    for event, following in zip(log.events, [*log.events[1:], None], strict=True):
+        data = event.data
+        if "spec" in data:
+            descriptions.append(event)
+        elif (event.type in _BOOKED or event.ver in anew) and descriptions:
+            findings.checked += 1
+            began_ms = began_ms_of(event, following)
+            past = (each for each in reversed(descriptions) if began_ms is not None and each.at_ms <= began_ms)
+            spec, at_ms = next(past, descriptions[-1]).data["spec"], event.at_ms if began_ms is None else began_ms
+            booked[data["reservation_id"]] = event, spec, at_ms
+            before_changes = (
+                each.created_ms for each in books.groups if is_bent and 0 <= at_ms - each.created_ms < _JUMP_MS
+            )
+            due = [
+                each
+                for at in (at_ms, *before_changes)
+                for each in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at)
+            ]
+            if spec.get("tariff") not in (None, "none") and f".{spec['tariff']}.v" not in (spec.get("tariff_id") or ""):
+                due = [spec["tariff"]]
+            if data.get("tariff_id") not in due:
+                yield event, f"{data['reservation_id']} has the tariff {data.get('tariff_id')} instead of {due[0]}"
+            elif data.get("tariff_id") and data.get("time_zone") != spec.get("time_zone"):
+                zones = f"{data.get('time_zone')} instead of {spec.get('time_zone')}"
+                yield event, f"{data['reservation_id']} is priced in the time zone {zones}"
+        elif event.type == "session.started" and data["reservation_id"] in booked:
+            held = booked[data["reservation_id"]][0].data
+            if any(data.get(name) != held.get(name) for name in ("tariff_id", "time_zone")):
+                yield event, f"session {data['session_id']} has another tariff or time zone than its reservation"
+        elif event.type == "session.attached" and data.get("tariff_id") and data["session_id"] in log.final.sessions:
+            _, spec, at_ms = booked.get(log.final.sessions[data["session_id"]].reservation_id, (event, {}, 0))
+            times_ms = at_ms, data["started_ms"], event.at_ms
+            due = [
+                each for at in times_ms for each in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at)
+            ]
+            if data["tariff_id"] not in due:
+                yield event, f"session {data['session_id']} gets the tariff {data['tariff_id']} instead of {due[0]}"
+
+
+def _versions_for(books: Books, tariff_id: str | None, driver_id: str, at_ms: int) -> list[str | None]:
+    """Return the version that a driver pays by, with and without the changes of groups in that millisecond."""
+    if tariff_id is None:
+        return [None]
+    if (tariff := books.tariffs.get(tariff_id)) is None:
+        return [f"{tariff_id}, which is in no table"]
+    found: list[str | None] = []
+    for until_ms in (at_ms, at_ms - 1):
+        groups = {row.name: row for row in books.groups if row.created_ms <= until_ms}
+        own = (
+            version
+            for name, version in parsed(tariff_id, tariff.groups)
+            if name in groups and driver_id in (parsed(name, groups[name].drivers) or ())
+        )
+        found.append(next(own, tariff_id))
+    return found
+
+
+def _check_published(books: Books, logs: list[PointLog], line: Json, findings: Findings) -> None:
+    findings.checked += 1
+    if (new := books.tariffs.get(line["id"])) is None:
+        findings.violated("tariff-lost", None, f"the tariff {line['id']} was acknowledged, but is not in the database")
+        return
+    for log in logs:
+        old = None
+        for event in log.events:
+            if "spec" in event.data:
+                old = books.tariffs.get(event.data["spec"].get("tariff_id"))
+            is_later = event.type in _BOOKED and event.ver > line["ver"]
+            if is_later and old is not None and old.name == new.name and old.version < new.version:
+                message = f"{log.point_id} was booked with the tariff {old.id} after {new.id} was acknowledged"
+                findings.violated("tariff-outdated", log.point_id, message, events=[event])

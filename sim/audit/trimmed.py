@@ -1,0 +1,64 @@
+"""Journals that were trimmed. With their archives all is checked as usual. Without, a point's states can't be replayed, and only
+the checks of tables and responses remain.
+"""
+
+from typing import Any
+
+from sim.archives import FOLDER
+from sim.audit.audit_input import AuditInput
+from sim.audit.verdicts import Findings, PromiseResult
+
+NOT_CHECKED = "not checked against the journal of"
+"""Begins the note of a promise that was checked only in part."""
+_WITHOUT_REPLAY = {
+    "P2": "ver-gap head-differs epoch-fell acknowledged-nothing reservation-lost cancel-lost session-lost "
+    "session-differs stop-lost archive-incomplete archived-twice",
+    "P5": "",
+    "P6": "foreign-row foreign-event foreign-answer",
+    "P7": "members-differ dead-vouched-for epoch-reused",
+    "P8": "never-answered never-resolved in-doubt-leaked trip-leaked",
+    "P9": "cost energy room bill-gap bill-lost bill-changed credit-differs lines-differ",
+}
+"""The checks that hold without a point's events, of the promises whose other checks would take their absence for a violation."""
+_REPLAYING = {"P1", "P3", "P4", *_WITHOUT_REPLAY}
+
+
+class TrimmedFindings(Findings):
+    """Leaves out what can't be judged at nodes whose first events are missing, and says so."""
+
+    def __init__(self, promise: str, audit_input: AuditInput) -> None:
+        super().__init__(promise)
+        self._trimmed = [name for name, each in audit_input.databases.items() if each.archive.first_ver > 1]
+        self._is_blind = len(self._trimmed) == len(audit_input.databases) and _WITHOUT_REPLAY.get(promise) == ""
+        if self._trimmed and promise in _REPLAYING:
+            self.notes.append(
+                f"{NOT_CHECKED} {', '.join(self._trimmed)}, whose old events are archived: "
+                f"copy each node's whole folder of the archive to nodes/{FOLDER}/ and audit again"
+            )
+
+    def violated(self, check: str, point: str | None, message: str, **evidence: Any) -> None:
+        """See ``Findings.violated``."""
+        checks = _WITHOUT_REPLAY.get(self.promise)
+        is_trimmed = bool(self._trimmed) if point is None else point.partition(".")[0] in self._trimmed
+        if not is_trimmed or checks is None or check in checks.split():
+            super().violated(check, point, message, **evidence)
+
+    def result(self) -> PromiseResult:
+        """See ``Findings.result``."""
+        if self._is_blind:
+            self.checked = 0
+        return super().result()
+
+
+def check_archives(audit_input: AuditInput, findings: Findings) -> None:
+    """Check that the archive has each removed row once. Of deployed nodes, the folder has what somebody has copied to it."""
+    is_remote = audit_input.history.metadata.mode == "remote"
+    for name, database in audit_input.databases.items():
+        for text in database.archive.repeated:
+            findings.violated("archived-twice", None, f"{name}: {text}")
+        if database.path.with_name(FOLDER).exists():
+            for text in database.archive.missing:
+                if is_remote:
+                    findings.notes.append(f"{name}: {text}")
+                else:
+                    findings.violated("archive-incomplete", None, f"{name}: {text}")

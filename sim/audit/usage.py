@@ -1,0 +1,168 @@
+"""What a session has used, from its events alone: its curve, and when it was idle or paused (docs/reference/pricing_rules.md)."""
+
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from typing import NamedTuple
+
+from sim.audit.calculator import Interval, Usage, merged, overlap
+from sim.audit.point_model import PointLog, PointState
+from sim.audit.rows import Event, SessionRow
+
+_TRACKS = (
+    ("charging", "idle", "paused"),
+    ("offered", "lowered", "limited", "unused"),
+    ("online", "offline"),
+    ("cleared", "awaited", "parked"),
+    ("timed", "skipped"),
+)
+"""States of the vehicle, of its site, of the station's link, of the bay and of its clock. Each lasts until the next of its track."""
+_SHORTEST_MS = 60_000
+_NOISE_WH = 20
+_STANDBY_W = 100
+_CHARGED_WH = 100
+"""A vehicle that has taken more than this was not asleep."""
+_AC_MAX_W = 44_000
+_MS_PER_HOUR = 3_600_000
+
+Curve = list[tuple[int, int]]
+
+
+class Stage(NamedTuple):
+    """A session after one of its events."""
+
+    event: Event
+    row: SessionRow
+    points: Curve
+    states: list[tuple[int, str]]
+    reserved_ms: int | None
+    """Since when its point was held for it."""
+    lag_ms: int = 0
+    """How far its station's clock is behind."""
+
+    @property
+    def bay(self) -> tuple[int, str]:
+        """Since when the bay has which state."""
+        return [(0, "cleared"), *(each for each in self.states if each[1] in _TRACKS[3])][-1]
+
+    def usage(self) -> Usage:
+        """Return the usage at the time of the event."""
+        row, start_ms = self.row, self.row.started_ms
+        end_ms = max(start_ms, self._end_ms())
+        curve = self._curve(end_ms)
+        parked = self._times_of("parked", max(end_ms, self.event.at_ms - self.lag_ms, self.bay[0]))
+        stop_ms, end_ms = end_ms, max([end_ms, *(until_ms for _, until_ms in _long(parked))])
+        curve += [(end_ms, row.energy_wh)] * (end_ms > stop_ms)
+        idle, paused = self._stops(curve, stop_ms)
+        parked = _without(self._quiet(curve, parked), self._times_of("offline", end_ms))
+        skipped = self._times_of("skipped", end_ms)
+        idle = _without(_long(merged([*idle, *parked])), skipped)
+        paused = _without(merged([*paused, *skipped, (stop_ms, end_ms)]), idle)
+        volts = 230 if row.max_power_w <= _AC_MAX_W else 400
+        currents = [(a, (y - x) * _MS_PER_HOUR // (volts * (b - a))) for (a, x), (b, y) in pairwise(curve) if b > a]
+        reserved = None if self.reserved_ms is None else (min(self.reserved_ms, start_ms), start_ms, False)
+        return Usage(start_ms, end_ms, curve, idle, paused, reserved, currents)
+
+    def until_last_reading(self) -> "Stage":
+        """Return it as a bill sees it: a charge that may still run doesn't pay for the wait."""
+        return self._replace(event=self.event._replace(at_ms=self.row.metered_ms or 0), lag_ms=0)
+
+    def _end_ms(self) -> int:
+        row = self.row
+        last_ms = self.points[-1][0] if self.points else None
+        if row.ended_ms is None or (row.reason == "not-reserved" and row.stop_reason is None):
+            return max(self.event.at_ms - self.lag_ms, last_ms or 0)
+        return row.ended_ms if row.station_id is None else last_ms or row.metered_ms or 0
+
+    def _curve(self, end_ms: int) -> Curve:
+        row, points = self.row, list(self.points)
+        last_ms, last_wh = points[-1] if points else (0, 0)
+        if row.energy_wh != last_wh:
+            points.append((max(row.metered_ms or row.started_ms, last_ms), row.energy_wh))
+        by_time, lowest_wh = {end_ms: row.energy_wh}, row.energy_wh
+        for at_ms, energy_wh in reversed(points):
+            lowest_wh = min(lowest_wh, energy_wh)
+            by_time.setdefault(min(end_ms, max(at_ms, row.started_ms + 1)), lowest_wh)
+        return [(row.started_ms, 0), *sorted(by_time.items())]
+
+    def _stops(self, curve: Curve, end_ms: int) -> tuple[list[Interval], list[Interval]]:
+        """Return when it was idle, and when paused."""
+        row = self.row
+        said_idle, said_paused, limited, offline = (
+            self._times_of(state, end_ms) for state in ("idle", "paused", "limited", "offline")
+        )
+        over = [] if row.ended_ms is None or row.reason == "not-reserved" else [(row.ended_ms, end_ms)]
+        disturbances_ms = [until_ms for _, until_ms in (*said_paused, *limited)]
+        disturbances_ms += [at_ms for at_ms, state in self.states if state == "lowered"]
+        idle: list[Interval] = []
+        full_wh: int | None = None
+        for from_ms, until_ms in _long(self._quiet(curve, _without(said_idle, [*limited, *offline, *over]))):
+            energy_wh = next((wh for at_ms, wh in curve if from_ms <= at_ms <= until_ms), None)
+            energy_wh = max(wh for at_ms, wh in curve if at_ms < from_ms) if energy_wh is None else energy_wh
+            base_wh, disturbed_ms = 0, max((each for each in disturbances_ms if each <= from_ms), default=None)
+            if disturbed_ms is not None:
+                base_wh = next((wh for at_ms, wh in curve if at_ms >= disturbed_ms + _SHORTEST_MS), row.energy_wh)
+            if energy_wh - base_wh > _CHARGED_WH or (full_wh is not None and energy_wh - full_wh <= _CHARGED_WH):
+                idle.append((from_ms, until_ms))
+                full_wh = energy_wh
+        return idle, _without(self._quiet(curve, [*said_paused, *limited, *over, *_long(said_idle)]), idle)
+
+    def _times_of(self, state: str, end_ms: int) -> list[Interval]:
+        track = next(each for each in _TRACKS if state in each)
+        steps = [*(step for step in self.states if step[1] in track), (end_ms, "")]
+        times = ((from_ms, until_ms) for (from_ms, found), (until_ms, _) in pairwise(steps) if found == state)
+        return merged((max(from_ms, self.row.started_ms), min(until_ms, end_ms)) for from_ms, until_ms in times)
+
+    def _quiet(self, curve: Curve, claimed: Sequence[Interval]) -> list[Interval]:
+        """Return the times, as far as they are within the session and its meter doesn't contradict them."""
+        times = merged((max(from_ms, curve[0][0]), min(until_ms, curve[-1][0])) for from_ms, until_ms in claimed)
+        quiet: list[Interval] = []
+        for time in times:
+            quiet += _without([time], list(self._contradicting(curve, time)))
+        return quiet
+
+    def _contradicting(self, curve: Curve, time: Interval) -> Iterator[Interval]:
+        """Yield the times between two readings whose energy can't all have flowed outside that time."""
+        for (from_ms, first_wh), (until_ms, last_wh) in pairwise(curve):
+            inside_ms = overlap([time], from_ms, until_ms)
+            possible = _STANDBY_W * inside_ms + self.row.max_power_w * 12 // 10 * (until_ms - from_ms - inside_ms)
+            if inside_ms and (last_wh - first_wh - _NOISE_WH) * _MS_PER_HOUR > possible:
+                yield from_ms, until_ms
+
+
+def _long(intervals: Sequence[Interval]) -> list[Interval]:
+    return [each for each in intervals if each[1] - each[0] >= _SHORTEST_MS]
+
+
+def _without(intervals: list[Interval], gaps: Sequence[Interval]) -> list[Interval]:
+    for from_ms, until_ms in merged(gaps):
+        intervals = merged(part for a, b in intervals for part in ((a, min(b, from_ms)), (max(a, until_ms), b)))
+    return intervals
+
+
+def stages_of(log: PointLog, session_id: str) -> Iterator[Stage]:
+    """Yield a session as it was after each of its events."""
+    state, reserved_ms, lag_ms = PointState(log.point_id), None, 0
+    points: Curve = []
+    states: list[tuple[int, str]] = []
+    for event in log.about.get(session_id, ()):
+        state.apply(event)
+        data = event.data
+        if event.type == "session.started":
+            about = log.about.get(data["reservation_id"], [])
+            moves = [each for each in about if each.type == "reservation.moved" and each.seq < event.seq]
+            for made in about[:1]:
+                if made.data.get("created_ms", data["start_ms"]) < data["start_ms"]:
+                    from_ms = [made, *moves][-1].data["start_ms"]
+                    reserved_ms = min(max(from_ms, made.data["created_ms"]), data["start_ms"])
+            states = [(data["start_ms"], "awaited")] if data.get("awaits_car") and reserved_ms else []
+        elif event.type == "session.clock":
+            lag_ms, by_ms = data["lag_ms"] or 0, data["moved_ms"]
+            points = [(at_ms + by_ms, wh) for at_ms, wh in points]
+            states = [(at + by_ms * (at <= data["until_ms"] and name not in _TRACKS[1]), name) for at, name in states]
+            states += [(data["until_ms"], "skipped"), (data["until_ms"] + data["skipped_ms"], "timed")]
+        elif event.type == "session.state":
+            states = [*states, (data["at_ms"], data["state"])]
+        if new := data.get("curve"):
+            points = [*(each for each in points if each[0] < new[0][0]), *map(tuple, new)]
+        if session_id in state.sessions:
+            yield Stage(event, state.sessions[session_id], points, states, reserved_ms, lag_ms)

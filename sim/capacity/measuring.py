@@ -1,0 +1,88 @@
+"""The figures of one step, over the requests that were due in its measured time, and whether its limits hold."""
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from sim.capacity.causes import cause_of
+from sim.capacity.model import Busy, Step
+from sim.capacity.plan import WARM_UP_S
+from sim.history import select_history
+from sim.measure.columns import Outcome
+from sim.measure.limits import Measured, judge_limit
+from sim.measure.recording import Recording
+from sim.measure.run_metadata import FAIL, PASS
+from sim.report.verdict import failed_words
+from sim.runs.run_folder import RunFolder
+from sim.scenario.limits import Figure, Limit
+from sim.wording import whole
+
+BACKLOG_LIMIT = "responses keep up with requests"
+_BACKLOG_SHARE = 0.05
+"""Of the offered requests, by how many the backlog may grow. A queue that grows breaks every latency limit in the end, but
+not within a short step."""
+_BACKLOG_NOISE = 20
+"""Requests by which the number in flight differs between any two moments."""
+_DECIDED = (Outcome.ACCEPTED, Outcome.REFUSED)
+
+
+@dataclass(slots=True)
+class _OfRows(Measured):
+    """Looks at some of the requests only."""
+
+    rows: Sequence[int] = ()
+
+    def _rows(self, kind: str | None) -> Sequence[int]:
+        if kind is None:
+            return self.rows
+        operations = self.recording.operations
+        number = operations.functions.get(kind)
+        return [row for row in self.rows if operations.function[row] == number]
+
+
+def measure_step(
+    folder: RunFolder, recording: Recording, rate: float, step_s: float, limits: Sequence[Limit], busy: Busy
+) -> Step:
+    """Return the figures of a step whose audit has passed."""
+    operations = recording.operations
+    from_ns, to_ns = WARM_UP_S * 1e9, (WARM_UP_S + step_s) * 1e9
+    rows = [row for row, due_ns in enumerate(operations.intended_ns) if from_ns <= due_ns < to_ns]
+    ended = [row for row, done_ns in enumerate(operations.done_ns) if from_ns <= done_ns < to_ns]
+    outcomes, kinds = Counter(operations.outcome[row] for row in rows), list(operations.functions)
+    measured = _OfRows(recording, rows=rows)
+    verdicts = [judge_limit(limit, measured) for limit in limits]
+    failed = [limit for limit, verdict in zip(limits, verdicts, strict=True) if verdict.verdict == FAIL]
+    words = [failed_words(verdict) for verdict in verdicts if verdict.verdict == FAIL]
+    backlog = len(rows) - len(ended)
+    if backlog > max(_BACKLOG_SHARE * len(rows), _BACKLOG_NOISE):
+        words.append(f"the backlog grew by {whole(backlog / step_s)} requests a second")
+    step = Step(
+        folder=folder.path.name,
+        vehicles_per_s=rate,
+        offered_per_s=round(len(rows) / step_s, 1),
+        goodput_per_s=round(sum(operations.outcome[row] in _DECIDED for row in ended) / step_s, 1),
+        refused_share=outcomes[Outcome.REFUSED] / max(1, len(rows)),
+        error_share=(outcomes[Outcome.UNAVAILABLE] + outcomes[Outcome.UNKNOWN]) / max(1, len(rows)),
+        p50_ms=measured.value(Figure("latency_ms", function="p50")),
+        p99_ms=measured.value(Figure("latency_ms", function="p99")),
+        requests=dict(Counter(kinds[operations.function[row]] for row in rows).most_common()),
+        unfinished_share=_unfinished_share(folder, recording, to_ns),
+        busy=busy,
+        limits=verdicts,
+        failed=words,
+        held=not words,
+        audit=PASS,
+    )
+    if step.held:
+        return step
+    as_sent = _OfRows(recording, rows=rows, counts_lateness=False)
+    is_only_late = all(judge_limit(limit, as_sent).verdict != FAIL for limit in failed)
+    cause, evidence = cause_of(step, recording, rows, failed, is_only_late=is_only_late)
+    return replace(step, limited_by=cause, evidence=evidence)
+
+
+def _unfinished_share(folder: RunFolder, recording: Recording, to_ns: float) -> float:
+    """Return the share of the vehicles of a step's first half that were still under way at the end of its measured time."""
+    half_ms = recording.civil_ms(int(to_ns / 2))
+    early = [line for line in select_history(folder.history, ("fate",)) if line["value"]["decided_ms"] < half_ms]
+    return sum(line["time_ns"] >= to_ns for line in early) / max(1, len(early))

@@ -1,0 +1,144 @@
+"""The options of a search for the capacity, and what a step makes of the scenario."""
+
+import shlex
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from nodes.documents import DocumentError
+from sim.errors import BadSweep
+from sim.scenario.limits import COUNTS, OF_REQUESTS, Limit
+from sim.scenario.load import LoadedScenario
+from sim.scenario.schema import Scenario
+from sim.wording import listed, numeral
+from sim.worlds.credentials import Credentials
+
+if TYPE_CHECKING:
+    from sim.runs.workers import Worker
+
+STEP_S = 5.0
+PRECISION = 0.1
+WARM_UP_S = 1.0
+"""Load before a step's measured time: connections open, and the first vehicles get to their last requests."""
+COOL_DOWN_S = 0.5
+"""Load after it. Then all vehicles cancel and unplug at once, which must not delay measured requests."""
+LOWEST_RATE = 1.0
+"""Vehicles a second. Below, a step has too few requests to judge."""
+_CONNECTIONS = 256
+"""To each node, unless the scenario says otherwise: 5,000 requests a second at 50 ms each."""
+_DEFAULT_LATENCY = Limit(limit="p99(latency_ms) < 250")
+_DEFAULT_ERRORS = Limit(limit="goodput >= 99 % * offered")
+_OF_ERRORS = frozenset({"goodput", "unavailable", "unknown", "timed_out"})
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CapacityPlan:
+    """Everything that decides about a search. Rates are vehicles a second. Raises ``BadSweep`` for invalid options."""
+
+    scenario: Path
+    changes: Sequence[str] = ()
+    mode: str = "virtual"
+    """``virtual``, ``local``, or ``remote`` with ``targets``."""
+    targets: Sequence[str] = ()
+    credentials: Credentials = field(default_factory=Credentials)
+    where_words: Sequence[str] = ()
+    """The options that name targets, credentials and workers, for ``command``."""
+    workers: "Sequence[Worker] | None" = None
+    """Those that play the vehicles of every step (``load_workers``); None: this process."""
+    out: Path | None = None
+    step_s: float = STEP_S
+    """Measured time of each step."""
+    start_rate: float | None = None
+    max_rate: float | None = None
+    precision: float | None = None
+    """The search ends when the lowest rate that failed is at most this share above the highest that held. None:
+    ``PRECISION``, as far as three minutes allow."""
+
+    def __post_init__(self) -> None:
+        bounds = [(0.5, 3_600), (LOWEST_RATE, 1e6), (LOWEST_RATE, self.max_rate or 1e6), (0.02, 1)]
+        for (option, value), (low, high) in zip(self._numbers.items(), bounds, strict=True):
+            if value is not None and not low <= value <= high:
+                raise BadSweep(f"{option}: expected {numeral(low)} to {numeral(high)}, found {numeral(value)}")
+
+    @property
+    def command(self) -> str:
+        """The command that repeats the search."""
+        words = ["recarga", "capacity", str(self.scenario), *self.where_words]
+        words += ["--mode", "local"] if self.mode == "local" else []
+        for change in self.changes:
+            words += ["--set", change]
+        for option, value in self._numbers.items():
+            if value is not None and (option, value) != ("--step-s", STEP_S):
+                words += [option, numeral(value, grouped=False)]
+        return shlex.join(words)
+
+    @property
+    def _numbers(self) -> dict[str, float | None]:
+        return {
+            "--step-s": self.step_s,
+            "--max-rate": self.max_rate,
+            "--start-rate": self.start_rate,
+            "--precision": self.precision,
+        }
+
+    @property
+    def load_s(self) -> float:
+        """For how long vehicles arrive in a step."""
+        return WARM_UP_S + self.step_s + COOL_DOWN_S
+
+    def changes_at(self, scenario: Scenario, rate: float, scale: float = 1.0) -> list[str]:
+        """Return the overrides that make a step of the scenario. ``scale``: how fast the nodes' clocks run."""
+        has_connections = self.mode == "virtual" or "connections_max" in scenario.client.model_fields_set
+        has_cpu = self.mode != "virtual" or "cpu" in scenario.virtual.model_fields_set
+        return [
+            *self.changes,
+            *([] if has_cpu else ["virtual.cpu=default"]),
+            f"fleet.rate_per_h={rate * 3_600 / scale:f}",
+            "fleet.arrivals=[{from_s: 0, weight: 1}]",
+            "fleet.ramp=null",
+            "fleet.only=null",
+            f"time.duration_s={self.load_s * scale:f}",
+            "time.drain_s=0",
+            f"time.scale={scale:f}",
+            "faults=[]",
+            "random_faults={}",
+            "slo=[]",  # they are judged over the measured time only
+            *([] if has_connections else [f"client.connections_max={_CONNECTIONS}"]),
+        ]
+
+
+def check_has_rate(loaded: LoadedScenario) -> None:
+    """Raise ``DocumentError`` if the scenario's vehicles don't come at one rate that could be raised."""
+    scenario, instead = loaded.scenario, "capacity raises fleet.rate_per_h, so it can't use"
+    if scenario.fleet.replay is not None:
+        raise DocumentError([loaded.problem(("fleet", "replay"), f"{instead} recorded sessions", on_key=True)])
+    if scenario.visited_sites:
+        place = ("network", "sites", scenario.network.sites.index(scenario.visited_sites[0]))
+        message = f"{instead} sites with a demand of their own; for the number of chargers, use recarga sweep"
+        raise DocumentError([loaded.problem(place, message)])
+    if not scenario.fleet.mean_vehicles(scenario.time.duration_s):
+        message = f"{instead} a scenario without vehicles; for the number of stations, use recarga sweep"
+        raise DocumentError([loaded.problem(("fleet", "vehicles"), message)])
+
+
+def limits_of(scenario: Scenario) -> list[Limit]:
+    """Return the limits that a step must keep: the scenario's strict ones about requests, or else the defaults.
+
+    One on errors is added if there is none, because a node that turns requests away answers quickly.
+    """
+    own = [limit for limit in scenario.slo if _is_used(limit)]
+    has_errors = any(figure.name in _OF_ERRORS for limit in own for figure in limit.comparison.figures)
+    return [*(own or [_DEFAULT_LATENCY]), *([] if has_errors else [_DEFAULT_ERRORS])]
+
+
+def _is_used(limit: Limit) -> bool:
+    return limit.strict and all(each.name in COUNTS or each.name in OF_REQUESTS for each in limit.comparison.figures)
+
+
+def left_out(scenario: Scenario) -> Iterator[str]:
+    """Yield warnings about what the scenario has, and steps don't."""
+    if unused := [limit.limit for limit in scenario.slo if not _is_used(limit)]:
+        yield f"only strict limits about vehicles' requests decide the capacity, so these are left out: {listed(unused)}"
+    if scenario.faults or any(rate.per_hour for _, rate in scenario.random_faults.rates()):
+        yield "the scenario's faults are left out: capacity is measured on a network without faults"

@@ -1,0 +1,206 @@
+"""The search: raises the arrival rate until a limit fails, then bisects between the rates that held and failed."""
+
+import gc
+import platform
+import time
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from math import sqrt
+
+from nodes.version import VERSION
+from sim.audit import audit
+from sim.audit.verdicts import Verdict
+from sim.capacity.answer import answer_of, bracket, broken_answer, rounded, step_warnings
+from sim.capacity.causes import SATURATED
+from sim.capacity.measuring import BACKLOG_LIMIT, measure_step
+from sim.capacity.model import CapacityReport, Step
+from sim.capacity.page import write_capacity
+from sim.capacity.plan import LOWEST_RATE, PRECISION, STEP_S, CapacityPlan, check_has_rate, left_out, limits_of
+from sim.capacity.steps import Player, VirtualPlayer, Warn
+from sim.errors import ExperimentError
+from sim.measure.recording import SharedReading, read_recording
+from sim.measure.run_metadata import FAIL
+from sim.report.audited import audit_and_report
+from sim.runs.progress import Progress
+from sim.runs.run_folder import RunFolder
+from sim.scenario.limits import Limit
+from sim.scenario.load import load_scenario
+from sim.scenario.schema import VEHICLES_MAX, Scenario
+from sim.wording import figure, listed, numeral
+
+_START_PER_NODE = 25.0
+_MAX_PER_NODE = 10_000.0
+"""Vehicles a second: more than a node takes if each sends a single request."""
+_MAX_PER_NODE_WITHOUT_CPU = 1_000.0
+_GROWTH_MIN, _GROWTH_MAX = 1.44, 4.0
+"""Factors from one rate to the next. Two bisections narrow the smallest to 10 %."""
+_AIM = 1.1
+"""The next rate would keep the busiest process busy for this share of the time: a running node is overloaded only a little."""
+_REPEATS_MAX = 2
+_NARROWING_UNTIL_S = 165.0
+"""With steps of the default length on real nodes, no bisection begins that would end later than this."""
+_NO_CPU = (
+    "computing takes no virtual time here (virtual.cpu: none), so this is not the capacity of real nodes: "
+    "only disks, locks and queues can run out"
+)
+
+
+class Listener:
+    """Hears what a search does. This one ignores it."""
+
+    def warn(self, message: str) -> None:
+        """Take a warning; each comes once."""
+
+    def begin(self, limits: Sequence[str]) -> None:
+        """Take the limits, before the first step."""
+
+    def progress(self, rate: float, progress: Progress) -> None:
+        """Take the progress of the step with so many vehicles a second."""
+
+    def step(self, step: Step) -> None:
+        """Take a finished step."""
+
+
+@dataclass(frozen=True, slots=True)
+class Range:
+    """The rates of a search, in vehicles a second."""
+
+    start: float
+    highest: float
+    precision: float
+    is_noisy: bool = False
+    """Whether a step may fail by chance, as on real machines."""
+
+
+def next_rate(steps: Sequence[Step], rates: Range) -> float | None:
+    """Return the rate to try after these steps; None: the search is over."""
+    if not steps:
+        return rates.start
+    last, tried = steps[-1], [step.vehicles_per_s for step in steps]
+    may_repeat = rates.is_noisy and tried.count(last.vehicles_per_s) == 1 and len(tried) - len({*tried}) < _REPEATS_MAX
+    if may_repeat and not last.held and last.busy.highest < SATURATED:  # one stall of a machine fails a short step
+        return last.vehicles_per_s
+    held, failed = bracket(steps)
+    if held is None:
+        lowest = min(tried)
+        return None if lowest <= LOWEST_RATE else max(LOWEST_RATE, rounded(lowest / _GROWTH_MAX))
+    low = held.vehicles_per_s
+    if failed is None:
+        growth = max(_GROWTH_MIN, _AIM / max(held.busy.highest, _AIM / _GROWTH_MAX))
+        return None if low >= rates.highest else min(rates.highest, rounded(low * growth))
+    high = failed.vehicles_per_s
+    return None if high <= low * (1 + rates.precision) else rounded(sqrt(low * high))
+
+
+def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> CapacityReport:
+    """Search for the capacity, and write the result into the plan's folder.
+
+    Raises ``DocumentError`` for the scenario, ``RemoteError`` for the targets and ``FileExistsError`` for the folder,
+    before any load; ``LaboratoryError`` if a step cannot be played.
+    """
+    listener, warnings = listener or Listener(), list[str]()
+    started, started_s = datetime.now(UTC), time.monotonic()
+
+    def warn(messages: Iterable[str]) -> None:
+        for message in messages:
+            if message not in warnings:
+                warnings.append(message)
+                listener.warn(message)
+
+    loaded = load_scenario(plan.scenario, plan.changes)
+    check_has_rate(loaded)
+    scenario, limits = loaded.scenario, limits_of(loaded.scenario)
+    folder = RunFolder.unused(plan.out, f"{scenario.name}-capacity").path
+    player = _player(plan, scenario, warn)
+    has_cpu = plan.mode != "virtual" or player.cpu is not None
+    warn([*loaded.notes, *left_out(scenario), *([] if has_cpu else [_NO_CPU])])
+    rates = _range(plan, len(player.nodes), has_cpu=has_cpu)
+    stated = [*(limit.limit for limit in limits), BACKLOG_LIMIT]
+    listener.begin(stated)
+
+    steps: list[Step] = []
+    while (rate := next_rate(steps, rates)) is not None:
+        step_began_s, run = time.monotonic(), RunFolder(folder / f"step-{len(steps) + 1:02d}")
+        steps.append(_step(plan, player, rate, run, limits, listener))
+        listener.step(steps[-1])
+        if steps[-1].audit == FAIL:
+            break
+        next_ends_s = 2 * time.monotonic() - step_began_s - started_s
+        held, failed = bracket(steps)
+        if _is_hurried(plan) and next_ends_s > _NARROWING_UNTIL_S and held and failed and next_rate(steps, rates):
+            warn([_ended_early(held.vehicles_per_s, failed.vehicles_per_s)])
+            break
+
+    is_broken, run = steps[-1].audit == FAIL, RunFolder(folder / steps[-1].folder)
+    answer = (
+        broken_answer(steps[-1], audit_and_report(run.path), run)
+        if is_broken
+        else answer_of(steps, player.nodes, player.cpu)
+    )
+    warn([] if is_broken else step_warnings(steps, plan))
+    report = CapacityReport(
+        **answer,
+        limits=stated,
+        steps=steps,
+        warnings=warnings,
+        name=scenario.name,
+        mode=plan.mode,
+        nodes=player.nodes,
+        cpu=player.cpu,
+        step_s=plan.step_s,
+        command=plan.command,
+        started=started.isoformat(timespec="seconds"),
+        duration_s=round(time.monotonic() - started_s, 1),
+        versions={"recarga": VERSION, "python": platform.python_version(), "machine": platform.platform()},
+        folder=str(folder),
+    )
+    write_capacity(report, folder)
+    return report
+
+
+def _player(plan: CapacityPlan, scenario: Scenario, warn: Warn) -> Player:
+    if plan.mode == "virtual":
+        return VirtualPlayer(plan, scenario, warn)
+    from sim.capacity.live_steps import LivePlayer  # with the libraries for servers
+
+    return LivePlayer(plan, scenario, warn)
+
+
+def _is_hurried(plan: CapacityPlan) -> bool:
+    """Whether the search has a time limit: on real nodes, unless the user has asked for more than the defaults."""
+    return plan.mode != "virtual" and plan.precision is None and plan.step_s <= STEP_S
+
+
+def _ended_early(low: float, high: float) -> str:
+    options = f"--start-rate {numeral(low, grouped=False)} --precision {PRECISION}"
+    return (
+        f"the steps took long, so the search ended early: the capacity is between {figure(low)} and {figure(high)} "
+        f"vehicles a second; {options} narrows it down without a time limit"
+    )
+
+
+def _range(plan: CapacityPlan, nodes: int, *, has_cpu: bool) -> Range:
+    usual = max(plan.start_rate or 0.0, nodes * (_MAX_PER_NODE if has_cpu else _MAX_PER_NODE_WITHOUT_CPU))
+    highest = min(plan.max_rate or usual, VEHICLES_MAX // plan.load_s)
+    start = min(plan.start_rate or nodes * _START_PER_NODE, highest)
+    return Range(start, highest, plan.precision or PRECISION, is_noisy=plan.mode != "virtual")
+
+
+def _step(
+    plan: CapacityPlan, player: Player, rate: float, run: RunFolder, limits: Sequence[Limit], listener: Listener
+) -> Step:
+    """Play a step, audit it, and measure it."""
+    gc.collect()  # what the last audit has left would be collected during this step, and delay its requests
+    player.play(rate, run, lambda progress: listener.progress(rate, progress))
+    listener.progress(rate, Progress("audit"))
+    history = SharedReading()
+    verdict = audit(run.path, history.take).verdict
+    if verdict is Verdict.NO_DATA:
+        raise ExperimentError(f"{run.path}: the audit could check nothing, so this step proves nothing")
+    recording = history.recording or read_recording(run.history)
+    lost = [] if recording.end is None else recording.end.lost_workers
+    if lost and verdict is not Verdict.FAIL:  # the rest of the load would hold, and be taken for the whole
+        raise ExperimentError(f"{run.path}: the load generator lost {listed(lost)}, so this step proves nothing")
+    step = measure_step(run, recording, rate, plan.step_s, limits, player.busy(recording))
+    return replace(step, held=False, limited_by=None, evidence="", audit=FAIL) if verdict is Verdict.FAIL else step

@@ -1,0 +1,55 @@
+"""Plays one step of a search: in virtual time, on processes of this machine, or on nodes that already run."""
+
+from collections.abc import Callable, Iterable
+from typing import Protocol
+
+from sim.capacity.model import Busy
+from sim.capacity.plan import LOWEST_RATE, CapacityPlan
+from sim.measure.recording import Recording
+from sim.runs.progress import OnProgress
+from sim.runs.run_folder import RunFolder
+from sim.scenario.load import load_scenario
+from sim.scenario.schema import Scenario
+
+Warn = Callable[[Iterable[str]], None]
+
+
+class Player(Protocol):
+    """Plays steps. Creating one raises what is wrong with the scenario or the nodes, and sends no load."""
+
+    nodes: list[str]
+    cpu: str | None
+    """Name of the profile of CPU costs in virtual time; None: there is none, or the nodes are real."""
+
+    def play(self, rate: float, folder: RunFolder, on_progress: OnProgress) -> None:
+        """Play a step of so many vehicles a second into a run folder."""
+
+    def busy(self, recording: Recording) -> Busy:
+        """Return how busy the processes were in the last step, whose history this is."""
+
+
+class VirtualPlayer:
+    """Plays steps in virtual time."""
+
+    def __init__(self, plan: CapacityPlan, scenario: Scenario, warn: Warn) -> None:
+        self.nodes = scenario.network.node_ids
+        profile = load_scenario(plan.scenario, plan.changes_at(scenario, LOWEST_RATE)).scenario.virtual.cpu_profile()
+        self.cpu = None if profile is None else profile.name
+        self._plan = plan
+        self._scenario = scenario
+        self._warn = warn
+
+    def play(self, rate: float, folder: RunFolder, on_progress: OnProgress) -> None:
+        """See ``Player.play``."""
+        from sim.runs.virtual_run import VirtualRun
+
+        loaded = load_scenario(self._plan.scenario, self._plan.changes_at(self._scenario, rate))
+        run = VirtualRun(loaded, folder, self._plan.command, on_progress)
+        self._warn(run.warnings)
+        run.play()
+
+    def busy(self, recording: Recording) -> Busy:
+        """See ``Player.busy``."""
+        known = {each.name: each.busy_share for each in recording.resources if each.busy_share is not None}
+        busiest = max(known, key=known.__getitem__, default=None)
+        return Busy() if busiest is None else Busy(known[busiest], busiest)

@@ -1,0 +1,223 @@
+"""The quirks of a station's firmware. They change what it reports and how it answers; its meter stays right."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from math import inf
+
+from nodes.ocpp.connection import Link
+from nodes.ocpp.schemas import CallFailed, ErrorCode
+from nodes.ports import Clock
+from sim.charger.dialect import Call, Dialect
+from sim.charger.memory import Charge, Json, Memory, Reading, StoredMessage, Transaction
+from sim.charger.timers import Timers
+from sim.charger.times import to_text
+from sim.scenario.quirks import Quirk
+
+BROKEN_JSON = '"sampledValue":[,'
+"""What a message with the quirk ``broken-json`` contains."""
+_NO_TRANSACTION = -1
+"""Id in the messages of a transaction whose start the central system has never accepted (1.6)."""
+_CONSTANT_IDS = {Quirk.ID_MAX: 2**63 - 1, Quirk.ID_MINUS_ONE: -1, Quirk.ID_ZERO: 0}
+_ID_MASK = 0xFFFF
+_FORGETS_AFTER_S = 300.0
+_STOPS_RESISTED = 2
+"""Requests to stop a transaction that fail, before one works."""
+_LATE_S = 45.0
+"""Longer than central systems wait for a response."""
+_BROKEN_EVERY = 5
+_PROFILE_LATE_EVERY = 3
+_BEHIND_H = (1, 3, 960)
+_SET_AFTER_S = (20, 200, 400, 700)
+"""How far a clock is behind, and how long after the first start it is set. The other quirks and the start's time choose."""
+_REMOTE_STOPS = ("RemoteStopTransaction", "RequestStopTransaction")
+_OF_START_AND_STOP = ("Transaction.Begin", "Transaction.End")
+
+
+class Firmware:
+    """Plays the quirks of a station's model. Without any, it changes nothing."""
+
+    def __init__(
+        self,
+        clock: Clock,
+        memory: Memory,
+        timers: Timers,
+        dialect: Dialect,
+        quirks: tuple[Quirk, ...] = (),
+        restart: Callable[[str], None] = lambda _: None,
+    ) -> None:
+        self._clock = clock
+        self._memory = memory
+        self._timers = timers
+        self._dialect = dialect
+        self._quirks = quirks
+        self._restart = restart
+        self._ended: dict[int, Transaction] = {}
+        """By connector, the last transaction that has ended since the station's start."""
+        self._readings = 0
+        self._profiles = 0
+        self._behind_h = _BEHIND_H[sum("".join(quirks).encode()) % len(_BEHIND_H)]
+        self._set_ms = inf if Quirk.CLOCK_SET_LATE in quirks else 0
+        """When its clock is set."""
+
+    @property
+    def quirks(self) -> tuple[Quirk, ...]:
+        """All that it has. ``Supply`` plays those that change the power."""
+        return self._quirks
+
+    def stamp(self, time_ms: int) -> str:
+        """Return a time as the station reports it."""
+        return to_text(time_ms - self._behind_ms(time_ms))
+
+    def _behind_ms(self, time_ms: int) -> int:
+        return 3_600_000 * self._behind_h if time_ms < self._set_ms else 0
+
+    # Transactions
+
+    def on_start(self, transaction: Transaction) -> None:
+        """A transaction has begun. Quirks that lose its stop affect every other one, beginning with the first."""
+        charge = transaction.charge
+        if self._set_ms == inf:
+            self._set_ms = charge.start_ms + 1000 * _SET_AFTER_S[charge.start_ms % len(_SET_AFTER_S)]
+        charge.behind_ms = self._behind_ms(charge.start_ms)
+        if transaction.number % 2 == 0:
+            return
+        charge.has_no_stop = Quirk.NO_STOP in self._quirks
+        if Quirk.FORGETS_CHARGE in self._quirks:
+            self._timers.after_s(("forget", charge.connector_id), _FORGETS_AFTER_S, lambda: self._forget(charge))
+
+    def _forget(self, charge: Charge) -> None:
+        """Restart as by a watchdog. Stored messages stay, running transactions are lost."""
+        if charge.end_ms is None:
+            for transaction in self._memory.transactions.values():
+                transaction.charge.has_no_stop = True
+            self._restart("Watchdog")
+
+    def on_stop(self, transaction: Transaction) -> None:
+        """A transaction has ended while the station has power, and its stop is to be made."""
+        if transaction.is_refused and Quirk.REFUSED_WITHOUT_ID in self._quirks:
+            transaction.stop_card = transaction.charge.card
+        self._ended[transaction.charge.connector_id] = transaction
+
+    def on_power_loss(self) -> None:
+        """The station has lost its power."""
+        self._ended.clear()
+
+    def shown(self, reading: Reading, charge: Charge) -> Reading:
+        """Return a reading of a charge with the register that the station reports."""
+        quirk = Quirk.START_FROM_ZERO if reading.context in _OF_START_AND_STOP else Quirk.SAMPLES_FROM_ZERO
+        return replace(reading, register_wh=reading.register_wh - charge.start_wh) if quirk in self._quirks else reading
+
+    def report(
+        self,
+        transaction: Transaction,
+        reading: Reading,
+        trigger: str,
+        store: Callable[[Call, Transaction], StoredMessage],
+    ) -> None:
+        """Pass the message with a reading of a running transaction to ``store``."""
+        charge = transaction.charge
+        if charge.first_sample_wh is None:
+            charge.first_sample_wh = reading.register_wh
+        charge.last_sample_wh = reading.register_wh
+        before = self._ended.get(charge.connector_id)
+        named = before if before is not None and Quirk.STALE_ID in self._quirks else transaction
+        shown = self.shown(reading, charge)
+        if Quirk.STILL_REGISTER in self._quirks:
+            shown = replace(shown, register_wh=charge.first_sample_wh)
+        if (call := self._dialect.updated(named, shown, trigger)) is not None:
+            for value in call[1].get("meterValue", ()):
+                value["sampledValue"] = (
+                    list(filter(None, map(self._garbled, value["sampledValue"]))) or value["sampledValue"]
+                )
+            message = store(call, named)
+            self._readings += 1
+            message.is_stray = named is not transaction
+            message.is_broken = Quirk.BROKEN_JSON in self._quirks and self._readings % _BROKEN_EVERY == 1
+        if before is not None and Quirk.SECOND_STOP in self._quirks and not before.is_stopped_twice:
+            before.is_stopped_twice = True
+            before.readings[-1] = self.shown(replace(reading, context="Transaction.End"), before.charge)
+            store(self._dialect.ended(before), before).is_stray = True
+
+    def _garbled(self, sample: Json) -> Json | None:
+        """Return a sample of a running transaction as the station sends it; None: it leaves it out."""
+        without_unit = {name: value for name, value in sample.items() if not name.startswith("unit")}
+        if not sample["measurand"].startswith("Energy"):
+            phase = {"phase": f"{sample['phase']}-N"} if "phase" in sample else {}
+            return without_unit | phase | {"location": "Body"} if Quirk.ODD_SAMPLES in self._quirks else sample
+        if Quirk.WH_AS_KWH in self._quirks:
+            return sample | ({"unit": "kWh"} if "unit" in sample else {"unitOfMeasure": {"unit": "kWh"}})
+        return None if Quirk.NO_REGISTER in self._quirks else sample
+
+    def id_of(self, transaction: Transaction) -> int:
+        """Return the id by which a station of 1.6 knows a transaction."""
+        given = transaction.charge.remote_id
+        if given is None or (transaction.is_refused and Quirk.REFUSED_WITHOUT_ID in self._quirks):
+            return _NO_TRANSACTION
+        if Quirk.ID_COUNTER in self._quirks:
+            return transaction.number
+        if Quirk.ID_TRUNCATED in self._quirks:
+            return given & _ID_MASK
+        return next((constant for quirk, constant in _CONSTANT_IDS.items() if quirk in self._quirks), given)
+
+    # Messages
+
+    def hangs_up_after(self, message: StoredMessage) -> bool:
+        """Whether the station closes the connection after a message, without waiting for the response."""
+        is_stop = message.action == "StopTransaction" or message.payload.get("eventType") == "Ended"
+        return is_stop and Quirk.HANGS_UP in self._quirks
+
+    async def answer(self, action: str, payload: Json) -> Json:
+        """Answer a call of the central system. Raises ``CallFailed``."""
+        if action == "ReserveNow" and Quirk.REJECTS_RESERVATION in self._quirks:
+            return {"status": "Rejected"}
+        if action in _REMOTE_STOPS and (response := await self._resist_stop(payload["transactionId"])) is not None:
+            return response
+        response = await self._dialect.answer(action, payload)
+        if action == "SetChargingProfile" and Quirk.PROFILE_TIMES_OUT in self._quirks:
+            self._profiles += 1
+            if self._profiles % _PROFILE_LATE_EVERY == 0:
+                await self._clock.sleep_s(_LATE_S)
+        return response
+
+    async def _resist_stop(self, meant: int | str) -> Json | None:
+        """Count a request to stop. Return the response with which the station goes on charging; None: it obeys."""
+        running = [transaction for _, transaction in sorted(self._memory.transactions.items())]
+        charges = [each.charge for each in running if meant in (each.key, each.charge.remote_id, self.id_of(each))]
+        for charge in charges:
+            charge.stop_requests += 1
+        if Quirk.REJECTS_STOP in self._quirks:
+            return {"status": "Rejected"}
+        if not charges or charges[0].stop_requests > _STOPS_RESISTED:
+            return None
+        if Quirk.STOP_TIMES_OUT in self._quirks:
+            await self._clock.sleep_s(_LATE_S)
+            return {"status": "Rejected"}
+        if Quirk.FAILS_STOP in self._quirks:
+            raise CallFailed(ErrorCode.INTERNAL_ERROR, "busy")
+        return {"status": "Accepted"} if Quirk.IGNORES_STOP in self._quirks else None
+
+
+class FirmwareLink:
+    """A ``Link`` that can break the JSON of one call, or call back when it has been sent."""
+
+    def __init__(self, link: Link) -> None:
+        self._link = link
+        self._begin: str | None = None
+        """How that call begins."""
+        self._is_broken = False
+        self._on_sent: Callable[[], None] | None = None
+
+    def expect(self, message_id: str, *, is_broken: bool, on_sent: Callable[[], None] | None) -> None:
+        """Say what happens to the call with that id."""
+        self._begin, self._is_broken, self._on_sent = f'[2,"{message_id}"', is_broken, on_sent
+
+    def send(self, text: str) -> None:
+        """See ``Link.send``."""
+        if self._begin is None or not text.startswith(self._begin):
+            return self._link.send(text)
+        self._link.send(text.replace(BROKEN_JSON.removesuffix(","), BROKEN_JSON) if self._is_broken else text)
+        return None if self._on_sent is None else self._on_sent()
+
+    def close(self, code: int, reason: str) -> None:
+        """See ``Link.close``."""
+        self._link.close(code, reason)

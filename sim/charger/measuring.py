@@ -1,0 +1,157 @@
+"""Measures the connections and calls of stations, for ``ocpp.jsonl`` (docs/guides/load_test_with_stations.md)."""
+
+import asyncio
+from collections.abc import Callable
+from typing import Any
+
+import orjson
+
+from nodes.ocpp.connection import Answer, Connection, Disconnected, Link
+from nodes.ocpp.schemas import CallFailed, Json, Version, is_known
+from sim.charger.dialect import Dialect
+
+_CODE_CHARS_MAX = 40
+
+
+class MessageLog:
+    """Writes one JSON object a line. It gets no payloads and no texts of errors, which may contain cards and passwords."""
+
+    def __init__(self, write: Callable[[bytes], object], now_s: Callable[[], float]) -> None:
+        """``now_s`` returns the history's time."""
+        self.now_s = now_s
+        self.connected = 0
+        self.calls = 0
+        self.errors = 0
+        self.calling: set[str] = set()
+        """Stations that wait for a response."""
+        self.is_over = False
+        """Whether the run has stopped waiting: a call that is cut off now counts as an error."""
+        self._write = write
+
+    def add(self, kind: str, station: str, outcome: str, **more: object) -> None:
+        """Write a line about a ``call``, a ``command`` of the central system, a ``connection`` or a ``storm``."""
+        line = {"at_s": round(self.now_s(), 4), "kind": kind, "station": station, "outcome": outcome, **more}
+        self._write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
+
+    def add_call(self, station: str, action: str, sent_s: float, outcome: str, reason: str = "") -> None:
+        """Write a line about a call or a handshake that has ended."""
+        self.calls += 1
+        self.errors += outcome == "error"
+        self.add("call", station, outcome, action=action, reason=reason, ms=round(1000 * (self.now_s() - sent_s), 3))
+
+
+class MeasuredConnection(Connection):
+    """A station's connection that logs its beginning, its end, and all calls in both directions."""
+
+    def __init__(
+        self,
+        log: MessageLog,
+        station_id: str,
+        dialect: Dialect,
+        version: Version,
+        link: Link,
+        answer: Answer,
+        new_id: Callable[[], str],
+    ) -> None:
+        super().__init__(version, link, self._answer_command, new_id, self._refuse_command, observer=self)
+        self._log = log
+        self._station_id = station_id
+        self._dialect = dialect
+        self._station_answer = answer
+        self._sent_s: dict[asyncio.Task[Any] | None, float] = {}
+        """By calling task. A call that still waits for its turn isn't here."""
+        self._end_outcome = ""
+        log.connected += 1
+        log.add("connection", station_id, "opened")
+
+    async def call(
+        self, action: str, payload: Json, timeout_s: float, message_id: str | None = None, *, is_lenient: bool = False
+    ) -> Json:
+        """See ``Connection.call``."""
+        outcome, reason = "error", ""
+        try:
+            response = await super().call(action, payload, timeout_s, message_id, is_lenient=is_lenient)
+            reason = self._refusal(action, response)
+            outcome = "refused" if reason else "accepted"
+        except CallFailed as error:
+            reason = "invalid response" if isinstance(error, _InvalidResponse) else f"CALLERROR {_word(error.code)}"
+            raise
+        except TimeoutError:
+            reason = "timeout"
+            raise
+        except (Disconnected, asyncio.CancelledError):
+            reason = "unanswered at the end" if self._log.is_over else "connection lost"
+            if self._end_outcome == "closed" and not self._log.is_over:
+                outcome, reason = "interrupted", ""
+            raise
+        finally:
+            if (sent_s := self._sent_s.pop(asyncio.current_task(), None)) is not None:
+                self._log.calling.discard(self._station_id)
+                self._log.add_call(self._station_id, action, sent_s, outcome, reason)
+        return response
+
+    def _refusal(self, action: str, response: Json) -> str:
+        """Return the status with which a response refuses the station or a card; empty if it doesn't."""
+        try:
+            found = self._dialect.authorization(response)
+        except (ValueError, OverflowError) as error:  # the schemas don't check times
+            raise _InvalidResponse("PropertyConstraintViolation", "the card's expiry is no time") from error
+        status = response["status"] if action == "BootNotification" else found.status if found else "Accepted"
+        return "" if status == "Accepted" else str(status)
+
+    def on_sent(self, action: str, payload: Json) -> None:
+        """See ``Observer.on_sent``."""
+        del action, payload
+        self._sent_s[asyncio.current_task()] = self._log.now_s()
+        self._log.calling.add(self._station_id)
+
+    def on_refused(self, error: CallFailed) -> None:
+        """See ``Observer.on_refused``."""
+        self._log.add("command", self._station_id, "error", action="(unreadable)", reason=_word(error.code))
+
+    def tolerates(self, action: str, response: object, error: CallFailed) -> bool:
+        """Tolerate nothing, but tell a response that violates its schema from a CALLERROR."""
+        del action, response
+        raise _InvalidResponse(error.code, error.description, error.details)
+
+    def close(self, code: int, reason: str, *, keeps_calls: bool = False) -> None:
+        """See ``Connection.close``."""
+        self._log_end("closed")
+        super().close(code, reason, keeps_calls=keeps_calls)
+
+    def end(self) -> None:
+        """See ``Connection.end``."""
+        self._log_end("lost")
+        super().end()
+
+    def _log_end(self, outcome: str) -> None:
+        if not self._end_outcome:
+            self._end_outcome = outcome
+            self._log.connected -= 1
+            self._log.add("connection", self._station_id, outcome)
+
+    async def _answer_command(self, action: str, payload: Json) -> Json:
+        try:
+            response = await self._station_answer(action, payload)
+        except CallFailed as error:
+            return await self._refuse_command(action, payload, error)
+        except (ValueError, OverflowError) as error:
+            failed = CallFailed("PropertyConstraintViolation", "a time or a number can't be used")
+            failed.__cause__ = error
+            return await self._refuse_command(action, payload, failed)
+        self._log.add("command", self._station_id, "accepted", action=action, reason="")
+        return response
+
+    async def _refuse_command(self, action: str, _payload: object, error: CallFailed) -> Json:
+        name = action if is_known(self.version, action) else _word(action)
+        self._log.add("command", self._station_id, "error", action=name, reason=_word(error.code))
+        raise error
+
+
+class _InvalidResponse(CallFailed):
+    """A response violates its schema."""
+
+
+def _word(text: str) -> str:
+    """Return a name that the central system has chosen, if it is a plain word."""
+    return str(text) if text.isascii() and text.isalpha() and len(text) <= _CODE_CHARS_MAX else "(other)"

@@ -1,0 +1,60 @@
+"""The command ``recarga calibrate``."""
+
+from io import StringIO
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from sim.cli.terminal import BadOption, CommandError, JsonOption, console, foreseen, say, stopping_in_order, warn
+
+_MISFIT_MAX = 0.15
+
+
+def calibrate(
+    out: Annotated[
+        Path, typer.Option(help="The profile to write. The disk of its folder is the one that is measured.")
+    ] = Path("machine.yaml"),
+    seconds: Annotated[int, typer.Option(min=1, max=3_600, help="Seconds of load. Fewer are less exact.")] = 50,
+    json: JsonOption = False,
+) -> None:
+    """Measure what a node's work costs on this machine, and write a CPU profile for virtual runs. Takes a minute."""
+    from rich.progress import Progress
+
+    from sim.calibration.calibration import calibrate as measure
+    from sim.files import replace_file
+    from sim.runs.run_folder import write_yaml
+
+    with foreseen(json=json), stopping_in_order():
+        _check_out(out)
+        terminal = console()
+        try:
+            with Progress(console=terminal, transient=True, disable=json or not terminal.is_terminal) as progress:
+                task = progress.add_task("measuring three nodes", total=1)
+                found = measure(out.parent, seconds, lambda share: progress.update(task, completed=share))
+        except KeyboardInterrupt:
+            raise CommandError(f"interrupted; {out} was not written") from None
+        data, text = found.profile.model_dump(mode="json", exclude_none=True), StringIO()
+        text.write(
+            "# A CPU profile for virtual.cpu, by recarga calibrate. recarga show --keys virtual.cpu explains it.\n"
+        )
+        write_yaml(data, text)
+        replace_file(out, text.getvalue().encode(), CommandError)
+    if found.misfit > _MISFIT_MAX:
+        advice = "the machine's speed has varied; calibrate again when it is idle, or with more --seconds"
+        warn([f"the profile misses the measured CPU time by {100 * found.misfit:.0f} %: {advice}"], json=json)
+    if json:
+        say(event="calibrated", out=out, misfit=round(found.misfit, 3), profile=data)
+    else:
+        terminal.print(f"{out}: {found.profile.name}; within {100 * found.misfit:.0f} % of the measured CPU time")
+        terminal.print(f"use it: recarga run SCENARIO --set virtual.cpu={out}")
+
+
+def _check_out(out: Path) -> None:
+    """Refuse, before a minute is spent, what can't be written, and files that are no profile of any version."""
+    if not out.parent.is_dir():
+        raise BadOption(f"--out {out}: there is no folder {out.parent}")
+    if out.is_dir():
+        raise BadOption(f"--out {out}: is a folder; expected a file, such as {out / 'machine.yaml'}")
+    if out.exists() and (not out.is_file() or (out.stat().st_size and b"loop_us" not in out.read_bytes())):
+        raise BadOption(f"--out {out}: exists and is no CPU profile; choose another name")

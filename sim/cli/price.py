@@ -1,0 +1,61 @@
+"""The command ``recarga price``."""
+
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from nodes.command_line import Json, errors
+from nodes.errors import ConfigError
+
+
+def price(
+    tariff: Annotated[
+        Path | None,
+        typer.Argument(help="JSON or YAML: OCPI 2.2.1, 2.3.0 or the short form. Default: those in the CDR."),
+    ] = None,
+    cdr: Annotated[Path | None, typer.Option(help="An OCPI CDR to check, or a list of them.")] = None,
+    time_zone: Annotated[str | None, typer.Option(help="The location's, such as Europe/Amsterdam.")] = None,
+    start: Annotated[
+        str | None, typer.Option(help="When a simple charge begins: 2026-03-02T19:00, or 19:00 today.")
+    ] = None,
+    charge: Annotated[str | None, typer.Option(help="How long it charges, such as 90m or 1h30m.")] = None,
+    idle: Annotated[str | None, typer.Option(help="How long the vehicle stays after that.")] = None,
+    kwh: Annotated[str | None, typer.Option(help="Its energy.")] = None,
+    reserved: Annotated[
+        str | None, typer.Option(help="How long the point was reserved before. Alone: a no-show.")
+    ] = None,
+    amperes: Annotated[int | None, typer.Option(min=0, help="Its current, summed over the phases.")] = None,
+    strict: Annotated[
+        bool | None,
+        typer.Option(
+            "--strict/--lenient",
+            help="Refuse unknown keys and impossible restrictions, as a node does, or only warn. Default: lenient with --cdr.",
+        ),
+    ] = None,
+    ocpi: Annotated[str | None, typer.Option(help="Print the tariff as OCPI 2.2.1 or 2.3.0 instead.")] = None,
+    json: Json = False,
+    party: Annotated[str | None, typer.Option(metavar="ID", help="With --ocpi: your party, such as BR-ABC.")] = None,
+) -> None:
+    """Calculate what a charge costs under a tariff, or check a bill, ours or another company's. Needs no node.
+
+    With only a tariff, check it and say what it means.
+    """
+    from sim.cli import pricing
+
+    simple = pricing.SimpleCharge(start, charge, idle, kwh, reserved, amperes)
+    has_charge = any(each is not None for each in simple)
+    with errors(json):
+        if sum((cdr is not None, has_charge, ocpi is not None)) > 1:
+            raise ConfigError(
+                "expected only one of --cdr, --ocpi and a simple charge (--start, --charge, --idle, --kwh)"
+            )
+        zone = pricing.checked_zone(time_zone)
+        if cdr is not None:
+            pricing.check_cdrs(tariff, cdr, zone, is_foreign=not strict, json=json)
+        elif tariff is None:
+            raise ConfigError("expected a tariff's file, or --cdr with a CDR that contains its tariffs")
+        elif has_charge:
+            pricing.price_charge(tariff, simple, zone, is_foreign=strict is False, json=json)
+        else:
+            pricing.show_tariff(tariff, ocpi, is_foreign=strict is False, json=json, party=party)

@@ -1,0 +1,87 @@
+"""The command ``recarga trace``."""
+
+import gzip
+import zlib
+from math import inf
+from pathlib import Path
+from typing import Annotated, BinaryIO, cast
+
+import typer
+
+from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, say, warn
+
+_REQUESTS_MANY = 500_000
+"""About 400 MB of JSON. Perfetto needs several times a file's size, and a browser gives it a few GB."""
+
+
+def trace(
+    run_dir: Annotated[Path, typer.Argument(help="A run folder.")],
+    out: Annotated[
+        Path | None,
+        typer.Option(help="The file; compressed if it ends with .gz. Default: trace.json in the run folder."),
+    ] = None,
+    from_s: Annotated[float, typer.Option(help="Only requests sent from this second of the run on.")] = 0.0,
+    to_s: Annotated[float | None, typer.Option(help="Only requests sent up to this second of the run.")] = None,
+    json: JsonOption = False,
+) -> None:
+    """Write the requests of a run as a trace that Perfetto opens."""
+    from sim.runs.run_folder import RunFolder
+    from sim.wording import count, size
+
+    with foreseen(json=json):
+        folder = RunFolder(run_dir)
+        history = folder.history
+        path = out or run_dir / "trace.json"
+        until_s = inf if to_s is None else to_s
+        if not 0 <= from_s <= until_s:
+            raise BadOption("--from-s and --to-s: expected seconds since the run began, the first not above the second")
+        if not history.is_file():
+            raise CommandError(f"{run_dir}: not a run folder: it has no {history.name}")
+        requests = _write(history, path, from_s, until_s)
+        if folder.ocpp.exists():
+            warn([f"the stations' OCPP calls are not in the trace, but in {folder.ocpp}"], json=json)
+        if not requests:
+            warn(["the trace has no requests: none was sent in that period"], json=json)
+        elif requests > _REQUESTS_MANY:
+            warn(
+                ["a browser may not have the memory for this trace; select a period with --from-s and --to-s"],
+                json=json,
+            )
+        if json:
+            say(event="trace", path=str(path), requests=requests, bytes=path.stat().st_size)
+        else:
+            typer.echo(
+                f"{path}: {count(requests, 'request')}, {size(path.stat().st_size)}. Open it at https://ui.perfetto.dev"
+            )
+
+
+def _write(history: Path, path: Path, from_s: float, to_s: float) -> int:
+    """Write the file whole or not at all; return the number of requests. It replaces nothing but a trace."""
+    from sim.report.perfetto import write_trace
+
+    opened = gzip.open if path.suffix == ".gz" else open
+    if not path.parent.is_dir():
+        raise CommandError(f"{path.parent}: there is no such folder")
+    if path.exists() and not _is_trace(path):
+        raise CommandError(f"{path}: exists and is not a trace; choose another file with --out")
+    written = path.with_name(f"{path.name}.new")
+    try:
+        with opened(written, "wb") as file:
+            requests = write_trace(history, cast("BinaryIO", file), from_s, to_s)
+        written.replace(path)
+    finally:
+        written.unlink(missing_ok=True)
+    return requests
+
+
+def _is_trace(path: Path) -> bool:
+    """Whether a file is empty or one of our traces."""
+    from sim.report.perfetto import BEGINNING
+
+    if not path.is_file():  # reading a pipe or a terminal would wait forever
+        return False
+    try:
+        with (gzip.open if path.suffix == ".gz" else open)(path, "rb") as file:
+            return file.read(len(BEGINNING)) in (BEGINNING, b"")
+    except (gzip.BadGzipFile, EOFError, zlib.error):
+        return False

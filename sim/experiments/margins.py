@@ -1,0 +1,102 @@
+"""The margins of a replication's limits, over the same vehicles and the same time as its figures.
+
+A sweep's answer is made of them, so it agrees with the sweep's table.
+"""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+
+from sim.experiments.measuring import INVESTMENT, MARGIN, Records, measured_span
+from sim.history import Json
+from sim.measure.economics import sites_economics
+from sim.measure.intervals import Interval
+from sim.measure.limits import LimitVerdict, Measured, judge_limit
+from sim.measure.points import demand_by_point, point_figures, use_by_point
+from sim.measure.power import sites_power
+from sim.measure.vehicle_outcomes import VehicleOutcomes
+from sim.report.run_files import RunFiles
+from sim.scenario.economics import OF_ECONOMICS
+from sim.scenario.limits import OF_STATIONS, Limit
+from sim.scenario.site_limits import OF_POWER
+
+_WITHOUT_WARM_UP = ("staleness_ms", *OF_STATIONS)
+"""Figures that are of the whole run."""
+_OF_POINTS = ("gini", "utilisation", "charging_share", "idle_share")
+"""Figures that need those of each point."""
+
+
+@dataclass(slots=True)
+class _AfterWarmUp(Measured):
+    """Leaves out the requests that were due in the warm-up."""
+
+    from_ns: float = 0.0
+
+    def _rows(self, kind: str | None) -> Sequence[int]:
+        intended_ns = self.recording.operations.intended_ns
+        return [row for row in Measured._rows(self, kind) if intended_ns[row] >= self.from_ns]  # noqa: SLF001 - super() fails with slots
+
+
+def margins_of(
+    verdicts: Sequence[LimitVerdict], files: RunFiles, records: Records, from_s: float, outcomes: Iterable[Json]
+) -> dict[str, float | None]:
+    """Return the margins of the strict limits, or of all if none is strict. Without nodes, limits without data don't count.
+
+    ``verdicts``: of the limits over the whole run. ``from_s``: the end of the warm-up. ``outcomes``: the history's lines
+    about the vehicles' outcomes.
+    """
+    judged = list(zip(files.scenario.slo, verdicts, strict=True))
+    judged = [(limit, verdict) for limit, verdict in judged if limit.strict] or judged
+    if not judged:
+        return {}
+    measured = _measured(files, measured_span(records, from_s), from_s, outcomes)
+    margins = {
+        limit.limit: verdict.margin
+        if any(figure.name in _WITHOUT_WARM_UP for figure in limit.comparison.figures)
+        else _margin(limit, measured)
+        for limit, verdict in judged
+    }
+    return {limit: margin for limit, margin in margins.items() if files.recording.begin.has_nodes or margin is not None}
+
+
+def _margin(limit: Limit, measured: Measured) -> float | None:
+    """Return the distance to the bound. For a payback, which has no mean, it is the yearly margin above the one needed."""
+    if (payback := limit.comparison.payback) is None:
+        return judge_limit(limit, measured).margin
+    figure, years = payback
+    margin, investment = (measured.value(replace(figure, name=name)) for name in (MARGIN, INVESTMENT))
+    return None if margin is None or investment is None else margin - investment / years
+
+
+def limits_of(files: RunFiles) -> list[LimitVerdict]:
+    """Return the results of the limits over a whole run without nodes, as its report has them."""
+    if not files.scenario.slo:
+        return []
+    recording = files.recording
+    start_ms = recording.begin.civil_start_ms
+    measured = _measured(files, (start_ms, start_ms + max(1, round(recording.civil_duration_s * 1000))), 0.0, ())
+    return [judge_limit(limit, measured) for limit in files.scenario.slo]
+
+
+def _measured(files: RunFiles, span: Interval, from_s: float, outcomes: Iterable[Json]) -> Measured:
+    recording, points = files.recording, []
+    figures = [figure for limit in files.scenario.slo for figure in limit.comparison.figures]
+    if any(figure.name in _OF_POINTS for figure in figures):
+        use = use_by_point(files.databases, span, recording.vehicle_outcomes.full_ms)
+        points = point_figures(files.databases, demand_by_point(recording.operations), use, span)
+    is_of_sites = any(figure.site is not None or figure.name in OF_POWER for figure in figures)
+    power = sites_power(files.scenario, files.power, from_s) if is_of_sites else []
+    is_of_money = any(figure.name in OF_ECONOMICS for figure in figures)
+    economics = sites_economics(files.scenario, recording, files.databases, files.power, from_s) if is_of_money else []
+    if not from_s:
+        return Measured(recording, points, power=power, economics=economics)
+    vehicle_outcomes = VehicleOutcomes()
+    for line in outcomes:
+        if line["value"]["decided_ms"] >= span[0]:
+            vehicle_outcomes.add(line["class"], line["value"], line["civil_ms"])
+    return _AfterWarmUp(
+        replace(recording, vehicle_outcomes=vehicle_outcomes),
+        points,
+        power=power,
+        economics=economics,
+        from_ns=from_s / recording.begin.scale * 1e9,
+    )

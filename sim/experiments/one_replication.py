@@ -1,0 +1,121 @@
+"""Runs one replication, audits and measures it. One without nodes and without a report is a quick run, if it can be."""
+
+import gc
+import time
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Any
+
+from nodes.util.infrequent_gc import infrequent_gc
+from sim.audit import audit
+from sim.errors import ExperimentError, LaboratoryError
+from sim.experiments.margins import limits_of, margins_of
+from sim.experiments.measuring import Measured, measure, records_of
+from sim.experiments.quick_run import play_quickly
+from sim.experiments.replication import Result, Task
+from sim.history import select_history
+from sim.measure.recording import SharedReading
+from sim.measure.run_metadata import generator_health
+from sim.report.build import report_of
+from sim.report.html import render
+from sim.report.mode_notes import ignored_in_run
+from sim.report.notes import notes_of
+from sim.report.run_files import read_run_files
+from sim.report.verdict import explain_model, judge
+from sim.runs.event_loop import run_loop
+from sim.runs.model_run import ModelRun
+from sim.runs.run_folder import RunFolder
+from sim.scenario.load import LoadedScenario, scenario_from_data
+
+MISTAKE = "MISTAKE"
+
+
+def play(task: Task) -> Result:
+    """Run a task, in memory or in a temporary folder. Raises ``DocumentError`` for an invalid scenario."""
+    started_s = time.process_time()
+    loaded = scenario_from_data(task.data, f"seed {task.seed}")
+    if not (task.has_nodes or task.is_local or task.with_report):
+        with infrequent_gc():
+            result = _played_quickly(task, loaded, started_s)
+            gc.collect()
+        if result is not None:
+            return result
+    try:
+        with TemporaryDirectory(prefix="recarga-", ignore_cleanup_errors=True) as path:
+            return _played(task, loaded, RunFolder(Path(path)), started_s)
+    finally:
+        gc.collect()  # frees reference cycles, so that thousands of runs in one process don't accumulate them
+
+
+def _played_quickly(task: Task, loaded: LoadedScenario, started_s: float) -> Result | None:
+    """Return the result of a quick run, with the verdict and notes that its report would have. None: it can't be quick."""
+    if (run := play_quickly(loaded, task.command)) is None:
+        return None
+    files, recording = run.files, run.files.recording
+    records = records_of(files, run.outcomes)
+    found, limits = measure(records, task.warm_up), limits_of(files)
+    generator, service = generator_health(recording.end, recording.begin.vehicles), recording.vehicle_outcomes.service()
+    return _result(
+        task,
+        loaded,
+        found,
+        started_s,
+        verdict=judge({}, generator, limits, has_nodes=False),
+        explanation=explain_model(generator, service, limits, None, ignored_in_run(files)),
+        trace_hash=None,
+        margins=margins_of(limits, files, records, found.from_s, run.outcomes),
+        notes=notes_of(files),
+    )
+
+
+def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: float) -> Result:
+    trace_hash = None
+    try:
+        if task.is_local:
+            from sim.runs.local_run import LocalRun
+
+            run_loop(LocalRun(loaded, folder, task.command, lambda _: None).play())
+        elif task.has_nodes:
+            from sim.runs.virtual_run import VirtualRun  # takes half as long to import as everything else together
+
+            trace_hash = VirtualRun(loaded, folder, task.command, lambda _: None).play().trace_hash
+        else:
+            ModelRun(loaded, folder, task.command, lambda _: None).play()
+    except LaboratoryError as error:
+        if (
+            task.is_local
+        ):  # a process that didn't start says nothing about the setting, and must not be kept as its result
+            raise ExperimentError(str(error)) from None
+        nothing = Measured(0.0, settled=True, figures={})
+        words = f"{type(error).__name__}: {error}"
+        return _result(task, loaded, nothing, started_s, verdict=MISTAKE, explanation=words, trace_hash=None)
+    history = SharedReading()
+    promises = audit(folder.path, history.take).to_json()
+    files = read_run_files(folder.path, recording=history.recording)
+    report = report_of(files, promises, optimum=False)
+    page = b""
+    # without nodes a run fails only by limits, which is a result like any other, and its report has nothing to explain
+    if task.with_report or (task.has_nodes and report.verdict != "PASS"):
+        page = render(report).encode()
+    records = records_of(files)
+    found = measure(records, task.warm_up)
+    margins = margins_of(report.slo, files, records, found.from_s, select_history(folder.history, ("fate",)))
+    verdict: dict[str, Any] = {"verdict": report.verdict, "explanation": report.explanation, "trace_hash": trace_hash}
+    return _result(task, loaded, found, started_s, **verdict, margins=margins, notes=report.notes, report=page)
+
+
+def _result(task: Task, loaded: LoadedScenario, found: Measured, started_s: float, **members: Any) -> Result:
+    return Result(
+        key=task.key,
+        seed=task.seed,
+        scenario_hash=loaded.hash,
+        figures=found.figures,
+        histograms=found.histograms,
+        currency=found.currency,
+        later_energy_share=found.later_energy_share,
+        from_s=found.from_s,
+        settled=found.settled,
+        cpu_s=time.process_time() - started_s,
+        has_report=bool(members.get("report")),
+        **members,
+    )

@@ -1,0 +1,168 @@
+"""Ranks the settings of a sweep by the years in which they pay back.
+
+A run may never pay back, so years have no mean. They come from the mean margin, and their interval from its interval.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from math import inf
+
+from sim.experiments.limits_answer import hold_all, titled
+from sim.experiments.measuring import INVESTMENT, MARGIN, YEARLY_REVENUE
+from sim.experiments.model import AxisRow, CellRow, Interval, Payback
+from sim.measure.economics import years_to_pay_back
+from sim.report.economics import NOT_GIVEN, amount, years
+from sim.report.wording import NOTHING, count, listed, share
+from sim.statistics.estimate import paired_difference
+
+
+def payback_of(estimates: Mapping[str, Interval]) -> Payback | None:
+    """Return the payback of a cell; None if it has no investment."""
+    if MARGIN not in estimates or INVESTMENT not in estimates:
+        return None
+    margin, investment = estimates[MARGIN], estimates[INVESTMENT].value
+
+    def at(margin_minor: float | None) -> float | None:
+        found = years_to_pay_back(investment, margin_minor or 0)
+        return None if found == inf else found
+
+    return Payback(at(margin.value), at(margin.high), at(margin.low), has_interval=margin.half_width is not None)
+
+
+def payback_columns(payback: Payback) -> list[float | None]:
+    """Return value, low and high for a table: infinity is never, None is no interval."""
+    value, low, high = (inf if each is None else each for each in (payback.years, payback.low, payback.high))
+    return [value, low, high] if payback.has_interval else [value, None, None]
+
+
+def _interval_words(payback: Payback | None) -> str:
+    """``3.9 to 4.6``, ``12.0 to never``; empty if there is no interval, or nothing but never."""
+    if payback is None or not payback.has_interval or payback.low is None:
+        return ""
+    return " to ".join(years(end).removesuffix(" years") for end in (payback.low, payback.high))
+
+
+def _meets_limits(cell: CellRow) -> bool:
+    return hold_all(cell, list(cell.margins))
+
+
+def _weights(cells: Sequence[CellRow]) -> dict[int, float]:
+    """Return what each cell's margin is multiplied by to rank it, by its number.
+
+    Margin per investment has the order of payback, and a mean. If nothing pays back it would reward the larger investment.
+    """
+    invested = {cell.number: cell.estimates[INVESTMENT].value if cell.payback else 0.0 for cell in cells}
+    by_payback = all(invested.values()) and any(cell.estimates[MARGIN].value > 0 for cell in cells)
+    return {number: 1 / each if by_payback else 1.0 for number, each in invested.items()}
+
+
+def _comparable(cells: Sequence[CellRow]) -> list[CellRow]:
+    """Return the cells with a margin; none if their currencies differ."""
+    found = [cell for cell in cells if MARGIN in cell.estimates]
+    return found if len({cell.currency for cell in found}) == 1 else []
+
+
+def _ranked(cells: Sequence[CellRow]) -> list[CellRow]:
+    """Return the best first. Those that never pay back follow by their margin."""
+    weights = _weights(cells)
+
+    def merit(cell: CellRow) -> float:
+        margin = cell.estimates[MARGIN].value
+        return margin * weights[cell.number] if margin > 0 else margin
+
+    return sorted(cells, key=merit, reverse=True)
+
+
+def _lead(best: CellRow, other: CellRow, weights: Mapping[int, float]) -> str:
+    """Return whether the lead of one cell is more than chance, by the runs of the same seeds."""
+    first, second = (
+        {
+            run.seed: margin * weights[cell.number]
+            for run in cell.runs
+            if (margin := run.figures.get(MARGIN)) is not None
+        }
+        for cell in (best, other)
+    )
+    seeds = [seed for seed in first if seed in second]
+    difference = paired_difference([second[seed] for seed in seeds], [first[seed] for seed in seeds])
+    if difference is not None and difference.low > 0:
+        return "The difference is more than chance."
+    return f"With {count(len(seeds), 'replication')} the two can't be told apart."
+
+
+def _result(cell: CellRow) -> str:
+    margin = f"a margin of {amount(cell.estimates[MARGIN].value, cell.currency or '')} a year"
+    if cell.payback is None or cell.payback.years is None:
+        return margin
+    interval = _interval_words(cell.payback)
+    return f"{years(cell.payback.years)}{f' ({interval})' * bool(interval)}, with {margin}"
+
+
+def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
+    """Return the best setting among those that keep the limits, and whether the next is as good; empty without economics."""
+    cells = _comparable(cells)
+    if not cells:
+        return ""
+    allowed = [cell for cell in cells if _meets_limits(cell)]
+    best, *others = ranked = _ranked(allowed or cells)
+    pays_back = best.payback is not None and best.payback.years is not None
+    never = best.payback is not None and not pays_back
+    if not axes:
+        return f"It {'pays back in' if pays_back else 'never pays back, with' if never else 'has'} {_result(best)}."
+    found = [
+        f"{'Shortest payback' if pays_back else 'Highest margin'} with {titled(axes, best.settings)}: {_result(best)}."
+    ]
+    if not allowed:
+        found.append("No setting keeps the limits on average.")
+    elif len(allowed) < len(cells):
+        found.append(f"This is among the {len(allowed):,} of {len(cells):,} settings that keep the limits on average.")
+    if never:
+        found.append("None of them pays back.")
+    if others:
+        second = others[0]
+        found += [
+            f"Next, with {titled(axes, second.settings)}: {_result(second)}.",
+            _lead(best, second, _weights(ranked)),
+        ]
+    richest = max(ranked, key=lambda cell: cell.estimates[MARGIN].value)
+    if richest is not best:
+        result = "" if richest is others[0] else f": {_result(richest)}"
+        found.append(f"Of these, the margin is highest with {titled(axes, richest.settings)}{result}.")
+    if not _meets_limits(top := _ranked(cells)[0]) and allowed:
+        missed = listed(limit for limit in top.margins if not hold_all(top, [limit]))
+        found.append(f"Better, but missing {missed}, is {titled(axes, top.settings)}: {_result(top)}.")
+    return " ".join(found)
+
+
+@dataclass(frozen=True, slots=True)
+class Ranking:
+    """The table of the settings, the best first. A figure has its value, and its interval or nothing."""
+
+    titles: list[str]
+    rows: list[tuple[CellRow, list[tuple[str, str]], bool]]
+    """The cell, its figures, and whether it keeps the limits on average."""
+
+
+def ranking(cells: Sequence[CellRow]) -> Ranking | None:
+    """Return the table; None without economics. Settings that miss a limit come last."""
+    ranked = sorted(_ranked(_comparable(cells)), key=lambda cell: not _meets_limits(cell))
+    if not ranked:
+        return None
+    currency = ranked[0].currency or ""
+
+    def money(cell: CellRow, name: str) -> tuple[str, str]:
+        if (found := cell.estimates.get(name)) is None:
+            return NOT_GIVEN, ""
+        width = f"± {amount(found.half_width, currency, is_named=False)}" if found.half_width else ""
+        return amount(found.value, currency, is_named=False), width
+
+    def figures(cell: CellRow) -> list[tuple[str, str]]:
+        served = cell.estimates.get("served_share")
+        return [
+            (NOTHING if cell.payback is None else years(cell.payback.years), _interval_words(cell.payback)),
+            *(money(cell, name) for name in (MARGIN, INVESTMENT, YEARLY_REVENUE)),
+            (NOTHING if served is None else share(served.value, 1), ""),
+        ]
+
+    titles = [f"{title} ({currency})" for title in ("margin per year", "investment", "revenue per year")]
+    return Ranking(["payback", *titles, "charged"], [(cell, figures(cell), _meets_limits(cell)) for cell in ranked])

@@ -1,0 +1,258 @@
+"""A site's power without nodes: their schedulers and limits decide, and vehicles follow at once."""
+
+from bisect import bisect_right
+from collections import deque
+from functools import partial
+from math import ceil, inf
+from operator import attrgetter, itemgetter
+
+from simpy import Environment
+from simpy.events import Event, EventPriority, Timeout
+
+from nodes.sites.decision import Decider
+from nodes.sites.own_schedulers import load_scheduler
+from nodes.sites.schedulers import SCHEDULERS
+from nodes.sites.situation import Car, Situation, Visit
+from sim.fleet.intake import Intake
+from sim.fleet.power_sites import PowerSite
+from sim.power_log import PowerLog
+
+_LAST = EventPriority(2)
+"""A decision comes after everything else at its time, so that it sees all who come and go then."""
+_AHEAD_S = 2 * 86_400
+"""How far ahead schedulers are told the limits."""
+_ROUNDING_S = 1e-6
+_PROBLEMS_MAX = 10
+"""Different ones in the log."""
+_time_of = itemgetter(0)
+_order_of = attrgetter("arrival_s", "tie")
+
+
+class Plug:
+    """A vehicle at a point of the site."""
+
+    __slots__ = (
+        "arrival_s", "departure_s", "full", "given_w", "intake", "loads", "min_w", "point_id", "since_s",
+        "tie", "watched_s",
+    )  # fmt: skip
+
+    def __init__(
+        self, site: PowerSite, point_id: str, intake: Intake, arrival_s: float, departure_s: float | None
+    ) -> None:
+        self.point_id = point_id
+        self.intake = intake
+        self.arrival_s = self.since_s = arrival_s
+        self.departure_s = departure_s
+        self.loads = site.loads[point_id]
+        self.min_w = site.min_w[point_id]
+        self.tie = ""
+        """Orders those that came at the same time: a reserved point's id. Others keep the order in which they plugged in."""
+        self.given_w = 0.0
+        self.watched_s = inf
+        """The ``full_s`` for which a timer is set."""
+        self.full: Event | None = None
+        """Triggered when the vehicle has its energy."""
+
+
+class SharedPower:
+    """Shares the power of one site among the vehicles that need energy.
+
+    The scheduler decides at multiples of ``period_s``, and when a limit changes. In between, a vehicle that comes takes what
+    is free, and power that becomes free goes to those that are short of it. That takes constant time, and while nobody is
+    short, nothing is decided. A scheduler that may hold power back (``cheapest``, a user's own) decides all of this itself.
+    """
+
+    def __init__(self, environment: Environment, site: PowerSite, log: PowerLog) -> None:
+        assert site.power is not None
+        self._environment = environment
+        self._site = site
+        self._log = log
+        self._start_s = site.start_s
+        self._period_s = site.power.period_s
+        self._knows_needs = site.power.knows_departures
+        self._decider = Decider(load_scheduler(site.power.scheduler))
+        self._gives_all = site.power.scheduler in SCHEDULERS and site.power.scheduler != "cheapest"
+        self._plugs: dict[str, Plug] = {}
+        """Those that need energy, by point."""
+        self._occupied = 0
+        """Points with a vehicle, full or not."""
+        self._ordered: list[Plug] | None = None
+        self._short: deque[Plug] = deque()
+        self._past: list[Visit] = []
+        self._problems: set[str] = set()
+        self._due_s = inf
+        """Of the next decision."""
+        self._change_s = -inf
+        """Until when ``_limits_w`` apply."""
+        self._limits_w: tuple[float, ...] = ()
+        self._ahead: list[tuple[float, tuple[float, ...]]] = []
+        self._left_w: list[float] = []
+
+    def plug_in(
+        self,
+        point_id: str,
+        intake: Intake,
+        departure_s: float,
+        full: Event | None = None,
+        tie: str = "",
+    ) -> Plug:
+        """Let a vehicle take its share from now on. ``full`` is triggered when it has its energy."""
+        now_s = self._environment.now
+        if point_id in self._plugs:  # its session was ended, which it hasn't noticed yet
+            self._release(self._plugs[point_id])
+        known_s = self._start_s + departure_s if self._knows_needs else None
+        plug = Plug(self._site, point_id, intake, self._start_s + now_s, known_s)
+        plug.full, plug.tie = full, tie
+        self._occupied += 1
+        if intake.full_s <= now_s:
+            return plug
+        if not self._plugs:
+            self._take_limits(now_s)
+        self._plugs[point_id], self._ordered = plug, None
+        if not self._gives_all:
+            self._decide_at(now_s)
+        elif self._due_s > now_s:
+            self._decide_at(self._change_s)
+            if not self._top_up(plug, now_s):
+                self._short.append(plug)
+                self._decide_at(self._tick_from(now_s))
+        return plug
+
+    def unplug(self, plug: Plug) -> None:
+        """End a vehicle's visit."""
+        now_s = self._environment.now
+        self._occupied -= 1
+        self._past.append(Visit(plug.arrival_s, self._start_s + now_s, plug.intake.charged_wh(now_s)))
+        if self._plugs.get(plug.point_id) is plug:
+            self._release(plug)
+            self._hand_on(now_s)
+
+    def _release(self, plug: Plug) -> None:
+        del self._plugs[plug.point_id]
+        self._ordered = None
+        plug.intake.offer(self._environment.now, 0.0)
+        for index, share in plug.loads:
+            self._left_w[index] += plug.given_w * share
+
+    def _hand_on(self, now_s: float) -> None:
+        """Give power that has become free to those that are short, in the order of arrival."""
+        if not self._gives_all:
+            self._decide_at(now_s)
+        short = self._short
+        while short and self._due_s > now_s:
+            if self._plugs.get(short[0].point_id) is short[0] and not self._top_up(short[0], now_s):
+                return
+            short.popleft()
+
+    def _top_up(self, plug: Plug, now_s: float) -> bool:
+        """Give a vehicle what is free; return whether it has all that it takes."""
+        intake, left_w = plug.intake, self._left_w
+        max_w = max(plug.min_w, intake.takes_w(intake.charged_wh(now_s)))
+        watts = min(max_w, *(plug.given_w + left_w[index] / share for index, share in plug.loads))
+        if watts > plug.given_w + 1e-7 and watts >= plug.min_w:
+            for index, share in plug.loads:
+                left_w[index] -= (watts - plug.given_w) * share
+            if not plug.given_w:
+                plug.since_s = self._start_s + now_s
+            plug.given_w = watts
+            intake.offer(now_s, intake.max_w if watts >= max_w else watts)
+            self._watch(plug, now_s)
+        return plug.given_w >= max_w
+
+    def _decide(self, due_s: float, _: Event) -> None:
+        if due_s != self._due_s:
+            return
+        now_s, self._due_s = self._environment.now, inf
+        self._short.clear()
+        if self._ordered is None:
+            self._ordered = sorted(self._plugs.values(), key=_order_of)
+        plugs = self._ordered
+        if not plugs:
+            return
+        self._take_limits(due_s)
+        cars = []
+        for plug in plugs:
+            intake = plug.intake
+            charged_wh = intake.charged_wh(now_s)
+            max_w = intake.takes_w(charged_wh)
+            needed_wh = intake.target_wh - charged_wh if self._knows_needs else None
+            cars.append(
+                Car(
+                    plug.point_id, plug.arrival_s, plug.min_w, max(plug.min_w, max_w), plug.loads,
+                    plug.departure_s, needed_wh, charged_wh, plug.given_w, plug.since_s,
+                )
+            )  # fmt: skip
+        epoch_s = self._start_s + now_s
+        free = max(0, len(self._site.points) - self._occupied)
+        situation = Situation(
+            epoch_s, self._period_s, cars, self._limits_w, self._ahead, self._site.prices, self._past, free
+        )
+        power_w, problem = self._decider.decide_now(situation)
+        if problem is not None and problem not in self._problems and len(self._problems) < _PROBLEMS_MAX:
+            self._problems.add(problem)
+            self._log.problem(self._site.name, now_s, problem)
+        self._follow(plugs, cars, power_w, now_s, self._tick_from(due_s + _ROUNDING_S))
+
+    def _follow(
+        self, plugs: list[Plug], cars: list[Car], power_w: dict[str, float], now_s: float, tick_s: float
+    ) -> None:
+        """Put a decision into effect, and plan the next. ``tick_s``: when the next period begins."""
+        left_w, short = self._left_w, self._short
+        for plug, car in zip(plugs, cars, strict=True):
+            intake, watts = plug.intake, power_w.get(plug.point_id, 0.0)
+            if watts != plug.given_w:
+                if not watts or not plug.given_w:
+                    plug.since_s = self._start_s + now_s
+                plug.given_w = watts
+            # Who has all that it takes keeps one offer while its battery takes less and less.
+            intake.offer(now_s, intake.max_w if watts >= car.max_w else watts)
+            if watts:
+                for index, share in plug.loads:
+                    left_w[index] -= watts * share
+            if -_ROUNDING_S < intake.full_s - tick_s < _ROUNDING_S:  # it got just what it needs until then
+                intake.full_s = tick_s
+            if watts < car.max_w and intake.full_s > tick_s:
+                short.append(plug)
+        self._decide_at(min(tick_s, self._change_s) if short or not self._gives_all else self._change_s)
+        for plug in plugs:
+            if plug.intake.full_s <= self._due_s:
+                self._watch(plug, now_s)
+
+    def _watch(self, plug: Plug, now_s: float) -> None:
+        """Set a timer for a vehicle that has its energy before the next decision."""
+        full_s = plug.intake.full_s
+        if full_s <= self._due_s and full_s != plug.watched_s and full_s < inf:
+            plug.watched_s = full_s
+            Timeout(self._environment, max(0.0, full_s - now_s)).callbacks.append(partial(self._is_full, plug, full_s))
+
+    def _is_full(self, plug: Plug, full_s: float, _: Event) -> None:
+        if plug.intake.full_s == full_s and self._plugs.get(plug.point_id) is plug:
+            now_s = plug.intake.full_s = self._environment.now  # they may differ by rounding
+            self._release(plug)
+            self._hand_on(now_s)
+            if plug.full is not None:
+                plug.full.succeed()
+
+    def _decide_at(self, due_s: float) -> None:
+        if due_s < self._due_s:
+            self._due_s = due_s
+            event = Event(self._environment)
+            event._ok, event._value = True, None  # noqa: SLF001 - as in SimPy's Timeout, which has no priority
+            event.callbacks.append(partial(self._decide, due_s))
+            self._environment.schedule(event, _LAST, max(0.0, due_s - self._environment.now))
+
+    def _tick_from(self, time_s: float) -> float:
+        """Return the first start of a period from that time on."""
+        offset_s = self._start_s % self._period_s
+        return ceil((time_s + offset_s) / self._period_s) * self._period_s - offset_s
+
+    def _take_limits(self, now_s: float) -> None:
+        """Make all the power of that time free."""
+        if now_s >= self._change_s:
+            steps = self._site.limits
+            following = bisect_right(steps, now_s, key=_time_of)
+            self._limits_w = steps[following - 1][1]
+            self._change_s = steps[following][0] if following < len(steps) else inf
+            coming = steps[following : bisect_right(steps, self._change_s + _AHEAD_S, key=_time_of)]
+            self._ahead = [(self._start_s + from_s, limits_w) for from_s, limits_w in coming]
+        self._left_w = list(self._limits_w)

@@ -1,0 +1,87 @@
+"""Bugs in prices and bills."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from fractions import Fraction
+from typing import TYPE_CHECKING, Any
+
+from sim.planted_bugs.planting import planted_bug
+
+if TYPE_CHECKING:
+    from nodes.billing.issuer import BillIssuer
+    from nodes.domain.billing.bill import Bill
+    from nodes.domain.session import Session
+    from nodes.domain.tariffs.pricing import Period, Priced, Tariff, Usage
+    from nodes.domain.tariffs.pricing.calculator import Amount, Item
+    from nodes.domain.tariffs.rules import Offer
+
+_CALCULATOR = "nodes.domain.tariffs.pricing.calculator"
+
+
+@planted_bug(f"{_CALCULATOR}:_items", "P9", budget_seeds=5, needs_tariffs=True)
+def fee_twice(
+    original: Callable[..., list[Item]], tariff: Tariff, periods: Sequence[Period], zone: str | None
+) -> list[Item]:
+    """A charge pays its start fee again when a price changes. Reported as ``bill-differs``."""
+    items = original(tariff, periods, zone)
+    has_changed = sum(item.kind == "energy" for item in items) > 1
+    return items + [item for item in items if item.kind == "start" and has_changed]
+
+
+@planted_bug(f"{_CALCULATOR}:_amount", "P9", budget_seeds=5, needs_tariffs=True)
+def rounding_per_period(original: Callable[..., Amount], item: Item) -> Amount:
+    """What each price comes to is rounded to cents before it is added to the total. Reported as ``bill-differs``."""
+    amount = original(item)
+    return type(amount)(*(Fraction(round(each * 100), 100) for each in amount))
+
+
+@planted_bug(f"{_CALCULATOR}:price_usage", "P9", budget_seeds=5, needs_tariffs=True)
+def utc_instead_of_local_time(
+    original: Callable[..., Priced], tariff: Tariff, usage: Usage, zone: str | None
+) -> Priced:
+    """Times of day and weekdays of a tariff are taken as UTC. Reported as ``bill-differs``."""
+    return original(tariff, usage, zone and "UTC")
+
+
+@planted_bug("nodes.domain.billing.usage:usage_of", "P9", budget_seeds=5, needs_tariffs=True)
+def pause_billed_as_parking(original: Callable[..., Usage], session: Session, until_ms: int | None = None) -> Usage:
+    """A car that load management has paused pays the idle fee. Reported as ``idle-untrue``."""
+    usage = original(session, until_ms)
+    return usage._replace(idle=sorted([*usage.idle, *usage.paused]), paused=())
+
+
+@planted_bug("nodes.stations.clock:StationClock.adjusted", "P9", budget_seeds=110, needs_tariffs=True)
+async def clock_step_billed(_original: Any, _clock: Any, session: Session, report: Any) -> Any:
+    """The step of a station's clock that is set during a charge is billed as time. Reported as ``time-untrue``.
+
+    That needs a seed with the quirk, and without a fault of the node's own clock.
+    """
+    del session
+    return report
+
+
+@planted_bug("nodes.domain.tariffs.rules:offer", "P9", budget_seeds=5, needs_tariffs=True)
+def group_ignored(original: Callable[..., Offer], catalog: Any, spec: Any, _driver_id: str | None, *more: Any) -> Offer:
+    """The drivers of a group pay by everybody's tariff. Reported as ``tariff-differs``."""
+    return original(catalog, spec, None, *more)
+
+
+@planted_bug("nodes.billing.issuer:BillIssuer.__init__", "P9", budget_seeds=10, needs_tariffs=True, scenario=("crash",))
+def gap_after_crash(original: Callable[..., None], issuer: BillIssuer, *args: Any, **kwargs: Any) -> None:
+    """After a restart a number is left out, in case that it was used. Reported as ``bill-gap``."""
+    original(issuer, *args, **kwargs)
+    issuer._number += issuer._number > 0
+
+
+@planted_bug("nodes.domain.billing.rules:differs", "P9", budget_seeds=20, needs_tariffs=True)
+def late_energy_not_billed(original: Callable[..., bool], draft: Bill, bill: Bill) -> bool:
+    """What a station reports after the wait makes no new bill. Reported as ``bill-energy``."""
+    return draft.corrections != bill.corrections and original(draft, bill)
+
+
+@planted_bug("nodes.billing.lists:bill_json", "P9", budget_seeds=5, needs_tariffs=True)
+def final_bill_changes(original: Callable[..., Any], bill: Bill, replaced_by: str | None = None) -> Any:
+    """A bill that was replaced is shown with totals of 0, although it has a credit. Reported as ``bill-changed``."""
+    return original(bill if replaced_by is None else replace(bill, excl_minor=0, incl_minor=0), replaced_by)

@@ -1,0 +1,62 @@
+"""Bugs in moving a reservation, and in the limits of what one driver holds."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from sim.planted_bugs.planting import planted_bug
+
+if TYPE_CHECKING:
+    from nodes.actors.mailbox import Envelope
+    from nodes.actors.point_actor import PointActor
+    from nodes.domain.point import Point
+    from nodes.domain.refusals import TooLateToMove
+    from nodes.domain.reservation import Reservation
+    from nodes.domain.tariffs.rules import Offer
+    from nodes.responses.answer import Answer
+
+
+@planted_bug("nodes.actors.point_actor:PointActor._act", "P4", budget_seeds=20)
+def refused_move_gives_up(
+    original: Callable[..., Answer], actor: PointActor, envelope: Envelope, now_ms: int
+) -> Answer:
+    """A move cancels first and reserves then, so the old window is lost if the new one is taken. Reported as
+    ``move-gave-up``.
+    """
+    from nodes.domain.commands import Cancel, MoveReservation
+    from nodes.domain.decide import decide
+    from nodes.domain.refusals import Refusal, WindowTaken
+    from nodes.responses.problems import is_refusal
+
+    answer, action = original(actor, envelope, now_ms), envelope.request.action
+    if isinstance(action, MoveReservation) and is_refusal(answer, WindowTaken):
+        released = decide(actor.point, Cancel(action.reservation_id), now_ms)
+        if not isinstance(released, Refusal):
+            actor._change(released, now_ms, None)
+    return answer
+
+
+@planted_bug("nodes.domain.move_rules:price_after", "P9", budget_seeds=20, needs_tariffs=True)
+def moved_at_old_price(original: Callable[..., Offer], point: Point, held: Reservation, start_ms: int) -> Offer:
+    """A reservation keeps its tariff however far it is moved. Reported as ``tariff-differs``."""
+    return original(point, held, held.start_ms)
+
+
+@planted_bug("nodes.domain.move_rules:too_late", "P9", budget_seeds=20, needs_tariffs=True)
+def move_dodges_fee(
+    original: Callable[..., TooLateToMove | None],
+    point: Point,
+    held: Reservation,
+    start_ms: int,
+    end_ms: int,
+    now_ms: int,
+) -> TooLateToMove | None:
+    """A driver who is late moves the start, and pays nothing for the time that was kept. Reported as ``fee-dodged``."""
+    return original(point, held, start_ms, end_ms, min(now_ms, held.start_ms))
+
+
+@planted_bug("nodes.domain.reservation_rules:held_by", "P8", budget_seeds=20, needs_trips=True)
+def limit_per_point(original: Callable[..., list[Reservation]], point: Point, driver_id: str) -> list[Reservation]:
+    """The limits of a driver count only the reservations at the point that is asked. Reported as ``over-driver-limit``."""
+    return [held for held in original(point, driver_id) if held.point_id == point.id]

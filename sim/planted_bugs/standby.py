@@ -1,0 +1,30 @@
+"""Bugs in the lease, with which a frozen process wakes and goes on answering beside its successor."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from math import inf
+from typing import TYPE_CHECKING
+
+from sim.planted_bugs.planting import planted_bug
+
+if TYPE_CHECKING:
+    from nodes.cluster.lease import Lease
+
+_RENEW = "nodes.cluster.lease:Lease._renew"
+
+
+@planted_bug(_RENEW, "P6", budget_seeds=10, scenario=("takeover",))
+async def lease_never_expires(original: Callable[..., Awaitable[None]], lease: Lease) -> None:
+    """A process serves until a renewal fails, however long ago the last one was. Reported as ``superseded-acted``."""
+    await original(lease)
+    lease._until_s = inf
+
+
+@planted_bug(
+    _RENEW, "P6", budget_seeds=20, scenario=("takeover",), settings={"virtual": {"read_ms": {"uniform": [200, 900]}}}
+)
+async def lease_counted_from_reply(original: Callable[..., Awaitable[None]], lease: Lease) -> None:
+    """The lease begins when the confirmation is read, which a freeze may delay. Reported as ``superseded-acted``."""
+    await original(lease)
+    lease._until_s = lease._now_s() + lease._limits.lease_s

@@ -1,0 +1,178 @@
+"""A worker process, and the channel on which it answers its parent's requests, one at a time.
+
+The parent ends a worker by killing it. A worker never sees Ctrl-C, so the parent can still collect its results. If the
+parent ends first, for example by SIGTERM or SIGKILL, the channel closes and the worker exits when it next uses it.
+``exit_with_parent`` doesn't wait for that.
+
+Each worker has a channel of its own, which ends when the process does. ``ProcessPoolExecutor`` shares one pipe among its
+processes: if one is killed while it writes a result, the executor waits forever for the rest. ``multiprocessing``'s
+connections have no time limit within a message.
+"""
+
+import os
+import pickle
+import signal
+import socket
+import subprocess
+import sys
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from threading import Thread
+from typing import IO, Any, NoReturn, Protocol
+
+from sim.errors import WorkerError
+from sim.processes.python import child_environment
+from sim.wording import numeral
+
+_PROGRAM = "import sys; sys.path[:0] = sys.argv[2:]; from {} import run_worker; run_worker()"
+"""With ``-m`` the module's classes would be pickled as those of ``__main__``."""
+_LENGTH_BYTES = 8
+_END_S = 10.0
+"""Time for a process to end after it has closed its channel."""
+_OUTPUT_LINES = 12
+"""Lines of a dead worker's output that its error shows."""
+
+
+class Channel:
+    """One end of a socket that carries pickled messages, each after its length."""
+
+    def __init__(self, end: socket.socket) -> None:
+        self.socket = end
+        self._file = end.makefile("rb")
+
+    def send(self, message: object) -> None:
+        """Send a message. Raises ``OSError``."""
+        data = pickle.dumps(message)
+        self.socket.sendall(len(data).to_bytes(_LENGTH_BYTES) + data)
+
+    def receive(self) -> Any:
+        """Wait for a message. Raises ``OSError``."""
+        length = int.from_bytes(self._read(_LENGTH_BYTES))
+        return pickle.loads(self._read(length))  # noqa: S301 - both ends are ours
+
+    def close(self) -> None:
+        """Close this end."""
+        self._file.close()
+        self.socket.close()
+
+    def _read(self, size: int) -> bytes:
+        with suppress(ValueError):  # another thread has closed this end
+            if len(data := self._file.read(size)) == size:
+                return data
+        raise ConnectionError("the channel was closed")
+
+
+# The parent's side
+
+
+class Link(Protocol):
+    """A worker on any machine."""
+
+    where: str
+    """Its process or machine, for messages."""
+
+    def call(self, request: tuple[Any, ...], timeout_s: float) -> Any:
+        """Send a request and return the result, or raise the worker's error. Raises ``WorkerError`` if there is neither."""
+
+    def close(self) -> None:
+        """End the worker's process. Thread-safe."""
+
+
+class Child:
+    """A worker on this machine. It runs the function ``run_worker`` of ``module``, which calls ``serve``.
+
+    ``path`` comes first in its ``sys.path``. ``options`` are those of ``Popen``. Raises ``OSError``.
+    """
+
+    def __init__(self, module: str, python: str = sys.executable, path: Sequence[str] = (), **options: Any) -> None:
+        options.setdefault("env", child_environment(python))
+        ours, theirs = socket.socketpair()
+        self.channel = Channel(ours)
+        command = [python, "-P", "-c", _PROGRAM.format(module), str(theirs.fileno()), *path]
+        mask = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])  # inherited: it holds even during imports
+        try:
+            self.process = subprocess.Popen(command, stdin=subprocess.PIPE, pass_fds=[theirs.fileno()], **options)  # noqa: S603 - ours
+        except OSError:
+            self.channel.close()
+            raise
+        finally:
+            theirs.close()
+            signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+        self.where = f"process {self.process.pid}"
+
+    def call(self, request: tuple[Any, ...], timeout_s: float | None = None) -> Any:
+        """See ``Link.call``."""
+        try:
+            self.channel.socket.settimeout(timeout_s)
+            self.channel.send(request)
+        except OSError as error:
+            raise self._failure(error) from None
+        return self.result()
+
+    def result(self) -> Any:
+        """Wait for the result of a request that was sent on ``channel``. Raises as ``call`` does."""
+        try:
+            result = self.channel.receive()
+        except OSError as error:
+            raise self._failure(error) from None
+        if isinstance(result, Exception):
+            raise result
+        return result
+
+    def close(self) -> None:
+        """Kill the process, wait until it has ended, and close its files. Thread-safe."""
+        with self.process:
+            self.process.kill()
+        self.channel.close()
+
+    def _failure(self, error: OSError) -> WorkerError:
+        if isinstance(error, TimeoutError):
+            return WorkerError(f"it did not answer for {numeral(self.channel.socket.gettimeout() or 0)} s")
+        return WorkerError(f"it {self.exit_reason()}")
+
+    def exit_reason(self) -> str:
+        """Wait for the end of a process that has closed its channel, and say how it ended."""
+        with suppress(subprocess.TimeoutExpired):
+            code = self.process.wait(_END_S)
+            return f"was killed by signal {-code}" if code < 0 else f"ended with exit code {code}"
+        return "closed its connection"
+
+
+def last_output(file: IO[bytes]) -> str:
+    """Return the last lines of a worker's output; of a stack by ``faulthandler`` the first, which are the innermost calls."""
+    file.seek(0)
+    lines = file.read().decode(errors="replace").splitlines()
+    stacks = [at for at, line in enumerate(lines) if line.endswith("(most recent call first):")]
+    shown = lines[stacks[-1] :][:_OUTPUT_LINES] if stacks else lines[-_OUTPUT_LINES:]
+    return "".join(f"\n  {line}" for line in shown)
+
+
+# The worker's side
+
+
+def serve(answer: Callable[..., object], patience_s: Callable[[], float | None] = lambda: None) -> NoReturn:
+    """Call ``answer`` with the items of each request, and send back its result or its error.
+
+    Exits when the parent has ended, or is silent for the time that ``patience_s`` returns.
+    """
+    channel = Channel(socket.socket(fileno=int(sys.argv[1])))
+    with suppress(ConnectionError, TimeoutError):
+        while True:
+            channel.socket.settimeout(patience_s())
+            request = channel.receive()
+            try:
+                result = answer(*request)
+            except Exception as error:  # noqa: BLE001 - the parent raises it
+                result = error
+            channel.send(result)
+    os._exit(0)
+
+
+def exit_with_parent() -> None:
+    """Let this worker exit as soon as its parent has ended, even within a request."""
+
+    def watch() -> None:
+        os.read(0, 1)  # the parent never writes to stdin
+        os._exit(0)
+
+    Thread(target=watch, daemon=True).start()

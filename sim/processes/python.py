@@ -1,0 +1,29 @@
+"""Command line and environment of the Python processes that the laboratory starts.
+
+They run with ``-P``, which keeps the current folder off ``sys.path``: a file ``json.py`` there would replace the standard
+library's module.
+"""
+
+import os
+import sys
+from pathlib import Path
+
+_ROOT = str(Path(__file__).parents[2])
+"""The folder of the packages ``nodes`` and ``sim``."""
+
+
+def module_command(module: str, *arguments: str, python: str = sys.executable) -> list[str]:
+    """Return the command that runs one of our modules."""
+    return [python, "-P", "-m", module, *arguments]
+
+
+def child_environment(python: str = sys.executable) -> dict[str, str]:
+    """Return this process's environment, extended if the interpreter would not find our packages with ``-P``.
+
+    That is the case for another interpreter, and where they are not installed: then ``python -m sim`` has found them in
+    the current folder, the first entry of ``sys.path``.
+    """
+    environment = dict(os.environ)
+    if python != sys.executable or _ROOT not in sys.path[1:]:
+        environment["PYTHONPATH"] = os.pathsep.join(filter(None, (_ROOT, environment.get("PYTHONPATH"))))
+    return environment

@@ -1,0 +1,162 @@
+"""Whether sites pay off, in words and rows, for the page and the terminal."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from math import inf
+
+from nodes.domain.amounts import minor_digits
+from sim.measure.economics import SiteEconomics, total_of
+from sim.report.answers import Figure
+from sim.report.economics_notes import is_of_economics
+from sim.report.model import Report
+from sim.report.wording import NOTHING, duration, figure, power, whole
+
+NOT_GIVEN = "not given"
+_SITES_MAX = 10
+"""Sites that are shown; ``report.json`` has all."""
+_KINDS = {
+    "energy": "for energy",
+    "time": "for time",
+    "idle": "idle fees",
+    "start": "start fees",
+    "reservation": "reservations",
+    "limit": "minimum and maximum prices",
+    "refund": "refunds",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Line:
+    """A line of a site's account."""
+
+    title: str
+    amount: str
+    is_part: bool = False
+    """Whether it is a part of the line above."""
+    is_total: bool = False
+
+
+def amount(minor: float | None, currency: str, *, is_named: bool = True) -> str:
+    """``EUR 12,300``: in whole units, as an estimate of a year has no cents."""
+    if minor is None:
+        return NOT_GIVEN
+    units: int = round(minor / 10 ** minor_digits(currency))
+    return f"{currency} " * is_named + "\N{MINUS SIGN}" * (units < 0) + f"{abs(units):,}"
+
+
+def years(value: float | None) -> str:
+    """``4.3 years``; ``never`` for infinity and None."""
+    return "never" if value is None or value == inf else f"{value:,.1f} years"
+
+
+def _per_day(energy_wh: int) -> str:
+    return f"{whole(energy_wh / 1000)} kWh"
+
+
+def _outcome(who: str, margin: float, investment: float | None, currency: str) -> str:
+    has = f"{who} has a margin of {amount(margin, currency)} a year"
+    if investment is None:
+        return f"{has}; no investment is given."
+    if margin <= 0:
+        return f"{has}, and never pays back {amount(investment, currency)}."
+    return f"{has}, and pays back {amount(investment, currency)} in {years(investment / margin)}."
+
+
+def sentences(site: SiteEconomics) -> str:
+    """Return whether a site pays off, and from which energy on it covers its costs."""
+    outcome = _outcome(site.site, site.margin_per_year_minor, site.investment_minor, site.currency)
+    sells = f"It sells {_per_day(site.energy_per_day_wh)} a day"
+    if site.break_even_per_day_wh is not None:
+        return (
+            f"{outcome} {sells}; at the same peak, {_per_day(site.break_even_per_day_wh)} would cover its yearly costs."
+        )
+    return f"{outcome} {sells}{', and earns nothing on a kWh, so more would not help' * bool(site.energy_per_day_wh)}."
+
+
+def _together(report: Report) -> str:
+    """Return the outcome of several sites together; empty for one."""
+    sites = report.economics
+    if len(sites) < 2:
+        return ""
+    margin, investment = total_of("margin_per_year_minor", sites) or 0, total_of("investment_minor", sites)
+    more = f" The first {_SITES_MAX} follow; the table economics has all." * (len(sites) > _SITES_MAX)
+    return _outcome(f"The group of {len(sites):,} sites", margin, investment, sites[0].currency) + more
+
+
+def _year(site: SiteEconomics) -> Iterator[Line]:
+    def plain(minor: int | None) -> str:
+        return amount(minor, site.currency, is_named=False)
+
+    yield Line("Revenue without tax", plain(site.revenue_per_year_minor))
+    for kind, minor in site.revenue_by_kind_minor.items():
+        if minor:
+            yield Line(_KINDS[kind], plain(minor), is_part=True)
+    for title, cost in (
+        ("Cost of energy", site.energy_cost_per_year_minor),
+        (f"Demand charge, on {power(site.billed_peak_w)}", site.demand_charge_per_year_minor),
+        ("Fixed costs", site.fixed_costs_per_year_minor),
+        ("Costs of chargers", site.charger_costs_per_year_minor),
+        ("Share of revenue", site.revenue_share_per_year_minor),
+    ):
+        yield Line(title, plain(None if cost is None else -cost))
+    yield Line("Margin", plain(site.margin_per_year_minor), is_total=True)
+
+
+def _investment(site: SiteEconomics) -> Iterator[Line]:
+    for title, minor in (
+        ("Site", site.fixed_investment_minor),
+        ("Chargers", site.charger_investment_minor),
+        (f"Connection of {power(site.connection_w)}", site.connection_investment_minor),
+        ("Investment", site.investment_minor),
+    ):
+        yield Line(title, amount(minor, site.currency, is_named=False), is_total=title == "Investment")
+
+
+def accounts(site: SiteEconomics) -> list[tuple[str, list[Line]]]:
+    """Return the year and the investment, each with its title."""
+    scaled = f"A year: {duration(site.measured_s)} \N{MULTIPLICATION SIGN} {figure(site.year_factor)}"
+    return [(scaled, list(_year(site))), ("Once", list(_investment(site)))]
+
+
+def _figures(site: SiteEconomics) -> list[Figure]:
+    even = site.break_even_per_day_wh
+    return [
+        Figure(NOTHING if site.investment_minor is None else years(site.payback_years), "to pay back", ""),
+        Figure(amount(site.margin_per_year_minor, site.currency), "margin per year", ""),
+        Figure("never" if even is None else _per_day(even), "a day to break even", ""),
+    ]
+
+
+def assumptions(report: Report) -> list[str]:
+    """Return the assumptions that are shown with these figures, not with the others."""
+    return [note.text for note in report.notes if is_of_economics(note) and not note.is_warning]
+
+
+def other_assumptions(report: Report) -> list[str]:
+    """Return the rest."""
+    return [note.text for note in report.notes if not is_of_economics(note) and not note.is_warning]
+
+
+def lines(report: Report) -> list[str]:
+    """Return the text for the terminal."""
+    if not report.economics:
+        return []
+    found = [_together(report)] if len(report.economics) > 1 else []
+    for site in report.economics[:_SITES_MAX]:
+        found.append(sentences(site))
+        for title, rows in accounts(site):
+            found.append(f"  {title:40}{site.currency:>12}")
+            found += [f"    {'  ' * row.is_part + row.title:38}{row.amount:>12}" for row in rows]
+    return [*found, "These amounts assume:", *(f"  {text}" for text in assumptions(report)), ""]
+
+
+def page_parts(report: Report) -> Mapping[str, object]:
+    """Return what the templates show about economics."""
+    return {
+        "economics": [
+            (site, _figures(site), sentences(site), accounts(site)) for site in report.economics[:_SITES_MAX]
+        ],
+        "economics_together": _together(report),
+        "economics_assumptions": assumptions(report),
+        "other_assumptions": other_assumptions(report),
+    }

@@ -1,0 +1,129 @@
+"""What the year of a site rests on: how the run is scaled, and what the scenario doesn't give."""
+
+from collections.abc import Iterator
+
+from sim.measure.economics import WEEK_S, YEAR_DAYS, arrivals_end_s, expected_vehicles
+from sim.measure.revenue import sales_of
+from sim.report.model import Note
+from sim.report.run_files import RunFiles
+from sim.report.wording import duration, listed
+from sim.scenario.economics import Economics
+from sim.scenario.network import Network
+from sim.scenario.power import Power
+from sim.scenario.sites import Site
+from sim.wording import numeral, percent
+
+_Text = tuple[str, str, bool]
+"""The key within ``economics``, the text, and whether it is a warning."""
+
+
+def is_of_economics(note: Note) -> bool:
+    """Whether it is one of these notes."""
+    return ".economics" in note.key
+
+
+def economics_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield the notes. They have no figure that differs between the runs of a sweep, which shows each once."""
+    sites = [(at, site, site.economics) for at, site in enumerate(files.scenario.network.sites) if site.economics]
+    if not sites or files.recording.begin.mode == "remote":
+        return
+    texts = [list(_of_site(files, site, economics)) for _, site, economics in sites]
+    for (number, site, _), own in zip(sites, texts, strict=True):
+        for key, text, is_warning in own:
+            is_common = all((key, text, is_warning) in each for each in texts)
+            if not is_common or own is texts[0]:
+                where = "" if is_common else f"{site.name}: "
+                yield Note(key=f"network.sites.{number}.economics.{key}", text=where + text, is_warning=is_warning)
+    key = f"network.sites.{sites[0][0]}.economics"
+    if _has_the_default_price(files.scenario.network):
+        text = "The revenue rests on the default price of chargers. Give them a tariff, or price_per_kwh_minor."
+        yield Note(key=f"{key}.price", text=text)
+    if all(sale.net_minor == sale.gross_minor for sale in sales_of(files.databases)):
+        text = "No tax was billed, so all that drivers paid counts as revenue. If the prices contain tax, give it in a tariff."
+        yield Note(key=f"{key}.tax", text=text, is_warning=False)
+    text = "Every year is like this one: no growth, seasons, interest, depreciation or tax on profit."
+    yield Note(key=key, text=text, is_warning=False)
+
+
+def _of_site(files: RunFiles, site: Site, economics: Economics) -> Iterator[_Text]:
+    power = site.power or Power()
+    yield from _scaling(files, site)
+    yield from _of_energy(economics, power)
+    installed_w = sum(kind.count * kind.max_power_w for kind in site.charger_kinds)
+    if economics.investment.per_kw and 0 < installed_w < (power.limit_w or 0):
+        text = "The investment pays for a larger connection than all chargers together can use. Lower power.limit_w."
+        yield "investment.per_kw", text, False
+    yield from _missing(economics, power)
+
+
+def _has_the_default_price(network: Network) -> bool:
+    """Whether a site with ``economics`` has chargers for which the scenario gives no price."""
+    return any(
+        "price_per_kwh_minor" not in kind.model_fields_set and network.tariff_at(path, kind) is None
+        for path, kind in network.charger_kinds()
+        if path[0] == "sites" and network.sites[int(path[1])].economics is not None
+    )
+
+
+def _scaling(files: RunFiles, site: Site) -> Iterator[_Text]:
+    scenario = files.scenario
+    until_s = arrivals_end_s(scenario, files.recording)
+    start = scenario.time.start.astimezone(scenario.time.zone)
+    run = f"The run, {duration(until_s)} from {start:%A %H:%M},"
+    if (expected := expected_vehicles(scenario, site, 0, until_s)) is None:
+        text = f"{run} stands for a year of {YEAR_DAYS} days, in proportion to time."
+    else:
+        text = (
+            f"{run} has {percent(expected[0] / expected[1])} of the vehicles that the scenario expects in a week, and is "
+            f"scaled by that share to a year of {YEAR_DAYS} days."
+        )
+    is_short = until_s < WEEK_S
+    advice = f" Other hours and days may have other queues, prices and peaks: set time.duration_s: {WEEK_S}."
+    yield "year", text + advice * is_short, is_short
+    text = "The chargers are empty at the start, and a charge counts whole, also beyond the end. Only a sweep's warm-up is left out."
+    yield "warm_up", text, False
+
+
+def _of_energy(economics: Economics, power: Power) -> Iterator[_Text]:
+    if power.demand_charge_per_kw is not None:
+        period = economics.demand_charge_period
+        default = (
+            "" if "demand_charge_period" in economics.model_fields_set else " (the default of demand_charge_period)"
+        )
+        text = (
+            f"The demand charge is paid each {period}{default}, on the run's highest quarter of an hour. A whole {period} "
+            "likely has a higher peak than a shorter run."
+        )
+        yield "demand_charge_period", text, False
+    if economics.loss_share:
+        text = f"{percent(economics.loss_share)} of the bought energy is lost. That raises its cost and the billed peak, up to the connection's limit; it slows no charge."
+        yield "loss_share", text, False
+    if economics.energy_price_per_kwh is not None and power.prices is not None:
+        text = f"A kWh costs its price in power.prices plus {numeral(economics.energy_price_per_kwh)}."
+        yield "energy_price_per_kwh", text, False
+    if power.solar is not None or power.load is not None:
+        yield (
+            "solar",
+            "All energy counts as bought, and the peak is the chargers' own: solar and load change no cost.",
+            False,
+        )
+    if economics.investment.per_kw is not None and not power.has_limit:
+        yield (
+            "investment.per_kw",
+            "Without a limit of power, the connection is as large as all chargers together.",
+            False,
+        )
+
+
+def _missing(economics: Economics, power: Power) -> Iterator[_Text]:
+    if economics.energy_price_per_kwh is None and power.prices is None:
+        text = "The margin is without the cost of energy. Set economics.energy_price_per_kwh or power.prices."
+        yield "energy_price_per_kwh", text, True
+    values = {
+        **{f"investment.{key}": value for key, value in economics.investment},
+        **{f"yearly_costs.{key}": value for key, value in economics.yearly_costs},
+        "loss_share": economics.loss_share,
+        "power.demand_charge_per_kw": power.demand_charge_per_kw,
+    }
+    if missing := listed(key for key, value in values.items() if value is None):
+        yield "not_given", f"Not given, and so not counted: {missing}.", False

@@ -1,0 +1,67 @@
+"""The key figures of a report's sections, which are all that a closed section shows."""
+
+from collections import Counter
+
+from sim.measure.latency import ALL
+from sim.measure.power import by_interest
+from sim.measure.run_metadata import FAIL, PASS
+from sim.report.captions import first_faults
+from sim.report.model import Report
+from sim.report.power import peak_words
+from sim.report.wording import count, energy, milliseconds, request_name, share
+
+
+def drivers(report: Report) -> str:
+    """Return how many drivers charged, and how much."""
+    charged = report.drivers.outcomes.get("served", 0)
+    return f"{charged:,} of {report.drivers.vehicles:,} charged, {energy(sum(each.energy_wh for each in report.fates))}"
+
+
+def power(report: Report) -> str:
+    """Return the peak of the first site."""
+    return peak_words(by_interest(report.power)[0])
+
+
+def occupancy(report: Report) -> str:
+    """Return how busy the chargers were."""
+    busy = [point.busy_share for point in report.points if point.max_power_w is not None]
+    if not busy:
+        return "no data"
+    return f"busy {share(sum(busy), len(busy))} of the time, the busiest {share(max(busy), 1)}"
+
+
+def contention(report: Report) -> str:
+    """Return what became of the requests to reserve."""
+    asked = report.bookings
+    if not asked.offered:
+        return "no requests to reserve"
+    accepted, refused = (share(number, asked.offered) for number in (asked.accepted, asked.refused))
+    return f"{count(asked.offered, 'request')}: {accepted} accepted, {refused} refused"
+
+
+def latency(report: Report) -> str:
+    """Return the latency of the main kind of request. Of fewer than 100 requests there is no 99th percentile."""
+    if not report.latency_ms:
+        return "no data"
+    kind = report.main_booking if report.main_booking in report.latency_ms else next(iter(report.latency_ms))
+    pair = report.latency_ms[kind][ALL]
+    tail = f"{'max' if pair.count < 100 else 'p99'} {milliseconds(pair.from_intended.p99)} ms"
+    return f"{request_name(kind)}: p50 {milliseconds(pair.from_intended.p50)} ms, {tail}"
+
+
+def faults(report: Report) -> str:
+    """Return the first faults."""
+    if not report.run.has_nodes:
+        return "no effect without nodes"
+    return first_faults(report) or "none in the scenario"
+
+
+def verdicts(report: Report) -> str:
+    """Return how many promises were kept and how many limits held."""
+    promises = Counter(promise.verdict for promise in report.promises.values())
+    broken = f", {promises[FAIL]} broken" if promises[FAIL] else ""
+    kept = f"{count(promises[PASS], 'promise')} kept{broken}" if report.run.has_nodes else "no promises checked"
+    tested = [limit.verdict for limit in report.slo if limit.tested]
+    untested = f", {len(report.slo) - len(tested)} not tested" if len(tested) < len(report.slo) else ""
+    held = f"{tested.count(PASS)} of {count(len(report.slo), 'limit')} held{untested}"
+    return f"{kept}; {held if report.slo else 'no limits'}"

@@ -1,0 +1,87 @@
+"""The notes about how a run was played: keys that its mode ignores, its connections, other clients of its nodes."""
+
+from collections.abc import Iterator
+
+from sim.measure.columns import Outcome
+from sim.measure.intervals import length
+from sim.measure.run_metadata import connection_wait_words
+from sim.report.model import Note
+from sim.report.run_files import RunFiles
+from sim.scenario.modes import ignored_keys, ignored_without_nodes, ignored_words, is_of_clocks
+from sim.wording import count, duration, sentence, share
+
+_LATENCIES = ("latency_ms", "sent_latency_ms")
+_UNDECIDED_COUNTS = ("goodput", "unavailable", "unknown")
+_UNDECIDED_MAX = 0.01
+"""Share of undecided requests that can't decide a p99."""
+
+
+def ignored_in_run(files: RunFiles) -> list[str]:
+    """Return the keys of the scenario that had no effect; of a run without nodes, whole parts."""
+    begin = files.recording.begin
+    if begin.mode == "model":
+        return ignored_without_nodes(files.scenario)
+    if begin.mode in ("remote", "ocpp"):  # its scenario.yaml has the start and the points that the run found
+        return begin.ignored
+    return ignored_keys(files.scenario, begin.mode)
+
+
+def mode_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield the notes."""
+    yield from _about_ignored_keys(files)
+    yield from _about_connections(files)
+    yield from _about_other_clients(files)
+    yield from _about_undecided_requests(files)
+
+
+def _about_ignored_keys(files: RunFiles) -> Iterator[Note]:
+    begin = files.recording.begin
+    keys = ignored_in_run(files)
+    if begin.mode == "model":  # the verdict names the others
+        keys = [key for key in ignored_keys(files.scenario, begin.mode) if is_of_clocks(key)]
+    for is_warning in (True, False):
+        if named := [key for key in keys if is_of_clocks(key) != is_warning]:
+            yield Note(key=named[0], text=f"{ignored_words(named, begin.mode)}.", is_warning=is_warning)
+
+
+def _about_connections(files: RunFiles) -> Iterator[Note]:
+    """Yield the note about waits for a connection, unless they were so long that the verdict names them."""
+    end = files.recording.end
+    if end is not None and end.connection_waits and end.late_ms_p99 <= end.late_ms_p99_max:
+        text = f"{sentence(connection_wait_words(end))} Latency from the intended time includes that wait."
+        yield Note(key="client.connections_max", text=text)
+
+
+def _about_other_clients(files: RunFiles) -> Iterator[Note]:
+    """Yield the note about reservations on remote nodes that the run's drivers had to compete with."""
+    start_ms = files.recording.begin.civil_start_ms
+    ahead = [
+        (max(start_ms, window.start_ms), window.until_ms)
+        for database in files.databases
+        for window in database.windows_of_others
+        if window.until_ms > max(start_ms, window.start_ms)
+    ]
+    if ahead:
+        held_s = length(ahead) / 1000
+        text = (
+            f"Other clients or earlier runs held {count(len(ahead), 'reservation')} of these points, {duration(held_s)} in all. "
+            "They are in no figure, but may have caused refusals and waiting."
+        )
+        yield Note(key="--target", text=text)
+
+
+def _about_undecided_requests(files: RunFiles) -> Iterator[Note]:
+    """Yield a note if latency limits count requests that got no decision, and no limit is about those."""
+    figures = [figure for limit in files.scenario.slo for figure in limit.comparison.figures]
+    if not files.recording.begin.has_nodes or any(figure.name in _UNDECIDED_COUNTS for figure in figures):
+        return
+    operations = files.recording.operations
+    for kind in dict.fromkeys(figure.kind for figure in figures if figure.name in _LATENCIES):
+        rows = range(len(operations)) if kind is None else list(operations.rows_of(kind))
+        undecided = sum(operations.outcome[row] in (Outcome.UNAVAILABLE, Outcome.UNKNOWN) for row in rows)
+        if undecided > _UNDECIDED_MAX * len(rows):
+            text = (
+                f"{share(undecided, len(rows))} of the {f'{kind} ' if kind else ''}requests got no decision. A latency limit "
+                "doesn't fail by that, as a node turns requests away quickly; add a limit such as goodput >= 99 % * offered."
+            )
+            yield Note(key="slo", text=text)

@@ -1,0 +1,227 @@
+"""The answers about the power of sites, in words and charts, for the page and the terminal."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from markupsafe import Markup
+
+from nodes.domain.amounts import minor_digits
+from sim.measure.power import LoadProfile, SitePower, by_interest
+from sim.report.answers import Figure
+from sim.report.figures.canvas import NARROW, WIDE, joined
+from sim.report.figures.power import power_figure
+from sim.report.model import Report
+from sim.report.verdict import energy_words
+from sim.report.wording import NOTHING, count, duration, energy, listed, money, power, share, whole
+
+SITES_MAX = 30
+"""Sites in a table; ``report.json`` has all."""
+_GROUPS_NAMED = 4
+
+
+def satisfied_sentences(sites: Sequence[SitePower]) -> list[str]:
+    """Return how many vehicles left with the energy that they wanted: all, and those of each class."""
+    vehicles, satisfied = sum(each.vehicles for each in sites), sum(each.satisfied for each in sites)
+    where = _name(sites[0]) if len(sites) == 1 else f"the {len(sites):,} sites"
+    if not vehicles:
+        return [f"No vehicle came to {where}."]
+    energy_wh, wanted_wh = sum(each.energy_wh for each in sites), sum(each.wanted_wh for each in sites)
+    empty = sum(each.vehicles_without_energy for each in sites)
+    how_many = f"{satisfied:,} of {count(vehicles, 'vehicle')} at {where}".removesuffix(" at the network")
+    found = [f"{how_many} left with the energy they wanted ({share(satisfied, vehicles)})."]
+    if satisfied < vehicles:
+        nothing = f"; {count(empty, 'vehicle')} got none" if empty else ""
+        found.append(
+            f"They got {share(energy_wh, wanted_wh)} of the wanted energy, {energy(energy_wh)} of {energy(wanted_wh)}{nothing}."
+        )
+        groups: list[tuple[str, int, int]] = [(each.site, each.satisfied, each.vehicles) for each in by_interest(sites)]
+        if len(sites) == 1:
+            groups = [(each.name, each.satisfied, each.vehicles) for each in sites[0].classes]
+        if 1 < len(groups) <= _GROUPS_NAMED:
+            parts = (f"{name} {part:,} of {all_of:,}" for name, part, all_of in groups)
+            found.append(f"Satisfied by {'class' if len(sites) == 1 else 'site'}: {listed(parts)}.")
+    return found
+
+
+def _name(site: SitePower) -> str:
+    return "the network" if site.site == "network" else site.site
+
+
+def covers_the_fleet(report: Report) -> bool:
+    """Whether the vehicles at the sites are those of the whole run, so that their figures needn't be given twice."""
+    service, sites = report.service, report.power
+    counts = sum(each.vehicles for each in sites), sum(each.satisfied for each in sites)
+    return bool(sites) and service is not None and counts == (service.vehicles, service.satisfied)
+
+
+def explanation(report: Report) -> str:
+    """Return the explanation of the verdict; with sites, after how many vehicles left with their energy, unless a
+    promise was broken.
+    """
+    if not report.power:
+        return report.explanation
+    parts = [" ".join(satisfied_sentences(report.power)), without_repetition(report, report.explanation)]
+    is_broken = any(promise.violation_count for promise in report.promises.values())
+    return " ".join(reversed(parts) if is_broken else parts)
+
+
+def without_repetition(report: Report, text: str) -> str:
+    """Return the text without the fleet's sentence on energy, if that of the sites says the same."""
+    if report.service is None or not covers_the_fleet(report):
+        return text
+    return text.replace(f" {energy_words(report.service)}.", "")
+
+
+def limit_words(site: SitePower) -> str:
+    """Return ``100 kW``, ``40 kW to 100 kW`` or ``none``."""
+    if site.limit_w is None:
+        return "none"
+    return " to ".join(dict.fromkeys(power(each) for each in (site.lowest_limit_w, site.limit_w)))
+
+
+def peak_words(site: SitePower) -> str:
+    """Return the peak against the limit."""
+    peak = f"{'The network' if site.site == 'network' else site.site} drew up to {power(site.peak_w)}"
+    if site.limit_w is None:
+        return f"{peak}, without a limit"
+    if site.excess_w:
+        excess = power(site.excess_w) if site.excess_w >= 1000 else f"{site.excess_w} W"
+        return f"{peak}, and exceeded its limit of {limit_words(site)} by up to {excess}"
+    return f"{peak}, within its limit of {limit_words(site)}"
+
+
+def figures(report: Report, site: SitePower) -> list[Figure]:
+    """Return the figures of a site that follow its chart."""
+    found = [
+        Figure(power(site.peak_15min_w), "peak of 15 minutes", _from(report, site.peak_15min_from_ms)),
+        Figure(_factor(site), "simultaneity factor", f"{power(site.peak_w)} of {power(site.installed_w)} installed"),
+        Figure(whole(site.longest_queue), "longest queue", f"for {count(site.chargers, 'charger')}"),
+    ]
+    if site.energy_cost_minor is not None:
+        per_kwh = 1000 * site.energy_cost_minor / 10 ** minor_digits(site.currency) / max(1, site.energy_wh)
+        found.append(Figure(cost(site, site.energy_cost_minor), "cost of energy", f"{per_kwh:,.3f} per kWh"))
+    if site.demand_charge_minor is not None:
+        basis = "on the peak of 15 minutes" + ", once and without losses" * bool(report.economics)
+        found.append(Figure(cost(site, site.demand_charge_minor), "demand charge", basis))
+    return found
+
+
+def _from(report: Report, civil_ms: int | None) -> str:
+    return "" if civil_ms is None else f"from {report.run.clock(civil_ms)}"
+
+
+def _factor(site: SitePower) -> str:
+    return NOTHING if site.simultaneity is None else f"{site.simultaneity:.2f}"
+
+
+def cost(site: SitePower, minor: int | None) -> str:
+    """Return an amount in the site's currency."""
+    return NOTHING if minor is None else money({site.currency: minor})
+
+
+def _excess_words(report: Report, site: SitePower) -> str:
+    """Return why P13 has passed although a site exceeded its limit; else empty."""
+    promise = report.promises.get("P13")
+    if not site.excess_w or promise is None or promise.verdict != "PASS":
+        return ""
+    return "P13 still passes: it doesn't count an excess that a node can't prevent, such as that of a station that ignores its limit."
+
+
+def optimum_words(site: SitePower) -> str:
+    """Return how far the scheduler was from the optimum, or why that is unknown; empty if there was nothing to schedule."""
+    best = site.optimum
+    if best is None:
+        return ""
+    if best.energy_wh is None:
+        return f"The optimum was not computed: {best.note.removesuffix('.')}."
+    price = "" if best.cost_minor is None else f" for {cost(site, best.cost_minor)}"
+    return (
+        f"The scheduler {site.scheduler} delivered {share(site.optimum_share or 0, 1)} of the optimum, which is "
+        f"{energy(best.energy_wh)}{price}. The optimum knows every stay in advance, and has no minimum power or taper."
+    )
+
+
+def table(sites: Sequence[SitePower]) -> tuple[list[str], list[list[str]]]:
+    """Return the titles and the rows of the table by site, without columns that no site has."""
+    shown = by_interest(sites)[:SITES_MAX]
+    columns = {
+        "Site": [each.site for each in shown],
+        "Satisfied": [f"{each.satisfied:,} of {each.vehicles:,}" for each in shown],
+        "No energy": [whole(each.vehicles_without_energy) for each in shown],
+        "Limit": [NOTHING if each.limit_w is None else limit_words(each) for each in shown],
+        "Peak": [power(each.peak_w) for each in shown],
+        "15 min": [power(each.peak_15min_w) for each in shown],
+        "Simultaneity": [_factor(each) for each in shown],
+        "Longest queue": [whole(each.longest_queue) for each in shown],
+        "Energy cost": [cost(each, each.energy_cost_minor) for each in shown],
+        "Demand charge": [cost(each, each.demand_charge_minor) for each in shown],
+        "Of optimum": [NOTHING if each.optimum_share is None else share(each.optimum_share, 1) for each in shown],
+    }
+    columns = {title: cells for title, cells in columns.items() if set(cells) != {NOTHING}}
+    return list(columns), [list(row) for row in zip(*columns.values(), strict=True)]
+
+
+def lines(report: Report) -> list[str]:
+    """Return the figures for the terminal. Of several sites, a table has the figures."""
+    if not report.power:
+        return []
+    first = by_interest(report.power)[0]
+    found = [f"{peak_words(first)}."]
+    if len(report.power) == 1 and first.vehicles:
+        parts = (f"{each.words} {each.value} ({each.more})".removesuffix(" ()") for each in figures(report, first))
+        found += [f"  {part}" for part in parts]
+    return [*found, *filter(None, [_excess_words(report, first), optimum_words(first)])]
+
+
+@dataclass(frozen=True, slots=True)
+class Chart:
+    """A chart with its caption."""
+
+    title: str
+    words: str
+    legend: list[tuple[str, str]]
+    drawing: Markup
+
+
+def page_parts(report: Report) -> Mapping[str, object]:
+    """Return what the templates show about power. The first chart and the figures are those of the first site."""
+    if not report.power:
+        return {}
+    sites = by_interest(report.power)
+    first = sites[0]
+    charts = [
+        _chart(report, site, site.profile, peak_words(site), has_tips=site is first)
+        for site in sites
+        if site.profile is not None
+    ]
+    days = [] if first.peak_day is None else [first.peak_day]
+    day_title = f"The 24 hours around the peak of {report.run.clock(first.peak_at_ms or 0)}"
+    return {
+        "power_sites": sites,
+        "power_covers_the_fleet": covers_the_fleet(report),
+        "power_sentences": satisfied_sentences(sites),
+        "power_figures": figures(report, first),
+        "power_excess": _excess_words(report, first),
+        "power_optimum": optimum_words(first),
+        "power_table": table(sites),
+        "power_charts": [
+            *charts[:1],
+            *(_chart(report, first, day, day_title, has_tips=True) for day in days),
+        ],
+        "more_power_charts": charts[1:],
+    }
+
+
+def _chart(report: Report, site: SitePower, profile: LoadProfile, title: str, *, has_tips: bool) -> Chart:
+    step = {3_600: "hour", 86_400: "day", 604_800: "week"}.get(profile.step_s) or duration(profile.step_s)
+    legend = [("fill-charging", "mean"), ("fill-reserved", "peak")]
+    if profile.limit_w:
+        varies = profile.lowest_limit_w != profile.limit_w
+        legend.append(("fill-unavailable", "limit; dotted: its lowest" if varies else "limit"))
+    label = f"{title}. The table load_profile has the figures."
+    drawing = joined(
+        power_figure(report.run, profile, site.currency, size, label, has_tips=has_tips and size.wide)
+        for size in (WIDE, NARROW)
+    )
+    shared = "" if site.scheduler is None else f", shared by the scheduler {site.scheduler}"
+    return Chart(title, f"Power of all chargers per {step}{shared}.", legend, drawing)

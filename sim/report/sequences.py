@@ -1,0 +1,296 @@
+"""Turns a run's races, one of its trips, and its violations into sequence diagrams."""
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import UTC
+from itertools import islice
+from string import ascii_uppercase
+from typing import Any
+
+from nodes.domain.ids import RESERVATION_ID_PATTERN, SESSION_ID_PATTERN, TRIP_ID_PATTERN, owner_of
+from sim.measure.exchanges import BUSY, TAKEN, Exchange, align, exchanges_of, lines_between, lock_holder, window_holder
+from sim.measure.faults import Fault
+from sim.measure.races import (
+    JournalEvent,
+    Race,
+    fiercest_races,
+    journal_events,
+    process_ends,
+    trip_events,
+    typical_trip,
+)
+from sim.report.diagram import Diagram, Draft, Lane, Step
+from sim.report.run_files import RunFiles
+from sim.report.trip_sequence import trip_diagram, trip_draft
+from sim.report.verdict import Promise
+from sim.report.wording import clock, count, duration, listed, meaning_of, milliseconds, request_name
+
+_DIAGRAMS_MAX = 3
+"""Of races, and of violations."""
+_SHOWN_MAX = 5
+"""Requests in a diagram, and likewise journal events and faults: more lanes don't fit a phone."""
+_ALIGNED_MAX = 200
+"""Requests of a race whose times are made consistent; the work grows with the square."""
+_NOTICEABLE_NS = 10_000
+"""A shorter wait gets no step of its own."""
+_ARRIVALS = {
+    "mailbox": "enters the mailbox",
+    "row_lock": "locks the row and reads it",
+    "optimistic": "reads the row, again if its version changes",
+    "none": "reads the row without a lock",
+}
+"""What a reservation does first at the point's owner, by strategy."""
+_RULES = {
+    "mailbox": "The point's mailbox hands over one request at a time. Each is decided in memory, without waiting for the "
+    "commit before it, and answered when it is on disk.",
+    "row_lock": "A request locks the point's row from its read to its commit. Whoever comes meanwhile is refused, "
+    "whatever window they want.",
+    "optimistic": "A request reads the point's row, and reads again if another has changed it meanwhile.",
+    "none": "A request decides by what is on disk when it reads, and nothing keeps others out meanwhile.",
+}
+_TRIP_ID = re.compile(TRIP_ID_PATTERN.strip("^$"))
+_RECORD_ID = re.compile(f"{RESERVATION_ID_PATTERN.strip('^$')}|{SESSION_ID_PATTERN.strip('^$')}")
+
+
+def diagrams(files: RunFiles, promises: Mapping[str, Promise], faults: Sequence[Fault]) -> list[Diagram]:
+    """Return the first violations of broken promises, the fiercest races, and a trip."""
+    if not files.recording.begin.has_nodes:
+        return []
+    writer, operations, history = _Writer(files, faults), files.recording.operations, files.folder.history
+    broken = (writer.violation(name, promise.violations) for name, promise in promises.items())
+    found = list(islice(filter(None, broken), _DIAGRAMS_MAX))
+    found += map(writer.race, islice(fiercest_races(operations, history), _DIAGRAMS_MAX))
+    if (trip := typical_trip(operations, history)) is not None:
+        events = trip_events(files.folder.nodes, files.scenario.network.node_ids, trip.completion["trip"])
+        found += [trip_diagram(trip, events)] if events else []
+    return found
+
+
+class _Writer:
+    """Writes the steps of one run's diagrams."""
+
+    def __init__(self, files: RunFiles, faults: Sequence[Fault]) -> None:
+        self._folder, self._begin, self._faults = files.folder, files.recording.begin, faults
+        self._nodes = list(files.scenario.network.node_ids)
+        self._zone = files.scenario.time.start.tzinfo or UTC
+        # Remote nodes have a strategy of their own, which the run doesn't record.
+        self._strategy = "" if self._begin.mode == "remote" else files.scenario.network.strategy
+        self._has_lock = self._strategy == "row_lock"
+
+    def race(self, race: Race) -> Diagram:
+        """Return the diagram of a race: its first requests, with the winner and a loser among them."""
+        winner, loser, everybody = race
+
+        def by_priority(each: Exchange) -> tuple[bool, int]:
+            return each is not winner and each is not loser, each.arrived_ns
+
+        aligned = align(sorted(everybody, key=by_priority)[:_ALIGNED_MAX], self._strategy)
+        first = {id(each) for each in sorted(aligned, key=by_priority)[:_SHOWN_MAX]}
+        shown = [each for each in aligned if id(each) in first]
+        draft, letters = self._draft(shown)
+        self._add_requests(draft, letters, shown, everybody)
+        drivers = len({each.client for each in everybody})
+        late_ns = loser.sent_ns - winner.done_ns
+        title = f"{count(drivers, 'driver')} {'wants' if drivers == 1 else 'want'} {winner.point} at once"
+        if late_ns >= 0:
+            title = f"A driver misses {winner.point} by {_ms(late_ns) if late_ns < 1e9 else duration(late_ns / 1e9)}"
+        results = Counter(self._result(each, winner) for each in everybody if each is not winner)
+        others = listed(f"{number:,} {words}" for words, number in results.most_common())
+        summary = f"{letters[winner.client]} got {self._window(winner)}. Of the other requests, {others}. {_RULES.get(self._strategy, '')}".strip()
+        if len(everybody) > len(shown):
+            summary += f" Drawn: {len(shown)} of the first requests; not drawn: {len(everybody) - len(shown):,}."
+        return draft.finish("race", title, summary)
+
+    def _result(self, exchange: Exchange, winner: Exchange) -> str:
+        """Return how a request ended, in words that follow a number."""
+        if exchange.is_accepted:
+            return "got an overlapping window" if exchange.overlaps(winner) else "got another window"
+        if exchange.error == TAKEN:
+            return "found the window taken"
+        if exchange.error == BUSY:
+            return "found the row locked" if self._has_lock else "found the point busy"
+        return f"ended with {exchange.error}"
+
+    def violation(self, promise: str, violations: Sequence[Any]) -> Diagram | None:
+        """Return the diagram of the first violation that names requests or journal events."""
+        named = (
+            each for each in violations if isinstance(each, Mapping) and (each.get("history") or each.get("journal"))
+        )
+        if (violation := next(named, None)) is None:
+            return None
+        lines = [
+            line for at in violation.get("history", ()) for line in lines_between(self._folder.history, "index", at, at)
+        ]
+        everybody = sorted(exchanges_of(lines), key=lambda each: each.sent_ns)
+        title = f"How {promise} was broken: {violation.get('check')}"
+        summary = (
+            f"The audit found{'' if self._zone == UTC else ' (its times are UTC)'}: {violation.get('message', '')}."
+        )
+        ends = process_ends(self._folder.history)
+        trip = next((each for each in reversed(everybody) if each.invoke["f"] == "trip"), None)
+        if promise == "P3" and trip is not None:
+            trip_id = found[0] if (found := _TRIP_ID.search(summary)) else trip.completion.get("trip", "")
+            if trip_id and (events := trip_events(self._folder.nodes, self._nodes, trip_id)):
+                draft = trip_draft(trip, events)
+                self._add_faults(draft, trip.sent_ns, trip.done_ns, ends)
+                return draft.finish(promise, title, summary)
+        shown, events = everybody[-_SHOWN_MAX:], self._events_of(violation)[-_SHOWN_MAX:]
+        for each in shown:  # a process that has ended answers nothing
+            for at_ns, node in reversed(ends):
+                if node == each.decider and each.sent_ns + each.stay_ns < at_ns < each.done_ns:
+                    each.left_by(at_ns)
+        shown = align(shown, self._strategy)
+        if not shown and not events:
+            return None
+        draft, letters = self._draft(shown, [event.node for event in events])
+        self._add_requests(draft, letters, shown, everybody)
+        times_ns = [self._add_event(draft, event, shown) for event in events]
+        times_ns += [at_ns for each in shown for at_ns in (each.sent_ns, each.done_ns)]
+        if promise in ("P2", "P4") and shown:  # what was acknowledged is lost in the next crash
+            times_ns += [at_ns for at_ns, node in ends if node == shown[-1].decider and at_ns > shown[-1].sent_ns][:1]
+        self._add_faults(draft, min(times_ns), max(times_ns), ends)
+        if len(everybody) > len(shown):
+            summary += f" Drawn: the last {len(shown)} of the {len(everybody):,} requests that prove it."
+        return draft.finish(promise, title, summary)
+
+    def _events_of(self, violation: Mapping[str, Any]) -> list[JournalEvent]:
+        """Return a violation's journal events; without any, the last one of each reservation and session that it names."""
+        folder, events = self._folder.nodes, []
+        for node, ver in violation.get("journal", [])[-_SHOWN_MAX:]:
+            events += journal_events(folder, node, "ver = ?", ver) if node in self._nodes else []
+        for name in [] if events else dict.fromkeys(_RECORD_ID.findall(violation.get("message", ""))):
+            if owner_of(name) in self._nodes:
+                events += journal_events(folder, owner_of(name), "instr(data, ?)", f'"{name}"')[-1:]
+        return events
+
+    def _draft(self, shown: Sequence[Exchange], more_nodes: Iterable[str] = ()) -> tuple[Draft, dict[str, str]]:
+        """Return an empty diagram with its lanes, and the letter of each client. Nodes that decide are on the right."""
+        clients = dict.fromkeys(each.client for each in sorted(shown, key=lambda each: each.sent_ns))
+        letters = dict(zip(clients, ascii_uppercase, strict=False))
+        slots = Counter(each.decider for each in shown if each.decider)
+        nodes = sorted({*(each.node for each in shown), *slots, *more_nodes}, key=lambda node: (slots[node], node))
+        lanes = [Lane(letter, is_node=False) for letter in letters.values()]
+        return Draft(lanes + [Lane(node, is_node=True, slots=max(1, slots[node])) for node in nodes]), letters
+
+    def _add_requests(
+        self, draft: Draft, letters: Mapping[str, str], shown: Sequence[Exchange], everybody: Sequence[Exchange]
+    ) -> None:
+        sent = {}
+        for each in sorted(shown, key=lambda each: each.sent_ns):
+            text = f"{letters[each.client]} ({each.client}) asks {each.node} {self._wish(each)}"
+            sent[id(each)] = draft.add(each.sent_ns, Step(text, [list(letters).index(each.client)], is_inferred=False))
+        slots: Counter[str | None] = Counter()
+        for each in shown:
+            client, letter = list(letters).index(each.client), letters[each.client]
+            if each.decider is None:
+                text = f"{letter} gets no answer. {meaning_of(each.error) or each.error}"
+                last = draft.add(each.done_ns, Step(text, [client], outcome=each.outcome, is_inferred=False))
+            else:
+                decision = self._decision(each, letters, everybody)
+                last = self._add_stay(draft, each, client, slots[each.decider], decision)
+                slots[each.decider] += 1
+            draft.bar("client", client, 0, sent[id(each)], last)
+
+    def _add_stay(self, draft: Draft, each: Exchange, client: int, slot: int, decision: str) -> int:
+        """Add a request's arrival at the node that decides, the decision and the response; return the last step."""
+        assert each.decider is not None
+        letter, owner, outcome, f = draft.lanes[client].name, draft.lane(each.decider), each.outcome, each.invoke["f"]
+        is_forwarded = each.decider != each.node
+        way = [client, draft.lane(each.node), owner] if is_forwarded else [client, owner]
+        strategy = self._strategy if f == "reserve" or not self._strategy else "mailbox"
+        does = _ARRIVALS.get(strategy, "arrives") if each.point and each.has_timing else "arrives"
+        text = f"{letter}{f', forwarded by {each.node},' if is_forwarded else ''} {does}"
+        arrived = decided = draft.add(each.arrived_ns, Step(text, way, "request", label=request_name(f), slot=slot))
+        if each.has_timing:
+            has_waited = each.queue_ns >= _NOTICEABLE_NS
+            text = f"After {_ms(each.queue_ns)}, {letter} {decision}" if has_waited else f"{letter} {decision}"
+            step = Step(text, [owner], outcome=outcome, slot=slot)
+            decided = draft.add(each.arrived_ns + each.queue_ns, step)
+            if has_waited:
+                draft.bar("queue" if strategy in ("mailbox", "") else "read", owner, slot, arrived, decided)
+        is_locked = self._has_lock and f == "reserve" and each.stay_ns > 0
+        text = f"{letter} is answered without waiting for a commit" if each.has_timing else f"{letter} {decision}"
+        if each.write_ns >= _NOTICEABLE_NS:
+            text = f"On disk after {_ms(each.write_ns)}{', lock released' if is_locked else ''}: {letter} is answered"
+        status, emphasis = str(each.completion["status"]), "response" if each.has_timing else "refusal"
+        left = draft.add(each.left_ns, Step(text, way[::-1], emphasis, outcome, status, slot))
+        if each.write_ns >= _NOTICEABLE_NS:
+            draft.bar("write", owner, slot, decided, left)
+        if is_locked:
+            draft.bar("lock", owner, slot, arrived, left)
+        return left
+
+    def _decision(self, exchange: Exchange, letters: Mapping[str, str], everybody: Sequence[Exchange]) -> str:
+        """Return what was decided about a request, and why, in words that follow its letter."""
+        if exchange.is_accepted:
+            told = exchange.completion.get("value") or {}
+            version = f", version {'-'.join(map(str, exchange.version))}" if exchange.version else ""
+            is_reserve = exchange.invoke["f"] == "reserve"
+            return ("gets the window" if is_reserve else f"succeeds: {told.get('status') or 'done'}") + version
+        if exchange.error == TAKEN and exchange.point:
+            holder = window_holder(exchange, everybody)
+            who = "an earlier reservation" if holder is None else letters.get(holder.client, holder.client)
+            return f"is refused: {who} has the window"
+        if exchange.error == BUSY and self._has_lock and (holder := lock_holder(exchange, everybody)) is not None:
+            return f"is turned away: {letters.get(holder.client, holder.client)} holds the lock"
+        if exchange.error == BUSY and self._strategy == "optimistic":
+            return "is turned away as busy; the time of its attempts is not recorded"
+        return f"gets {exchange.error}"
+
+    def _wish(self, exchange: Exchange) -> str:
+        f, asked = exchange.invoke["f"], exchange.asked
+        if f == "reserve":
+            return f"for {self._window(exchange)}"
+        if f == "trip":
+            return f"for a trip with {count(len(asked.get('stops', ())), 'stop')}"
+        subject = asked.get("id") or exchange.point or exchange.invoke.get("trip") or asked.get("what", "")
+        return f"to {request_name(f)} {subject}".rstrip()
+
+    def _window(self, exchange: Exchange) -> str:
+        try:
+            return "\N{EN DASH}".join(
+                clock(exchange.asked[end], self._zone, seconds=True) for end in ("start_ms", "end_ms")
+            )
+        except (KeyError, OverflowError):  # "from now on", or a misbehaving client's
+            return "a window"
+
+    def _add_event(self, draft: Draft, event: JournalEvent, shown: Sequence[Exchange]) -> int:
+        """Add a journal event at the decision that made it, or else by its node's clock; return that time."""
+        makers = (each for each in shown if each.is_accepted and (each.point, each.version) == event[1:3])
+        maker = next((each for each in makers if each.invoke["f"] != "read"), None)
+        by_clock_ns = round((event.at_ms - self._begin.civil_start_ms) * 1e6 / self._begin.scale)
+        at_ns = by_clock_ns if maker is None else maker.arrived_ns + maker.queue_ns
+        text = (
+            f"Journal: {event.type} {event.data.get('session_id') or event.data.get('reservation_id') or event.subject}"
+        )
+        text += "".join(
+            f", {name} {event.data[name]}" for name in ("status", "energy_wh", "cost_minor") if name in event.data
+        )
+        text += " (time by the node's clock)" if maker is None else ""
+        slot = 0 if maker is None else [id(each) for each in shown if each.decider == event.node].index(id(maker))
+        draft.add(at_ns, Step(text, [draft.lane(event.node)], "journal", slot=slot))
+        return at_ns
+
+    def _add_faults(self, draft: Draft, first_ns: int, last_ns: int, ends: Sequence[tuple[int, str]]) -> None:
+        """Add the faults of a period at the diagram's nodes, and the ends of their processes."""
+        nodes = {lane.name: at for at, lane in enumerate(draft.lanes) if lane.is_node}
+        meanwhile = [
+            (round(fault.broken.at_s * 1e9), f"Fault: {fault.words}", fault.node)
+            for fault in self._faults
+            if fault.broken.at_s * 1e9 <= last_ns and (fault.mended is None or fault.mended.at_s * 1e9 >= first_ns)
+            if any(map(fault.touches, nodes))
+        ]
+        for at_ns, text, node in meanwhile[-_SHOWN_MAX:]:
+            is_earlier = at_ns < first_ns
+            step = Step(
+                text + ", since earlier" * is_earlier, [nodes[node]] if node else [], "fault", is_inferred=False
+            )
+            draft.add(max(at_ns, first_ns - 1), step, has_time=not is_earlier)
+        for at_ns, node in [end for end in ends if end[1] in nodes and first_ns <= end[0] <= last_ns][-_SHOWN_MAX:]:
+            text = f"The process of {node} ends; what is not on its disk is lost"
+            draft.add(at_ns, Step(text, [nodes[node]], "fault", is_inferred=False))
+
+
+def _ms(duration_ns: int) -> str:
+    return f"{milliseconds(duration_ns / 1e6)} ms"

@@ -1,0 +1,171 @@
+"""What the report says about charging stations: sentences, notes, the verdict on another central system, and the chart."""
+
+from collections.abc import Iterator, Sequence
+
+from markupsafe import Markup
+
+from sim.measure.limits import LimitVerdict
+from sim.measure.ocpp import OcppAction, OcppStorm, StationLoad
+from sim.measure.run_metadata import FAIL, INVALID, PASS, GeneratorHealth
+from sim.report.figures.canvas import (
+    NARROW,
+    WIDE,
+    Scale,
+    Size,
+    element,
+    figure_svg,
+    joined,
+    line,
+    number,
+    round_ticks,
+    text,
+    time_step_s,
+)
+from sim.report.model import Note
+from sim.report.verdict import failed_words
+from sim.wording import count, duration, energy, listed, milliseconds, numeral, sentence, share
+
+NOBODY_ACCEPTED = "the central system accepted no station"
+NOT_CHECKED = "Another central system's bills aren't visible, so no promise was checked."
+_REASONS_NAMED = 3
+_LEFT, _RIGHT, _ABOVE, _BELOW, _FOOT = 52.0, 10.0, 28.0, 16.0, 12.0
+
+
+def connections_words(load: StationLoad) -> str:
+    """Return how many stations were accepted, and stayed."""
+    lost = f"{count(load.lost, 'connection')} {'was' if load.lost == 1 else 'were'} lost" if load.lost else ""
+    accepted = (
+        f"{load.accepted:,} of {count(load.stations, 'station')} {'was' if load.accepted == 1 else 'were'} accepted"
+    )
+    return "; ".join(filter(None, (accepted, f"up to {load.connected_max:,} connected at once", lost)))
+
+
+def slowest(load: StationLoad) -> OcppAction | None:
+    """Return the action with the highest p99."""
+    timed = [each for each in load.actions if each.p99_ms is not None]
+    return max(timed, key=lambda each: each.p99_ms or 0, default=None)
+
+
+def calls_words(load: StationLoad) -> str:
+    """Return the number of calls and errors, and the slowest action."""
+    action = slowest(load)
+    worst = "" if action is None else f"; the slowest action was {action.action}, p99 {milliseconds(action.p99_ms)} ms"
+    return f"{count(load.calls, 'OCPP call')}, {count(load.errors, 'error')}{worst}"
+
+
+def energy_words(load: StationLoad) -> str:
+    """Return what the meters counted."""
+    return f"the meters counted {energy(load.energy_wh)} in {count(len(load.transactions), 'transaction')}"
+
+
+def storm_words(storm: OcppStorm) -> str:
+    """Return how the stations came back."""
+    if not storm.stations:
+        return f"the storm at {duration(storm.from_s)} hit no station that had been accepted"
+    began = f"after the storm at {duration(storm.from_s)}"
+    if storm.recovery_s is None:
+        return f"{began}, {storm.back:,} of {count(storm.stations, 'station')} came back"
+    return f"{began}, {count(storm.stations, 'station')} came back within {duration(storm.recovery_s)}"
+
+
+def sentences(load: StationLoad) -> list[str]:
+    """Return the summary."""
+    storms = map(storm_words, load.storms[:_REASONS_NAMED])
+    return [sentence(each) for each in (connections_words(load), calls_words(load), *storms, energy_words(load))]
+
+
+def judge_central_system(
+    load: StationLoad | None, generator: GeneratorHealth, limits: Sequence[LimitVerdict]
+) -> tuple[str, str]:
+    """Return the verdict and its reason. Only limits can fail; a run in which no station was accepted was no load test."""
+    reasons = [*generator.reasons, *([] if load is not None and load.accepted else [NOBODY_ACCEPTED])]
+    failed = [sentence(f"the limit {failed_words(limit)}") for limit in limits if limit.fails_the_run]
+    held = f"{sum(limit.verdict == PASS for limit in limits)} of {count(len(limits), 'limit')} held."
+    words = failed or [held if limits else "The scenario has no limits, so nothing could fail."]
+    if reasons and not failed:
+        words = [sentence(f"the run proves nothing: {listed(reasons)}")]
+    return FAIL if failed else INVALID if reasons else PASS, " ".join([*words, NOT_CHECKED])
+
+
+def station_notes(load: StationLoad | None) -> Iterator[Note]:
+    """Yield warnings about what a run in real time may hide behind its verdict."""
+    if load is None:
+        return
+    failed = [
+        (number, f"{action.action}: {reason} ({number:,})")
+        for action in load.actions
+        for reason, number in action.reasons.items()
+    ]
+    if load.errors or load.accepted < load.stations or not load.transactions:
+        named = listed(words for _, words in sorted(failed, key=lambda each: -each[0])[:_REASONS_NAMED])
+        found = (
+            f"{load.stations - load.accepted:,} of {count(load.stations, 'station')} never got accepted"
+            if load.accepted < load.stations
+            else "",
+            f"{share(load.errors, load.calls)} of the OCPP calls failed" if load.errors else "",
+            "" if load.transactions else "no transaction began",
+        )
+        words = sentence(listed(found))
+        if named:
+            words += f" The most frequent errors and refusals: {named}."
+        elif not load.transactions:
+            words += " Drivers come after network.stations.pause_s."
+        yield Note(key="network.stations", text=words)
+    if load.undelivered:
+        words = f"Stations still had {count(load.undelivered, 'message')} about transactions when the run ended"
+        yield Note(key="network.stations.delivery_s", text=f"{words}; network.stations.delivery_s gives them longer.")
+
+
+def chart(load: StationLoad) -> Markup:
+    """Draw connections, calls and latency over time, one above the other."""
+    return joined(_chart(load, size) for size in (WIDE, NARROW))
+
+
+def _chart(load: StationLoad, size: Size) -> Markup:
+    series = load.timeline
+    x = Scale(0, series.bucket_s * len(series.calls), _LEFT, size.width - _RIGHT)
+
+    def per_s(counts: Sequence[int]) -> list[float | None]:
+        return [each / series.bucket_s for each in counts]
+
+    errors = [("unavailable", per_s(series.errors))] if any(series.errors) else []
+    panels: list[tuple[str, float, Sequence[tuple[str, Sequence[float | None]]]]] = [
+        ("stations", 110, [("refused", series.connected), ("accepted", series.accepted)]),
+        ("calls a second", 64, [("unknown", per_s(series.calls)), *errors]),
+        ("p99 latency of calls, ms", 64, [("unknown", series.p99_ms)]),
+    ]
+    parts: list[str] = []
+    bottom = -_BELOW
+    for name, height, curves in panels:
+        top = bottom + _BELOW + _ABOVE
+        bottom = top + height
+        ticks = round_ticks(max((value or 0 for _, values in curves for value in values), default=0), 2)
+        y = Scale(0, ticks[-1], bottom, top)
+        parts += [text(name, 0, top - 12, "axis-name"), *(_band(storm, x, top, height) for storm in load.storms)]
+        for tick in ticks:
+            parts.append(line(x.at_low, y(tick), x.at_high, y(tick), "axis" if tick == 0 else "grid"))
+            parts.append(text(numeral(tick), x.at_low - 6, y(tick) + 4, "tick", "end"))
+        parts += [_curve(values, series.bucket_s, x, y, ink) for ink, values in curves]
+    step_s = time_step_s(x.high, 8 if size.wide else 4)
+    for at_s in (step_s * each for each in range(int(x.high / step_s) + 1)):
+        anchor = "end" if x(at_s) > x.at_high - 24 else "middle"
+        parts += [line(x(at_s), bottom, x(at_s), bottom + 5, "axis")]
+        parts += [text(duration(at_s) if at_s else "0", x(at_s), bottom + 18, "tick", anchor)]
+    return figure_svg(size, bottom + _BELOW + _FOOT, " ".join(sentences(load)), parts)
+
+
+def _band(storm: OcppStorm, x: Scale, top: float, height: float) -> Markup:
+    left, right = x(storm.from_s), x(x.high if storm.to_s is None else storm.to_s)
+    title = element("title", sentence(storm_words(storm)))
+    return element("rect", title, x=left, y=top, width=max(2.0, right - left), height=height, class_="fault")
+
+
+def _curve(values: Sequence[float | None], bucket_s: float, x: Scale, y: Scale, ink: str) -> Markup:
+    """Draw steps, with gaps where there is no value."""
+    steps = (
+        f"{'L' if at and values[at - 1] is not None else 'M'}{number(x(at * bucket_s))} {number(y(value))}"
+        f"H{number(x((at + 1) * bucket_s))}"
+        for at, value in enumerate(values)
+        if value is not None
+    )
+    return element("path", d="".join(steps), class_=f"curve ink-{ink}")

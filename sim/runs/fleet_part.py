@@ -1,0 +1,194 @@
+"""A worker process that plays a part of a fleet, as the main process tells it.
+
+It ends when the main process does or the calls stop, so that its load never outlasts the main process.
+"""
+
+import asyncio
+import gc
+import os
+import socket
+import time
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass
+from io import BytesIO
+from threading import Thread
+from typing import Any, NoReturn
+
+from simpy import Environment
+from yarl import URL
+
+from nodes.util.infrequent_gc import GC_THRESHOLDS
+from nodes.util.process import allow_open_files
+from nodes.version import VERSION
+from sim.engine.pacing import Pacer
+from sim.engine.randomness import Randomness
+from sim.errors import WorkerError
+from sim.fleet.fleet import Fleet
+from sim.fleet.pooled_client import PooledClient
+from sim.history import BufferedHistoryWriter, Json
+from sim.power_log import PowerLog
+from sim.processes.child import serve
+from sim.scenario.schema import Scenario
+from sim.worlds.credentials import Credentials
+from sim.worlds.http_target import HttpTarget
+from sim.worlds.process import resource_usage
+
+_SILENCE_S = 30.0
+"""Without a call for so long during a run, the main process is taken for lost."""
+_IDLE_S = 3_600.0
+"""The same between runs, when the main process may be auditing a large one."""
+_CONNECT_S = 5.0
+_OTHER_FILES = 64
+
+
+@dataclass(frozen=True, slots=True)
+class Assignment:
+    """What all workers of a run get. The fleet is planned already, so they need none of the scenario's files."""
+
+    scenario: Scenario
+    fleet: Fleet
+    urls: dict[str, str]
+    credentials: Credentials | None
+    run_id: str
+    driver_suffix: str
+
+
+@dataclass(frozen=True, slots=True)
+class Update:
+    """What has happened at a worker since its last update."""
+
+    lines: bytes
+    """Of its history."""
+    until_ns: int
+    """None of its later lines will have an earlier time."""
+    counts: Counter[str]
+    departed: int
+    connection_waits: int
+    is_last: bool
+    resources: Json | None
+    """CPU time of the run and memory, in the last update."""
+    charges: Sequence[Json] = ()
+    """Records of its power log."""
+
+
+class _Run:
+    """A worker's part of one run."""
+
+    def __init__(self, assignment: Assignment, start_ns: int) -> None:
+        scenario, environment = assignment.scenario, Environment()
+        self._cpu_before_s = time.process_time()
+        self._fleet = assignment.fleet
+        self._file = BytesIO()
+        self._target = HttpTarget(assignment.urls, scenario.client.connections_max, assignment.credentials)
+        self._pacer = Pacer(environment, scenario.time.scale, start_ns)
+        self._client = PooledClient(
+            scenario=scenario,
+            environment=environment,
+            bridge=self._pacer,
+            target=self._target,
+            history=BufferedHistoryWriter(self._file),
+            randomness=Randomness(scenario.seed),
+            city=self._fleet.city,
+            run_id=assignment.run_id,
+            closing=environment.event(),
+            scale=scenario.time.scale,
+            fleet_size=self._fleet.numbers,
+            driver_suffix=assignment.driver_suffix,
+        )
+        self._charges: list[Json] = []
+        self._client.power_log = PowerLog(self._charges.append)  # the main process has logged the sites
+        environment.timeout(self._fleet.end_s).callbacks.append(self._close)
+        self._is_told_to_close = False
+        self._playing = asyncio.ensure_future(self._pacer.run(self._fleet.start(self._client)))
+
+    def _close(self, _: object) -> None:
+        if not self._client.closing.triggered:
+            self._client.closing.succeed()
+
+    async def update(self, *, closes: bool, stops: bool) -> Update:
+        """Return what is new. ``closes``: the vehicles must unplug now; ``stops``: end at once. Raises what they raised."""
+        client = self._client
+        if closes and not self._is_told_to_close:
+            self._is_told_to_close = True
+            self._pacer.event_of(asyncio.sleep(0)).callbacks.append(self._close)  # at the present time, by the pacer
+        resources = None
+        if is_last := stops or self._playing.done():
+            self._playing.cancel()
+            self._pacer.close()
+            await asyncio.wait([self._playing])
+            await self._target.close()
+            if not self._playing.cancelled():
+                self._playing.result()
+            if used := resource_usage(os.getpid()):
+                resources = used | {"cpu_s": round(time.process_time() - self._cpu_before_s, 2)}
+        client.history.flush()
+        news = self._file.getvalue(), self._pacer.elapsed_ns(), client.counts, self._fleet.departed
+        update = Update(*news, client.connection_waits, is_last, resources, list(self._charges))
+        self._charges.clear()
+        self._file.seek(0)
+        self._file.truncate()
+        client.counts, self._fleet.departed, client.connection_waits = Counter(), 0, 0
+        return update
+
+
+class _Worker:
+    """The calls that a worker answers, in their order."""
+
+    def __init__(self) -> None:
+        self.run: _Run | None = None
+        self._assignment: Assignment | None = None
+
+    async def hello(self) -> tuple[str, str]:
+        """Return Recarga's version and the machine's name."""
+        return VERSION, socket.gethostname()
+
+    async def prepare(self, assignment: Assignment, index: int, count: int) -> None:
+        """Take every ``count``-th vehicle, from ``index`` on. Raises ``OSError`` if a node can't be reached from here."""
+        for url in map(URL, assignment.urls.values()):
+            try:
+                socket.create_connection((url.raw_host, url.port or 0), _CONNECT_S).close()
+            except OSError as error:
+                raise OSError(f"{url} cannot be reached from there: {error}") from error
+        allow_open_files(len(assignment.urls) * assignment.scenario.client.connections_max + _OTHER_FILES)
+        assignment.fleet.prepare(index, count)
+        self._assignment = assignment
+
+    async def start(self, start_ns: int) -> None:
+        """Begin at that time of this machine's monotonic clock."""
+        assert self._assignment is not None
+        self.run = _Run(self._assignment, start_ns)
+
+    async def update(self, closes: bool, stops: bool) -> Update:
+        """See ``_Run.update``."""
+        assert self.run is not None
+        update = await self.run.update(closes=closes, stops=stops)
+        if update.is_last:
+            self.run = None
+        return update
+
+
+def _new_loop() -> asyncio.AbstractEventLoop:
+    try:
+        import uvloop
+    except ImportError:
+        return asyncio.new_event_loop()
+    return uvloop.new_event_loop()
+
+
+def run_worker() -> NoReturn:
+    """The program of a worker process. Its event loop has a thread of its own."""
+    gc.freeze()
+    gc.set_threshold(*GC_THRESHOLDS)
+    loop, worker = _new_loop(), _Worker()
+    Thread(target=loop.run_forever, daemon=True).start()
+
+    def answer(name: str, *arguments: Any) -> Any:
+        if name == "clock":
+            return time.monotonic_ns()
+        try:
+            return asyncio.run_coroutine_threadsafe(getattr(worker, name)(*arguments), loop).result()
+        except Exception as error:
+            raise WorkerError(str(error) if isinstance(error, OSError) else repr(error)) from error
+
+    serve(answer, lambda: _IDLE_S if worker.run is None else _SILENCE_S)

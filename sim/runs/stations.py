@@ -1,0 +1,75 @@
+"""Charging stations in local and remote runs."""
+
+from collections.abc import AsyncIterator, Callable, Generator, Iterable, Mapping
+from contextlib import asynccontextmanager
+from dataclasses import dataclass
+from secrets import token_hex
+from typing import Any
+
+from simpy.events import Event
+
+from sim.engine.randomness import Randomness
+from sim.fleet.city import City, CityStation, build_city
+from sim.fleet.client import FleetClient
+from sim.runs.event_loop import uninterrupted
+from sim.scenario.schema import Scenario
+from sim.worlds.live_stations import LiveStations
+from sim.worlds.remote import RemoteWorld
+from sim.worlds.station_registry import StationRegistry
+from sim.worlds.stations import account_of
+
+_TICK_S = 0.02
+
+
+async def own_stations(scenario: Scenario, city: City, urls: Mapping[str, str]) -> LiveStations:
+    """Register the stations at nodes that the run has started, and return them."""
+    registry = StationRegistry(urls, {})
+    accounts = [account_of(place, scenario.network.stations) for place in city.stations]
+    await registry.register(accounts)
+    return LiveStations(scenario, accounts, registry.endpoints, city.power_site_of)
+
+
+@dataclass(frozen=True, slots=True)
+class GuestStations:
+    """Stations that are registered at remote nodes, with the id of their run."""
+
+    run_id: str
+    places: list[CityStation]
+    stations: LiveStations
+
+
+@asynccontextmanager
+async def guest_stations(
+    scenario: Scenario, world: RemoteWorld, warn: Callable[[Iterable[str]], None]
+) -> AsyncIterator[GuestStations | None]:
+    """Register the scenario's stations, if it has any, and remove them afterwards. Raises ``RemoteError``, and
+    ``ConnectError`` if no WebSocket gets through to the first node.
+    """
+    if not scenario.network.stations.per_node:
+        yield None
+        return
+    run_id, registry = token_hex(4), StationRegistry(world.urls, world.credentials.operator)
+    try:
+        city = build_city(scenario.network, 0, Randomness(scenario.seed))
+        accounts = await registry.register_as_guest(city, scenario.network.stations, run_id)
+        world.point_ids |= registry.point_ids
+        stations = LiveStations(scenario, accounts, registry.endpoints)
+        await stations.probe()
+        yield GuestStations(run_id, [each.place for each in accounts], stations)
+    finally:
+        warn(await uninterrupted(registry.remove()))
+
+
+def keep_time(client: FleetClient) -> Generator[Event, Any, None]:
+    """SimPy's time only advances with its events, and the stations' drivers read it from coroutines."""
+    while True:
+        yield client.environment.timeout(_TICK_S * client.scale)
+
+
+def with_lateness_of(stations: LiveStations, client: FleetClient) -> dict[str, Any]:
+    """Return the members of the history's ``end`` about lateness: that of vehicles or stations, whichever is higher."""
+    both = (stations.lateness, client.lateness)
+    return {
+        "late_ms_p99": max(each.percentile_ms(0.99) for each in both),
+        "late_ms_max": max(each.max_ms for each in both),
+    }

@@ -1,0 +1,45 @@
+"""Tariffs in files beside a scenario. They are read into it, so that run folders and other machines don't need the files."""
+
+from collections.abc import Callable
+from pathlib import Path as FilePath
+
+from nodes.documents import Document, DocumentError, Path, Plain, read_document
+from nodes.domain.tariffs.pricing import read_tariff
+from sim.scenario.shipped import exists
+
+_SUFFIXES = (".json", ".yaml", ".yml")
+
+
+def with_tariff_paths(data: Plain, folder: FilePath) -> Plain:
+    """Return a scenario's data with the files of its tariffs in a folder."""
+    return _replaced(data, (), lambda name, _: str(folder / name))
+
+
+def with_tariff_files(document: Document) -> Plain:
+    """Return a scenario's data with the content of each tariff's file in its place. Raises ``DocumentError``."""
+
+    def content(name: str, path: Path) -> Plain:
+        if not exists(FilePath(name)):
+            raise document.error(path, f"there is no file {name}")
+        file = read_document(name)
+        data = file.data
+        if isinstance(data, dict):  # the scenario checks currency and groups
+            data = {"currency": "EUR"} | {key: value for key, value in data.items() if key != "groups"}
+        if problems := read_tariff(data).problems:
+            raise DocumentError(file.problem(each.path, each.message, on_key=each.on_key) for each in problems)
+        return file.data
+
+    return _replaced(document.data, (), content)
+
+
+def _replaced(data: Plain, path: Path, change: Callable[[str, Path], Plain]) -> Plain:
+    """Return the data with every name of a tariff's file changed."""
+    if path[-1:] == ("tariff",) or path[:-1] == ("tariffs",):
+        return change(data, path) if isinstance(data, str) and data.lower().endswith(_SUFFIXES) else data
+    if path and path[0] not in ("tariffs", "network"):
+        return data
+    if isinstance(data, dict):
+        return {key: _replaced(value, (*path, key), change) for key, value in data.items()}
+    if isinstance(data, list):
+        return [_replaced(value, (*path, number), change) for number, value in enumerate(data)]
+    return data

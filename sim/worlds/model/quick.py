@@ -1,0 +1,331 @@
+"""The world of a quick run (``sim.experiments.quick_run``): points that only ever accept, and drivers who can rely on that.
+
+It knows the plain course of a visit: a free point, a window that the terms allow, a stop within the window. Anything else raises
+``NotQuick``, and the nodes' own rules (``ModelPoints``) play the run instead. At points with a tariff those rules also follow
+each visit, for its bill.
+"""
+
+from collections.abc import Collection, Generator, Hashable, Iterator, Sequence
+from dataclasses import dataclass, field
+from itertools import islice
+from typing import Any
+
+from simpy.events import Event
+
+from nodes.domain.amounts import cost_minor, plausible_energy_wh
+from nodes.domain.billing.bill import Bill
+from nodes.domain.commands import Meter, PlugIn, Reserve, StartReservation, Stop
+from nodes.domain.ids import owner_of
+from nodes.domain.point import Connector, Point
+from nodes.domain.reservation_rules import against_terms
+from nodes.requests.request import Request
+from sim.fleet.charging_stay import Stay
+from sim.fleet.client import Answered, Identity
+from sim.fleet.driver import SEARCH_LIMIT, Driver
+from sim.fleet.intake import Intake
+from sim.fleet.plan import Plan
+from sim.fleet.point_queue import QueuePosition
+from sim.fleet.request_outcome import RequestOutcome
+from sim.fleet.supply import Supply
+from sim.fleet.target import PointSearch
+from sim.fleet.vehicle import Vehicle
+from sim.fleet.walk_in import WalkIn
+from sim.history import Json
+from sim.measure.columns import Operations, Outcome
+from sim.measure.databases import NodeDatabase, PointRecord, Sale, SessionRecord, WindowRecord, by_kind
+from sim.worlds.model.client import ModelClient
+
+_SIGHT_MARGIN = 1.1
+"""Places are drawn on a flat map, and searched on a sphere."""
+
+
+class NotQuick(Exception):
+    """Something happened that only the nodes' rules decide."""
+
+
+@dataclass(slots=True)
+class _Pool:
+    """Equal points that the same drivers use. Which of them one takes changes no figure of a sweep, so nobody searches."""
+
+    points: frozenset[str]
+    connector: Connector | None
+    free: dict[str, None]
+
+
+@dataclass(slots=True)
+class _Window:
+    """A reserved window."""
+
+    start_ms: int
+    end_ms: int
+
+
+@dataclass(slots=True)
+class _QuickPoint:
+    """A point, and what has happened at it."""
+
+    state: Point
+    """Changes only under a tariff."""
+    pool: _Pool | None = None
+    windows: dict[str, _Window] = field(default_factory=dict)
+    """Those in force, by the driver's id, which without a tariff also serves as that of reservation and session."""
+    ended: list[SessionRecord] = field(default_factory=list)
+
+    def reserve(self, driver_id: str, start_ms: int, end_ms: int, now_ms: int) -> None:
+        """Reserve a window."""
+        if start_ms < now_ms or against_terms(self.state, start_ms, end_ms, now_ms) is not None:
+            raise NotQuick
+        if self.windows:
+            self._require_free(start_ms, end_ms)
+        self.windows[driver_id] = _Window(start_ms, end_ms)
+
+    def begin(self, driver_id: str, now_ms: int) -> None:
+        """Begin a reserved window on time. By rounding that may be a millisecond early."""
+        window = self.windows[driver_id]
+        if not 0 <= window.start_ms - now_ms <= 1:
+            raise NotQuick
+        if now_ms < window.start_ms:
+            self._require_free(now_ms, window.start_ms)
+            window.start_ms = now_ms
+
+    def _require_free(self, start_ms: int, end_ms: int) -> None:
+        for other in self.windows.values():
+            if start_ms < other.end_ms and other.start_ms < end_ms:
+                raise NotQuick
+
+
+@dataclass(slots=True, kw_only=True)
+class QuickClient(ModelClient):
+    """Answers requests without recording them. It keeps the sessions, the reservations and the vehicles' outcomes."""
+
+    operations: Operations = field(default_factory=Operations)
+    """The requests to reserve."""
+    outcomes: list[Json] = field(default_factory=list)
+    """The history's lines about the vehicles' outcomes, as far as measures read them."""
+    bills: list[Bill] = field(default_factory=list)
+    """Those that ``points`` has issued. A later one replaces that with its id."""
+    _by_id: dict[str, _QuickPoint] = field(init=False)
+    _occupied: set[str] = field(default_factory=set)
+    _pools: dict[str | None, _Pool] = field(default_factory=dict)
+    """By site; None: the points of a scenario without sites."""
+
+    def __post_init__(self) -> None:
+        super(QuickClient, self).__post_init__()  # a dataclass with slots is another class than the one being defined
+        self._by_id = {point.id: _QuickPoint(point) for point in self.points}
+        for state in self.points:
+            terms = state.spec.terms
+            if not (terms.early_start_s and terms.no_show_s and terms.late_stop_s):
+                raise NotQuick  # without these tolerances a millisecond decides
+            if terms.max_reservations or terms.max_reserved_s:
+                raise NotQuick
+        if any(kind.move_share for kind in self.scenario.fleet.classes):
+            raise NotQuick
+        for site, ids in self._car_parks():
+            points = [self._by_id[each] for each in ids]
+            if len({self._offer(point.state) for point in points}) == 1:
+                pool = self._pools[site] = _Pool(frozenset(ids), points[0].state.spec.connector, dict.fromkeys(ids))
+                for point in points:
+                    point.pool = pool
+
+    def _car_parks(self) -> Iterator[tuple[str | None, Sequence[str]]]:
+        """Yield the sets of points of which every driver sees all or none, each with its site's slug."""
+        network, fleet, city = self.scenario.network, self.scenario.fleet, self.city
+        if fleet.replay is not None and fleet.replay.site is None:
+            return
+        if fleet.replay is not None or not fleet.mean_vehicles(self.scenario.time.duration_s):
+            for spec, site in zip(network.sites, city.sites, strict=True):
+                if spec.points is None:
+                    yield site.slug, site.points
+        is_in_sight = _SIGHT_MARGIN * 2 * network.area.radius_m < fleet.look_radius_m
+        if (
+            is_in_sight
+            and not (network.sites or network.points_files or city.stations)
+            and len(city.points) <= SEARCH_LIMIT
+        ):
+            yield None, list(city.by_id)
+
+    def _offer(self, point: Point) -> Hashable:
+        """Return all that matters of a point to a visit."""
+        spec, site = point.spec, self.city.power_site_of[point.id]
+        is_told_apart = site.power is not None and ":" in site.power.scheduler  # a user's scheduler may go by the id
+        power = site.name, site.loads.get(point.id), site.min_w.get(point.id), point.id if is_told_apart else None
+        prices = self.city.prices.get(point.id)
+        return spec.max_power_w, spec.connector, spec.price_per_kwh_minor, spec.currency, spec.terms, power, prices
+
+    def pool_of(self, plan: Plan) -> _Pool | None:
+        """Return the points that a driver can use, if they are interchangeable."""
+        pool = self._pools.get(None if plan.site is None else plan.site.slug)
+        return pool if pool is not None and (plan.connectors is None or pool.connector in plan.connectors) else None
+
+    def search_points(self, caller: Identity, node_id: str, search: PointSearch) -> Event:
+        """See ``FleetClient.search_points``. Only drivers without reservations search, so what isn't occupied is free."""
+        del caller, node_id
+        without = () if search.free_from_ms is None else (self._occupied,)
+        near = self.points._near(search, without)  # noqa: SLF001 - of this package
+        return Answered(RequestOutcome("ok", 200, {"items": list(map(self._items.__getitem__, near[: search.limit]))}))
+
+    def answer(self, request: Request, node_id: str, class_name: str) -> Json:
+        """Carry out a request, and return the response's body. Raises ``NotQuick`` instead of refusing."""
+        point, action, now_ms = self._by_id[request.point_id], request.action, self.civil_ms()
+        decided = None if point.state.spec.tariff_id is None else self._decide(request, now_ms)
+        if type(action) is Stop:
+            return self._stop(point, action, now_ms, decided)
+        if type(action) is StartReservation and action.driver_id is not None:
+            point.begin(action.driver_id, now_ms)
+            started = self._start(point, action.driver_id, now_ms)
+            return decided or started
+        if type(action) is Reserve:
+            start_ms, end_ms, time_ns = action.start_ms, action.end_ms, self.bridge.elapsed_ns()
+            point.reserve(action.driver_id, start_ms, end_ms, now_ms)
+            row = self.operations.send("reserve", node_id, request.point_id, time_ns, time_ns, class_name)
+            self.operations.complete(row, Outcome.ACCEPTED, "", time_ns)
+            return decided or {
+                "id": action.driver_id,
+                "point_id": point.state.id,
+                "start_ms": start_ms,
+                "end_ms": end_ms,
+            }
+        if type(action) is Meter and decided is not None:
+            return decided
+        raise NotQuick
+
+    def _decide(self, request: Request, now_ms: int) -> Json:
+        outcome = self.points.ask(request, now_ms)
+        if outcome.kind != "ok":
+            raise NotQuick
+        body: Json = outcome.body
+        return body
+
+    def plug_in(self, point_id: str, driver_id: str, end_ms: int) -> Json:
+        """Start the session of a driver without a reservation. Raises ``NotQuick``."""
+        point, now_ms = self._by_id[point_id], self.civil_ms()
+        point.reserve(driver_id, now_ms, end_ms, now_ms)
+        started = self._start(point, driver_id, now_ms)
+        if point.state.spec.tariff_id is None:
+            return started
+        return self._decide(Request(point_id, PlugIn(driver_id, end_ms)), now_ms)
+
+    def _start(self, point: _QuickPoint, session_id: str, now_ms: int) -> Json:
+        identifier = point.state.id
+        self._occupied.add(identifier)
+        if point.pool is not None:
+            del point.pool.free[identifier]
+        return {"id": session_id, "point_id": identifier, "started_ms": now_ms}
+
+    def _stop(self, point: _QuickPoint, action: Stop, now_ms: int, decided: Json | None) -> Json:
+        identifier, spec, window = point.state.id, point.state.spec, point.windows.pop(action.driver_id or "")
+        started_ms, energy_wh = window.start_ms, action.energy_wh or 0
+        if now_ms > window.end_ms or energy_wh > plausible_energy_wh(spec.max_power_w, now_ms - started_ms, None):
+            raise NotQuick
+        is_billed = decided is not None
+        cost = cost_minor(energy_wh, spec.price_per_kwh_minor) if decided is None else decided["cost_minor"]
+        point.ended.append(
+            SessionRecord(identifier, started_ms, now_ms, energy_wh, cost, spec.currency, False, is_billed)
+        )
+        self._occupied.discard(identifier)
+        if point.pool is not None:
+            point.pool.free[identifier] = None
+        return {"ended_ms": now_ms, "energy_wh": energy_wh, "cost_minor": cost}
+
+    def record_vehicle_outcome(self, caller: Identity, outcome: str, **facts: Any) -> None:
+        """See ``FleetClient.record_vehicle_outcome``."""
+        facts["fate"] = outcome
+        self.outcomes.append({"value": facts, "class": caller.class_name, "civil_ms": self.civil_ms()})
+
+    def databases(self) -> list[NodeDatabase]:
+        """Return what the nodes' databases would hold. Raises ``NotQuick`` if a window is still in force."""
+        found = {node_id: NodeDatabase(node_id, 1, 0, [], [], [], {}) for node_id in self.city.node_ids}
+        for identifier, point in sorted(self._by_id.items()):
+            if point.windows:
+                raise NotQuick
+            database, spec = found[owner_of(identifier)], point.state.spec
+            database.points.append(PointRecord(identifier, spec.name, spec.max_power_w, spec.connector, spec.currency))
+            database.sessions.extend(point.ended)
+            database.windows.extend([WindowRecord(identifier, each[1], each[2] or 0) for each in point.ended])
+        for bill in {each.id: each for each in self.bills}.values():
+            lines = ((line.kind, line.excl_minor, line.incl_minor) for line in bill.lines)
+            when = bill.point_id, bill.started_ms, bill.ended_ms, bill.currency
+            found[owner_of(bill.point_id)].bills.append(Sale(*when, bill.excl_minor, bill.incl_minor, by_kind(lines)))
+        return list(found.values())
+
+
+class _QuickDriver(Driver):
+    """Needs no keys and no retries."""
+
+    client: QuickClient
+
+    def new_key(self) -> str:
+        return ""
+
+    def request(
+        self, f: str, request: Request, value: Json, *, patient: bool = True
+    ) -> Generator[Event, Any, RequestOutcome]:
+        del f, value, patient
+        yield from ()
+        return RequestOutcome("ok", 200, self.client.answer(request, self._node_id, self.plan.class_name))
+
+
+class _QuickStay(Stay):
+    """Sends only meter readings that a tariff needs: within the window, no other changes anything."""
+
+    def _stay_plugged(
+        self,
+        session: Json,
+        intake: Intake,
+        supply: Supply | None,
+        window_end_s: float,
+        leaves_s: float,
+        when_full: bool,
+    ) -> Generator[Event, Any, None]:
+        driver, client = self.driver, self.driver.client
+        if client.city.prices and self._readings_count(session, intake, supply):
+            yield from super()._stay_plugged(session, intake, supply, window_end_s, leaves_s, when_full)
+            return
+        if when_full and supply is None and intake.full_s < leaves_s:
+            leaves_s = intake.full_s
+        while (now_s := driver.now_s) < leaves_s and not (
+            (when_full and now_s >= intake.full_s) or client.closing.triggered
+        ):
+            yield from client.pause(leaves_s - now_s) if supply is None else supply.wait(leaves_s - now_s)
+
+
+class _QuickWalkIn(WalkIn):
+    """Leaves out searches among interchangeable points, and what only helps against refusals."""
+
+    _driver: _QuickDriver
+
+    def _visible_points(
+        self, start_s: float | None, position: QueuePosition | None = None
+    ) -> Generator[Event, Any, list[str]]:
+        client = self._driver.client
+        if (pool := client.pool_of(self._driver.plan)) is None:
+            return (yield from super()._visible_points(start_s, position))
+        if self._driver.judge_price is not None and not self._driver.affordable(list(islice(pool.free, 1))):
+            return []
+        for point_id in reversed(pool.free):
+            if not client.queue.is_claimed_before(point_id):
+                return [point_id]
+        return []
+
+    def _acceptable_points(self) -> Generator[Event, Any, Collection[str]]:
+        pool = self._driver.client.pool_of(self._driver.plan)
+        if pool is None:
+            return (yield from super()._acceptable_points())
+        return pool.points if self._driver.affordable([next(iter(pool.points))]) else ()
+
+    def _choose(self, free: list[str]) -> list[str]:
+        return free if len(free) < 2 else super()._choose(free)
+
+    def _plug_in_at(self, point_id: str) -> Generator[Event, Any, RequestOutcome]:
+        driver = self._driver
+        driver.attempts += 1
+        self.end_ms = driver.civil_ms(driver.plan.end_of_stay_s(driver.now_s))
+        driver.client.queue.taken(point_id)
+        yield from ()
+        return RequestOutcome("ok", 200, driver.client.plug_in(point_id, driver.id, self.end_ms))
+
+
+class QuickVehicle(Vehicle):
+    """A vehicle whose client is a ``QuickClient``."""
+
+    _DRIVER, _STAY, _WALK_IN = _QuickDriver, _QuickStay, _QuickWalkIn

@@ -1,0 +1,64 @@
+"""A node's archive on a simulated disk: the production code on real files, with delays, crashes and a full disk."""
+
+import asyncio
+import errno
+import os
+from collections import Counter
+from collections.abc import Callable
+from pathlib import Path
+from random import Random
+
+from nodes.history.archive_folder import ArchiveFolder, Draft
+
+_STEP_S = 0.2
+"""A call takes up to this long."""
+_CRASH_WITHIN_S = 1.0
+"""After the call that causes it, so that it also hits the commits that follow."""
+_FULL_SHARE = 0.25
+"""Of the faults. The others are crashes."""
+
+
+class VirtualArchive(ArchiveFolder):
+    """One process's access to the archive, which all processes of a node share. Set its callbacks before it is used."""
+
+    def __init__(self, root: Path, node_id: str, epoch: int, rng: Random, counts: Counter[str]) -> None:
+        super().__init__(root, node_id, epoch)
+        self.fault_share: Callable[[], float] = lambda: 0.0
+        self.crash_in: Callable[[float], object] = lambda _delay_s: None
+        self.is_detached: Callable[[], bool] = lambda: False
+        """Whether the node has moved away with its database and its archive."""
+        self._rng = rng
+        self._counts = counts
+        self._synced: set[Path] = set()
+        self._unsynced: list[Path] = []
+
+    async def run(self, step: Callable[..., None], *arguments: object) -> None:
+        """See ``ArchiveFolder.run``."""
+        await asyncio.sleep(self._rng.uniform(0, _STEP_S))
+        if self.is_detached():
+            raise OSError(errno.EIO, os.strerror(errno.EIO))
+        if step != self.prepare and self._rng.random() < self.fault_share():
+            if self._rng.random() < _FULL_SHARE:
+                self._counts["archive_full"] += 1
+                raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+            self._counts["crash_at_archive"] += 1
+            self.crash_in(self._rng.uniform(0, _CRASH_WITHIN_S))
+        step(*arguments)
+
+    def sync(self, draft: Draft) -> None:
+        """See ``ArchiveFolder.sync``."""
+        self._synced.add(draft.path)
+
+    def publish(self, draft: Draft, name: str) -> None:
+        """See ``ArchiveFolder.publish``. It syncs no real disk."""
+        path = self.root / name
+        path.parent.mkdir(exist_ok=True)
+        draft.path.replace(path)
+        self._counts["archive_files"] += 1
+        if draft.path not in self._synced:
+            self._unsynced.append(path)
+
+    def crash(self) -> None:
+        """Simulate a power loss: files that weren't synced are empty."""
+        for path in self._unsynced:
+            path.write_bytes(b"")

@@ -1,0 +1,221 @@
+"""An operator who publishes tariffs, reads, corrects and refunds bills, and assigns energy, through the nodes' API.
+
+What it asks and is shown goes into the run's ``bills.jsonl`` (``sim.audit.bill_rows``).
+"""
+
+import asyncio
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from itertools import count
+from random import Random
+from urllib.parse import urlencode
+from zoneinfo import ZoneInfo
+
+import orjson
+
+from nodes.cluster.peers.http_encoding import HttpRequest
+from nodes.node import Node
+from nodes.responses.answer import Answer
+from sim.fleet.city import City
+from sim.history import Json
+from sim.scenario.schema import Scenario
+from sim.worlds.virtual.host import Host
+from sim.worlds.virtual.node_adapter import ApiAdapter
+from sim.worlds.virtual.received import ReceivedLog
+
+_ANSWER_S = 10.0
+_ATTEMPTS = 3
+_BILLS_READ = 30
+_DIMENSIONS = ("FLAT", "ENERGY", "TIME", "PARKING_TIME")
+_STEPS = (0, 1, 1, 60, 300, 500)
+_GROUPS_SHARE = 0.4
+"""Of the known drivers, those in a new version of a group."""
+
+
+class _Api(ApiAdapter):
+    """A node's routes, without middleware."""
+
+    def __init__(self, node: Node) -> None:
+        from fastapi import FastAPI  # which most virtual runs don't need
+
+        from nodes.api import errors
+        from nodes.api.app import ROUTERS
+        from nodes.api.request_handler import RequestHandler
+
+        self.node = node
+        self._app = FastAPI(openapi_url=None)
+        errors.install(self._app)
+        handler = RequestHandler(node, None)
+        self._app.router.routes.extend(route for make_router in ROUTERS for route in make_router(handler).routes)
+
+    async def call(self, method: str, path: str, body: Json | None) -> Answer:
+        content = b"" if body is None else orjson.dumps(body)
+        return await self._send(HttpRequest(method, path, {"Content-Type": "application/json"}, content))
+
+
+class BillingOperator:
+    """Acts ``virtual.billing_acts_per_hour`` times on average while vehicles arrive. Each act begins by reading bills."""
+
+    def __init__(
+        self, scenario: Scenario, city: City, hosts: Mapping[str, Host], received: ReceivedLog, rng: Random
+    ) -> None:
+        self.log = bytearray()
+        self._scenario = scenario
+        self._city = city
+        self._hosts = hosts
+        self._received = received
+        self._rng = rng
+        self._apis: dict[str, _Api] = {}
+        self._shown: dict[str, Json] = {}
+        self._drivers: dict[str, None] = {}
+        self._reasons = count(1)
+
+    async def run(self) -> None:
+        """Act until the scenario's duration is over. An exception in a route ends the run."""
+        rng, loop = self._rng, asyncio.get_running_loop()
+        per_s, until_s = self._scenario.virtual.billing_acts_per_hour / 3_600, self._scenario.time.duration_s
+        acts = (self._publish, self._regroup, self._correct, self._assign, self._read_as_driver)
+        while per_s and loop.time() + (pause_s := rng.expovariate(per_s)) < until_s:
+            await asyncio.sleep(pause_s)
+            node_id = rng.choice(self._city.node_ids)
+            for bill in await self._items(node_id, f"/v1/bills?limit={_BILLS_READ}"):
+                self._show(bill)
+            await rng.choices(acts, (2, 1, 3, 2, 1))[0](node_id)
+
+    async def _publish(self, node_id: str) -> None:
+        """Replace a tariff, and give it to a point: a new price per kWh takes a point's tariff away."""
+        if not (tariffs := await self._items(node_id, "/v1/tariffs")):
+            return
+        rng, host = self._rng, self._hosts[node_id]
+        former = rng.choice(tariffs)
+        now = datetime.fromtimestamp(host.clock.now_ms() / 1000, ZoneInfo(self._scenario.time.time_zone or "UTC"))
+        body = _random_tariff(rng, now) | {"currency": former["currency"], "groups": former["groups"]}
+        if made := await self._ask(node_id, "PUT", f"/v1/tariffs/{former['name']}", body):
+            self._write("tariff", id=made["id"], ver=self._apis[node_id].node.actor.journal.durable_ver)
+        point = rng.choice(self._city.points)
+        await self._ask(point.id.partition(".")[0], "PATCH", f"/v1/points/{point.id}", {"tariff": former["name"]})
+
+    async def _regroup(self, node_id: str) -> None:
+        for group in await self._items(node_id, "/v1/groups"):
+            self._drivers.update(dict.fromkeys(group["drivers"]))
+            drivers = [each for each in self._drivers if self._rng.random() < _GROUPS_SHARE]
+            await self._ask(node_id, "PUT", f"/v1/groups/{group['name']}", {"drivers": drivers})
+
+    async def _correct(self, node_id: str) -> None:
+        """Correct or refund a bill, which may have been replaced meanwhile."""
+        if (bill := self._some_bill(node_id)) is None:
+            return
+        rng = self._rng
+        changes: tuple[Json, ...] = (
+            {"energy_wh": rng.randint(0, 2 * bill["energy_wh"] + 500)},
+            {"driver_id": rng.choice(list(self._drivers))},
+            {"refund_minor": rng.randint(1, max(1, bill["incl_minor"]))},
+            {"is_free": True},
+        )
+        asked = rng.choice(changes)
+        body = {"refund_all": True} if "is_free" in asked else asked
+        await self._issue(node_id, f"/v1/bills/{bill['id']}/corrections", body, asked)
+
+    async def _assign(self, node_id: str) -> None:
+        """Bill a report that fitted no charge to a driver, or add it to a session's bill."""
+        stations = await self._items(node_id, "/v1/stations")
+        reports = [(station["id"], report) for station in stations for report in station["unassigned"]]
+        if not reports or (bill := self._some_bill(node_id)) is None:
+            return
+        station_id, report = self._rng.choice(reports)
+        energy_wh = report["energy_wh"] or self._rng.randint(1, 5_000)
+        is_added = bill["session_id"] is not None and bill["place"]["station_id"] == station_id
+        payer = {"session_id": bill["session_id"]} if is_added else {"driver_id": bill["driver_id"]}
+        asked = {"assigned_wh": energy_wh} | ({} if is_added else payer)
+        path = f"/v1/stations/{station_id}/unassigned/{report['number']}/assign"
+        await self._issue(node_id, path, payer | {"energy_wh": energy_wh}, asked)
+
+    async def _read_as_driver(self, node_id: str) -> None:
+        """Read a driver's bills and a quote, in which P12 then searches for others' data."""
+        driver_id, point = self._rng.choice([*self._drivers, "stranger"]), self._rng.choice(self._city.points)
+        for path in ("/v1/bills", f"/v1/points/{point.id}/quote"):
+            if body := await self._ask(node_id, "GET", f"{path}?{urlencode({'driver_id': driver_id})}"):
+                self._received.on_response(node_id, driver_id, orjson.dumps(body))
+                for bill in body.get("items", ()):
+                    self._show(bill)
+
+    def _some_bill(self, node_id: str) -> Json | None:
+        """Return one of the last bills that a node has shown."""
+        bills = [each for each in self._shown.values() if each["id"].startswith(f"{node_id}.") and not each["credits"]]
+        return self._rng.choice(bills[-_BILLS_READ:]) if bills else None
+
+    async def _issue(self, node_id: str, path: str, body: Json, asked: Json) -> None:
+        """Request a new bill. Half of the requests are sent again, as if the response was lost."""
+        reason = f"complaint {next(self._reasons)}"
+        self._write("correction", reason=reason, asked=asked)
+        for _ in range(self._rng.randint(1, 2)):
+            issued = await self._ask(node_id, "POST", path, body | {"reason": reason})
+            for bill in filter(None, (issued or {}).values()):
+                self._show(bill)
+
+    def _show(self, bill: Json) -> None:
+        if self._shown.get(bill["id"]) != bill:
+            self._shown[bill["id"]] = bill
+            self._drivers[bill["driver_id"]] = None
+            self._write("bill", bill=bill)
+
+    async def _items(self, node_id: str, path: str) -> list[Json]:
+        items: list[Json] = (await self._ask(node_id, "GET", path) or {}).get("items", [])
+        return items
+
+    async def _ask(self, node_id: str, method: str, path: str, body: Json | None = None) -> Json | None:
+        """Return the body of a successful response. A request without a decision is repeated a few times."""
+        for _ in range(_ATTEMPTS):
+            host = self._hosts[node_id]
+            if host.is_listening and host.node is not None:
+                if node_id not in self._apis or self._apis[node_id].node is not host.node:
+                    self._apis[node_id] = _Api(host.node)
+                task = host.spawn(self._apis[node_id].call(method, path, body))
+                await asyncio.wait([task], timeout=_ANSWER_S)
+                answer = task.result() if task.done() and not task.cancelled() else None
+                if answer is not None and answer.status < 429:
+                    return orjson.loads(answer.body) if answer.status < 300 else None
+            await asyncio.sleep(_ANSWER_S)
+        return None
+
+    def _write(self, kind: str, **members: object) -> None:
+        self.log += orjson.dumps({"type": kind, **members}, option=orjson.OPT_APPEND_NEWLINE)
+
+
+def _random_tariff(rng: Random, now: datetime) -> Json:
+    """Return a tariff in OCPI's form whose prices change within the next charges."""
+
+    def soon() -> str:
+        return f"{now + timedelta(minutes=rng.randint(1, 60)):%H:%M}"
+
+    def element(dimensions: tuple[str, ...], restrictions: Json) -> Json:
+        components = [
+            {"type": each, "price": rng.randint(0, 9_999) / (1_000 if "TIME" in each else 10_000)}
+            | {"step_size": rng.choice(_STEPS), "vat": rng.choice((0, 5.5, 19))}
+            for each in dimensions
+            if each == dimensions[1] or rng.random() < 0.7
+        ]
+        return {"price_components": components, "restrictions": restrictions}
+
+    restrictions: list[Json] = [
+        {"start_time": soon()},
+        {"end_time": soon()},
+        {
+            "day_of_week": [
+                ("MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY", "SUNDAY")[now.weekday()]
+            ]
+        },
+        {"start_date": f"{now + timedelta(days=1):%Y-%m-%d}"},
+        {rng.choice(("min_kwh", "max_kwh")): rng.randint(1, 40) / 10},
+        {rng.choice(("min_duration", "max_duration")): rng.randint(1, 1_800)},
+        {rng.choice(("min_power", "max_power")): rng.choice((4, 8, 15))},
+        {"min_current": rng.choice((17, 33))},
+    ]
+    elements = [element(_DIMENSIONS, each) for each in (*rng.sample(restrictions, rng.randint(0, 3)), {})]
+    reserved = rng.sample(("RESERVATION", "RESERVATION_EXPIRES"), rng.randint(0, 2))
+    elements += [element(("FLAT", "TIME"), {"reservation": kind}) for kind in reserved]
+    limits = rng.choice(
+        ({}, {"min_price": {"before_taxes": 1.5}}, {"max_price": {"before_taxes": 4, "after_taxes": 4.5}})
+    )
+    idle = {"after_min": rng.choice((0, 2, 10))}
+    return {"elements": elements, "tax_included": rng.choice(("YES", "NO", "N/A")), "idle": idle, **limits}

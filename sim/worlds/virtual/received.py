@@ -1,0 +1,175 @@
+"""Records what drivers, readers and subscribers of the broker receive, for the audit of P12.
+
+``sim.audit.received`` describes the file. Recording schedules nothing, so it doesn't change a run.
+
+A driver's bookings are all recorded. Everything else is nobody's, and most of it differs only in numbers: of such texts the
+first ``_ALIKE_MAX`` are kept. A name, card or trip that appears in one makes it differ in letters, so it is recorded.
+"""
+
+import gzip
+from collections import Counter, defaultdict, deque
+from collections.abc import Callable
+from pathlib import Path
+
+import orjson
+
+from nodes.actors.answers import POINT_COMMANDS
+from nodes.cluster.event_reader import read_events
+from nodes.cluster.event_stream import StreamItem
+from nodes.cluster.peers.http_encoding import http_request
+from nodes.domain.billing.bill import BillQuery
+from nodes.domain.billing.charges import ChargeQuery
+from nodes.domain.commands import ClearFault
+from nodes.domain.ids import is_trip_id, point_of
+from nodes.history.personal_data import EXPORTED, export_driver
+from nodes.node import Node
+from nodes.ports import JournalEvent, Message
+from nodes.requests.principal import Caller, Principal, Role
+from nodes.requests.request import BookingKind, ReadBookings, ReadPoint, ReadReservation, ReadSession, ReadTrip, Request
+from nodes.responses.answer import Answer
+from sim.fleet.client import LONG_TIMEOUT_MS
+from sim.worlds.virtual.node_adapter import NodeAdapter
+
+_STRANGER = "stranger"
+"""A driver without bookings."""
+_TRIED_MAX = 5
+"""Reservations, sessions and trips of each node that the stranger asks for: the newest of each."""
+_ALIKE_MAX = 10
+_NUMERALS = b"0123456789abcdef"
+"""With those of hashes."""
+_LIVE_EVENTS_MAX = 100
+"""A process's stream is followed for so many events of reservations. Its gossip is costly, and the replay has all events."""
+_TEXTS_AT_ONCE = 256
+"""Texts that are compared and written together, which takes half as long as one at a time."""
+
+
+class ReceivedLog:
+    """Writes the file. Call ``close`` at the end."""
+
+    def __init__(self, path: Path, now_s: Callable[[], float]) -> None:
+        self._file = gzip.GzipFile(path, "wb", compresslevel=1, mtime=0)
+        self._now_s = now_s
+        self._texts: list[tuple[float, bytes, str, str, bytes, bool]] = []
+        """Not written yet: the time, and the arguments of ``_add``."""
+        self._alike: defaultdict[bytes, dict[bytes, int]] = defaultdict(dict)
+        """By channel: how often each text, without its numerals, was recorded."""
+        self._sent: Counter[type] = Counter()
+
+    def on_answer(self, node_id: str, request: Request | None, answer: Answer) -> None:
+        """Record a response, unless it is the operator's. ``request`` None: a search, or a read of a view."""
+        action = None if request is None else request.action
+        driver_id = getattr(action, "driver_id", "")
+        if driver_id is None or isinstance(action, POINT_COMMANDS):  # only operators name no driver
+            return
+        is_booking = driver_id and (answer.status < 400 or b'"trip_id"' in answer.body)
+        self._add(b"response", node_id, driver_id, answer.body, if_rare=not is_booking)
+
+    def on_response(self, node_id: str, driver_id: str, body: bytes) -> None:
+        """Record the response to a driver's request that is no ``Request``."""
+        self._add(b"response", node_id, driver_id, body)
+
+    def on_message(self, message: Message) -> None:
+        """Record a message that the broker distributes."""
+        self._add(b"mqtt", message.topic, "", message.payload, if_rare=True)
+
+    def on_peer_request(self, node_id: str, request: Request) -> None:
+        """Record what a node sends to another, as HTTP: all that is sent for a caller, and the first of each other kind."""
+        self._sent[type(request.action)] += 1
+        if request.caller is not None or self._sent[type(request.action)] <= _ALIKE_MAX:
+            http = http_request(request, LONG_TIMEOUT_MS)
+            self._add(b"peer", node_id, "", f"{http.method} {http.path} {http.headers} ".encode() + http.body)
+
+    def watch(self, node: Node) -> None:
+        """Record a node's event stream from now on."""
+        left = _LIVE_EVENTS_MAX
+
+        def on_item(item: StreamItem) -> None:
+            nonlocal left
+            self._add(b"live", node.id, "", item.data, if_rare=True)
+            if item.source is not None and hasattr(item.source.event, "reservation_id"):
+                left -= 1
+            if not left:
+                node.event_stream.on_item = None
+
+        node.event_stream.on_item = on_item
+
+    async def visit_as_stranger(self, node: Node, adapter: NodeAdapter) -> None:
+        """Replay a node's events from the journal's start, then ask for the bookings in them. Changes nothing."""
+
+        async def no_more() -> None:
+            return None
+
+        requests: defaultdict[type, deque[Request]] = defaultdict(lambda: deque(maxlen=_TRIED_MAX))
+        last_driver = None
+        async for item in read_events(node.actor, node.store, Principal(Role.DRIVER, _STRANGER), 0, no_more):
+            self._add(b"replay", node.id, _STRANGER, item.data, if_rare=True)
+            if item.source is not None and (request := _read_of(item.source)) is not None:
+                requests[type(request.action)].append(request)
+                last_driver = getattr(item.source.event, "driver_id", None)
+        for request in (each for newest in requests.values() for each in newest):
+            answer = await adapter.ask(request, LONG_TIMEOUT_MS, None)
+            # A refusal repeats the id that was asked for, which tells the stranger nothing.
+            is_echo = isinstance(request.action, ReadTrip) and answer.status >= 400
+            text = answer.body.replace(request.point_id.encode(), b"ID") if is_echo else answer.body
+            self._add(b"response", node.id, _STRANGER, text)
+        for kind in BookingKind:  # not by the adapter: FastAPI reads the parameters of lists in a thread
+            answer = await node.dispatcher.ask(Request(node.id, ReadBookings(kind, _TRIED_MAX, _STRANGER)))
+            self._add(b"response", node.id, _STRANGER, answer.body)
+        charges = ChargeQuery(BillQuery(is_by_end=True, driver_id=_STRANGER, limit=_TRIED_MAX), 0, has_totals=False)
+        answer = await node.catch_errors(node.billing.charges.page(charges, [node.id], None))
+        self._add(b"response", node.id, _STRANGER, answer.body)
+        for table in EXPORTED if last_driver else ():  # the beginning of what a driver's export has of each
+            rows, _ = await node.store.read_long(export_driver, last_driver or "", table, None, _TRIED_MAX)
+            self._add(b"response", node.id, last_driver or "", orjson.dumps(rows))
+        await _visit_as_company(node)
+
+    def close(self) -> None:
+        """Write what is left."""
+        self._flush()
+        self._file.close()
+
+    def _add(self, channel: bytes, source: str, driver_id: str, text: bytes, *, if_rare: bool = False) -> None:
+        self._texts.append((self._now_s(), channel, source, driver_id, text, if_rare))
+        if len(self._texts) >= _TEXTS_AT_ONCE:
+            self._flush()
+
+    def _flush(self) -> None:
+        lines = []
+        for at_s, channel, source, driver_id, text, if_rare in self._texts:
+            if if_rare:
+                alike, letters = self._alike[channel], text.translate(None, _NUMERALS)
+                count = alike.get(letters, 0)
+                if count >= _ALIKE_MAX:
+                    continue
+                alike[letters] = count + 1
+            line = b"%.3f\t%b\t%b\t%b\t%b" % (at_s, channel, source.encode(), driver_id.encode(), text)
+            lines.append(line.replace(b"\n", b" "))
+        self._texts.clear()
+        self._file.write(b"\n".join([*lines, b""]))
+
+
+async def _visit_as_company(node: Node) -> None:
+    """Ask about other nodes' data with a token that is for this node only: what is public, a list, and a change."""
+    caller = Caller(Principal(Role.OPERATOR, "company", nodes=frozenset([node.id])), f"token-for-{node.id}")
+    for other in list(node.view.nodes)[:_TRIED_MAX]:
+        point_id = f"{other}.none"
+        asked = (
+            (point_id, ReadPoint()),
+            (other, ReadBookings(BookingKind.TRIPS, 1, _STRANGER)),
+            (point_id, ClearFault()),
+        )
+        for about, action in asked:
+            await node.dispatcher.ask(Request(about, action, caller=caller))
+
+
+def _read_of(journal_event: JournalEvent) -> Request | None:
+    """Return the stranger's request for the booking that an event creates. Trips' ids are counters, and easy to guess."""
+    event = journal_event.event
+    if not hasattr(event, "driver_id"):
+        return None
+    if is_trip_id(journal_event.point_id):
+        return Request(journal_event.point_id, ReadTrip(journal_event.point_id, _STRANGER))
+    if session_id := getattr(event, "session_id", None):
+        return Request(point_of(session_id), ReadSession(session_id, _STRANGER))
+    reservation_id = getattr(event, "reservation_id", None)
+    return reservation_id and Request(journal_event.point_id, ReadReservation(reservation_id, _STRANGER))

@@ -1,0 +1,101 @@
+"""Webhooks behind a proxy, and receivers that ask for a pause."""
+
+import asyncio
+import os
+import time
+from collections.abc import AsyncIterator
+from email.utils import formatdate
+from pathlib import Path
+
+import pytest
+
+from nodes.alerts.receivers import read_receivers
+from nodes.alerts.webhooks import Outcome
+from nodes.errors import ConfigError
+from nodes.util.http_headers import retry_after_s
+from tests import refusing
+from tests.nodes.alerts.test_delivery import SECRET
+
+
+class Server:
+    """A proxy or a receiver that records the heads of requests."""
+
+    address: str
+
+    def __init__(self) -> None:
+        self.heads: list[str] = []
+        self.response = "204 No Content"
+
+    async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self.heads.append((await reader.readuntil(b"\r\n\r\n")).decode())
+        writer.write(f"HTTP/1.1 {self.response}\r\nContent-Length: 0\r\n\r\n".encode())
+        await reader.read()
+        writer.close()
+
+
+@pytest.fixture
+async def server(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Server]:
+    for name in [each for each in os.environ if each.lower().endswith("_proxy")]:
+        monkeypatch.delenv(name)
+    own = Server()
+    async with await asyncio.start_server(own.serve, "127.0.0.1") as listening:
+        own.address = f"127.0.0.1:{listening.sockets[0].getsockname()[1]}"
+        yield own
+
+
+async def post(url: str) -> Outcome:
+    return await read_receivers([url], None, SECRET, 60)[0].post("id", "{}")
+
+
+async def test_the_proxy_of_the_scheme_gets_its_own_password_and_none_of_netrc(
+    server: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "netrc").write_text("default login ana password s3cret")
+    monkeypatch.setenv("NETRC", str(tmp_path / "netrc"))
+    monkeypatch.setenv("HTTP_PROXY", f"bia:s3cret@{server.address}")
+    assert await post(f"http://{refusing.ADDRESS}/hook") == Outcome(204)
+    assert server.heads[0].startswith(f"POST http://{refusing.ADDRESS}/hook ")
+    assert "\nProxy-Authorization: Basic YmlhOnMzY3JldA==" in server.heads[0]
+    assert "\nAuthorization" not in server.heads[0]
+
+    server.response = "407 Proxy Authentication Required"
+    monkeypatch.setenv("https_proxy", f"http://bia:s3cret@{server.address}")
+    assert await post(f"https://{refusing.ADDRESS}/") == Outcome(None, "the proxy refuses the connection: HTTP 407")
+    assert server.heads[1].startswith(f"CONNECT {refusing.ADDRESS} ")
+
+
+async def test_no_proxy_is_followed_and_errors_hide_the_password(
+    server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("HTTP_PROXY", f"http://bia:s3cret@{refusing.ADDRESS}")
+    failed = repr(await post(f"http://{server.address}/hook"))
+    assert ("no connection to the proxy" in failed, "s3cret" in failed) == (True, False)
+    monkeypatch.setenv("HTTP_PROXY", f"socks5://bia:s3cret@{refusing.ADDRESS}")
+    with pytest.raises(ConfigError, match=r"^HTTP_PROXY: expected http://\[user:password@\]host:port, for --webhook$"):
+        await post(f"http://{server.address}/hook")
+    monkeypatch.setenv("NO_PROXY", "example.org, 127.0.0.1")
+    assert await post(f"http://{server.address}/hook") == Outcome(204)
+
+
+async def test_a_receiver_may_name_the_end_of_its_pause(server: Server) -> None:
+    server.response = f"429 Busy\r\nRetry-After: {formatdate(time.time() + 6_000, usegmt=True)}"
+    assert 5_000 < (await post(f"http://{server.address}/hook")).retry_after_s <= 6_000
+
+
+@pytest.mark.parametrize(
+    ("text", "seconds"),
+    [
+        ("120", 120),
+        ("Sun, 06 Nov 1994 08:51:37 GMT", 120),
+        ("Sunday, 06-Nov-94 08:51:37 GMT", 120),
+        ("Sun Nov  6 08:51:37 1994", 120),
+        ("Sun, 06 Nov 1994 08:00:00 GMT", 0),
+        ("Sun, 36 Nov 1994 08:51:37 GMT", None),
+        ("Sun, 06 Nov 99999999999999999999 08:51:37 GMT", None),
+        ("-1", None),
+        ("soon", None),
+        ("", None),
+    ],
+)
+def test_retry_after_counts_from_the_date_of_its_response(text: str, seconds: int | None) -> None:
+    assert retry_after_s({"Retry-After": text, "Date": "Sun, 06 Nov 1994 08:49:37 GMT"}) == seconds

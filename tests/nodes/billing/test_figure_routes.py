@@ -1,0 +1,131 @@
+"""``/v1/figures``: sums by hour and day, over two nodes."""
+
+from collections.abc import AsyncIterator
+from contextlib import AsyncExitStack
+from datetime import datetime
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from nodes.domain.billing.bill import Bill, BillKind, Place
+from sim.worlds.process import free_port
+from tests.nodes.billing.test_bill_routes import charge
+from tests.nodes.running import Client, running_node
+
+HOUR = 3_600_000
+
+
+def ms(text: str) -> int:
+    return int(datetime.fromisoformat(f"2099-{text}-03:00").timestamp() * 1000)
+
+
+async def write_bills(client: Client, *bills: tuple[str, str, int, int, str]) -> None:
+    """Write bills of start, end, energy, amount and currency. Those with a negative energy are credits."""
+    for number, (start, end, energy_wh, incl_minor, currency) in enumerate(bills, 1):
+        client.node.actor.journal.register(
+            Bill(
+                id=f"server1.b{number}", number=number, kind=BillKind.CREDIT if energy_wh < 0 else BillKind.BILL,
+                point_id="server1.centro-01", site_id=None, driver_id="ana", tariff_id=None, price_per_kwh_minor=1, time_zone=None,
+                currency=currency, started_ms=ms(start), ended_ms=ms(end), issued_ms=ms("12-31T00:00"),
+                energy_wh=energy_wh, excl_minor=incl_minor // 2, incl_minor=incl_minor,
+                place=Place("A", None, None, None, None, 22_000, None),
+            )
+        )  # fmt: skip
+    await client.node.actor.flushed()
+
+
+def revenue(figures: dict[str, Any]) -> dict[str, int]:
+    return {each["currency"]: each["incl_minor"] for each in figures["revenue"]}
+
+
+async def test_bills_count_at_their_end_and_their_time_where_it_passed(client: Client) -> None:
+    await client.create()
+    await client.create("second")
+    await write_bills(
+        client,
+        ("11-01T08:00", "11-01T09:00", 1_000, 100, "BRL"),
+        ("11-01T10:00", "11-01T11:00", 2_000, 200, "BRL"),  # ends after the same moment
+        ("11-01T23:00", "11-02T02:30", 4_000, 400, "BRL"),
+        ("11-02T02:00", "11-02T02:15", 800, 80, "EUR"),
+        ("11-02T05:00", "11-02T06:00", 9_000, 900, "BRL"),
+        ("11-02T05:00", "11-02T06:00", -9_000, -900, "BRL"),
+        ("11-02T05:00", "11-02T06:00", 5_000, 500, "BRL"),
+        ("11-02T07:00", "11-02T07:15", 0, 50, "BRL"),  # a no-show
+        ("10-31T22:00", "11-03T00:00", 7_000, 700, "BRL"),
+    )
+    asked = {"time_zone": "America/Recife", "now_ms": ms("11-02T10:30") - 1}
+    body = (await client.get("/v1/figures", params=asked)).body
+    total, before = body["current"]["total"], body["previous"]["total"]
+    assert (total["charges"], total["energy_wh"], revenue(total)) == (3, 9_800, {"BRL": 950, "EUR": 80})
+    assert [step["occupied_ms"] / HOUR for step in body["current"]["steps"]] == [2, 2, 1.75, 1, 1, 2, 1, 1, 1, 1, 0.5]
+    assert (total["offered_ms"], total["utilisation"]) == (21 * HOUR, round(14.25 / 21, 4))
+    assert revenue(body["current"]["steps"][2]) == {"BRL": 400, "EUR": 80}
+    assert (revenue(before), before["occupied_ms"] / HOUR) == ({"BRL": 100}, 12)
+    assert [step["energy_wh"] for step in body["previous"]["steps"][9:12]] == [1_000, 0, 2_000]
+
+    body = (await client.get("/v1/figures", params=asked | {"period": "month"})).body
+    assert [step["energy_wh"] for step in body["current"]["steps"]] == [3_000, 9_800]
+    assert [step["occupied_ms"] / HOUR for step in body["previous"]["steps"]] == [0] * 30 + [2]
+    past = (await client.get("/v1/figures", params=asked | {"date": "2099-11-01"})).body["current"]
+    assert (len(past["steps"]), past["total"]["occupied_ms"] / HOUR) == (24, 27)
+
+
+async def test_a_point_counts_from_creation_to_retirement_and_a_charge_while_it_runs(client: Client) -> None:
+    assert (await client.get("/v1/figures")).body["current"]["total"]["utilisation"] is None
+    created_ms = (await client.create()).body["updated_ms"]
+    started = await client.post(
+        "/v1/points/server1.centro-01/start", {"driver_id": "ana"}, headers={"Idempotency-Key": "1"}
+    )
+    until_ms = created_ms + HOUR
+    body = (await client.get("/v1/figures", params={"period": "month", "now_ms": until_ms - 1})).body
+    steps = body["previous"]["steps"] + body["current"]["steps"]
+    assert sum(step["offered_ms"] for step in steps) == HOUR
+    assert sum(step["occupied_ms"] for step in steps) == until_ms - started.body["started_ms"]
+
+    retired_ms = (await client.send("PATCH", "/v1/points/server1.centro-01", {"retired": True})).body["retired_ms"]
+    body = (await client.get("/v1/figures", params={"period": "month", "now_ms": until_ms - 1})).body
+    steps = body["previous"]["steps"] + body["current"]["steps"]
+    assert sum(step["offered_ms"] for step in steps) == retired_ms - created_ms
+
+
+async def test_wrong_parameters_are_named(client: Client) -> None:
+    for name, value in [("date", "2199-01-01"), ("date", "0001-01-01"), ("time_zone", "Mars/Base"), ("site_id", "a.b")]:
+        reply = await client.get("/v1/figures", params={name: value})
+        assert reply.status == 422
+        assert name in reply.body["detail"]
+
+
+@pytest.fixture
+async def two(tmp_path: Path) -> AsyncIterator[tuple[Client, Client, AsyncExitStack]]:
+    """Two nodes, and what stops the second."""
+    ports = {"server1": free_port(), "server2": free_port()}
+    async with AsyncExitStack() as stack, AsyncExitStack() as of_second:
+        nodes = []
+        for name, each in zip(ports, (stack, of_second), strict=True):
+            peers = {other: f"http://127.0.0.1:{port}" for other, port in ports.items() if other != name}
+            nodes.append(
+                await each.enter_async_context(running_node(tmp_path / name, name, port=ports[name], peers=peers))
+            )
+        yield nodes[0], nodes[1], of_second
+
+
+async def test_nodes_are_added_up_and_those_that_are_away_are_named(two: tuple[Client, Client, AsyncExitStack]) -> None:
+    first, second, of_second = two
+    await first.create(price_per_kwh_minor=100)
+    await second.create(price_per_kwh_minor=200)
+    await charge(first, "server1.centro-01", "ana", 1_000)
+    await charge(first, "server2.centro-01", "ana", 2_000)
+
+    async def summary(**query: str) -> tuple[list[str], list[str], int]:
+        body = (await first.get("/v1/figures", params=query | {"time_zone": "Asia/Kathmandu"})).body
+        steps = body["previous"]["steps"] + body["current"]["steps"]  # midnight may have passed
+        earned = sum(revenue(step).get("BRL", 0) for step in steps)
+        return body["nodes"], [each["node"] for each in body["missing"]], earned
+
+    assert await summary() == await summary(period="month") == (["server1", "server2"], [], 500)
+    assert await summary(node="server2") == (["server2"], [], 400)
+    assert (await first.get("/v1/figures?node=server9")).problem == "unknown-node"
+    await of_second.aclose()
+    assert await summary() == (["server1"], ["server2"], 100)
+    assert (await first.get("/v1/figures?node=server2")).problem == "owner-unreachable"

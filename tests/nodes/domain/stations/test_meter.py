@@ -1,0 +1,138 @@
+"""Start and stop decide a charge's energy where they are plausible; otherwise its samples do."""
+
+import random
+
+import pytest
+
+from nodes.domain.commands import ReportFault, ReportTransaction
+from nodes.domain.stations.meter import with_register
+from tests.nodes.domain.examples import accepted, at, new_point, spec
+from tests.nodes.domain.stations.test_transactions import begun, session_of
+
+NIGHT = 50
+"""Samples of a full car, ten minutes apart."""
+
+
+def charged(start_wh, samples, stop_wh, *, step_minutes=10):
+    """Return the point after a charge at 11 kW. Without ``stop_wh`` the station never reports the end."""
+    point = new_point(spec(max_power_w=11_000))
+    accepted(point, begun(register=start_wh), at(0))
+    for number, register_wh in enumerate(samples, 1):
+        at_ms = at(number * step_minutes)
+        accepted(point, ReportTransaction("CP1", "t1", ((at_ms, register_wh),)), at_ms)
+    if stop_wh is not None:
+        at_ms = at((len(samples) + 1) * step_minutes)
+        accepted(point, ReportTransaction("CP1", "t1", ((at_ms, stop_wh),), at_ms, "Local", stop_wh), at_ms)
+    return point
+
+
+def counting(from_wh, idle=0):
+    return [from_wh + 1_000 * step for step in range(1, 10)] + [from_wh + 9_000] * idle
+
+
+@pytest.mark.parametrize("step_minutes", [0, 10])
+@pytest.mark.parametrize("idle", [0, NIGHT])
+@pytest.mark.parametrize("total_wh", [1, 1_500, 5_000, 40_000, 312_000, 90_000_000])
+@pytest.mark.parametrize("from_0", ["samples", "start and stop"])
+def test_samples_on_another_scale_do_not_override_start_and_stop(from_0, total_wh, idle, step_minutes):
+    start_wh, samples_wh = (total_wh, 0) if from_0 == "samples" else (0, total_wh)
+    session = session_of(charged(start_wh, counting(samples_wh, idle), start_wh + 9_000, step_minutes=step_minutes))
+    assert (session.energy_wh, session.implausible_wh) == (9_000, None)
+    assert (session.meter_start_wh, session.meter_stop_wh) == (start_wh, start_wh + 9_000)
+
+
+@pytest.mark.parametrize(
+    "samples",
+    [
+        [wh // 1_000 for wh in counting(312_000)],
+        [wh * 1_000 for wh in counting(312_000)],
+        [wh * 10 for wh in counting(0)],
+        [0] * 9,
+        [312_000] * 9,
+        [1_000, 313_500, 2_000, 314_500, 3_000],
+        [313_000, 330_000],
+    ],
+    ids=["kWh as Wh", "Wh as kWh", "tenths", "always 0", "stuck", "both scales", "last one misread"],
+)
+def test_wrong_samples_do_not_change_the_bill(samples):
+    assert session_of(charged(312_000, samples, 321_000)).energy_wh == 9_000
+
+
+@pytest.mark.parametrize("start_wh", [0, 312_000])
+@pytest.mark.parametrize("stop", ["0", "the start", "from 0"])
+def test_the_samples_decide_if_the_stop_was_not_read(start_wh, stop):
+    stop_wh = {"0": 0, "the start": start_wh, "from 0": 9_000}[stop]
+    assert session_of(charged(start_wh, counting(start_wh), stop_wh)).energy_wh == 9_000
+
+
+@pytest.mark.parametrize("total_wh", [50_000, 312_000])
+@pytest.mark.parametrize("idle", [0, NIGHT])
+def test_a_start_that_was_not_read_does_not_bill_the_total_register(total_wh, idle):
+    assert session_of(charged(0, counting(total_wh, idle), total_wh + 9_000)).energy_wh == 8_000
+
+
+def test_a_total_register_after_a_start_at_0_without_samples_is_shown_and_not_billed():
+    session = session_of(charged(0, [], 321_000, step_minutes=600))
+    assert (session.energy_wh, session.implausible_wh) == (0, 321_000)
+
+
+@pytest.mark.parametrize("jump_wh", [80_000, 312_000])
+def test_the_jump_that_is_believed_does_not_grow_while_a_full_car_stands_idle(jump_wh):
+    samples = counting(312_000, NIGHT)
+    for point in charged(312_000, samples, 321_000 + jump_wh), charged(312_000, [*samples, 321_000 + jump_wh], None):
+        assert (session_of(point).energy_wh, session_of(point).implausible_wh) == (9_000, jump_wh)
+
+
+def test_most_samples_of_an_idle_car_are_not_stored():
+    session, stored_ms = session_of(charged(0, [1_000], None)), set()
+    for minute in range(11, 131):
+        session = with_register(session, at(minute), 1_000)
+        stored_ms.add(session.metered_ms)
+    assert sorted(stored_ms) == [at(minute) for minute in (10, 40, 70, 100, 130)]
+
+
+@pytest.mark.parametrize(
+    ("start_wh", "samples_wh", "billed_wh"), [(312_000, 0, 9_000), (0, 312_000, 8_000), (312, 312_000, 8_000)]
+)
+def test_without_a_stop_the_samples_count_on_their_own_scale(start_wh, samples_wh, billed_wh):
+    assert session_of(charged(start_wh, counting(samples_wh, NIGHT), None)).energy_wh == billed_wh
+
+
+@pytest.mark.parametrize(("stop_wh", "billed_wh"), [(None, 8_000), (9_000, 9_000), (79_000, 79_000)])
+def test_a_large_first_sample_without_usable_times_is_billed_only_if_the_stop_confirms_it(stop_wh, billed_wh):
+    assert session_of(charged(0, counting(70_000), stop_wh, step_minutes=0)).energy_wh == billed_wh
+
+
+def test_a_register_that_is_reset_during_the_charge_counts_on():
+    assert session_of(charged(312_000, [313_000, 314_000, 500, 1_500], 2_000)).energy_wh == 4_000
+
+
+@pytest.mark.parametrize("minute", [100, 200])
+@pytest.mark.parametrize("reason", [None, "Local"], ids=["reading", "second stop"])
+def test_a_closed_bill_does_not_grow(minute, reason):
+    point = charged(1_000, counting(1_000), 10_000)
+    end = (None, None, None) if reason is None else (at(minute), reason, 10_200)
+    assert not accepted(point, ReportTransaction("CP1", "t1", ((at(minute), 10_200),), *end), at(200))
+
+
+def test_a_bill_that_ended_here_later_than_at_the_station_takes_no_sample_from_between():
+    point = charged(1_000, [2_000], None)
+    accepted(point, ReportFault("GroundFailure"), at(50))
+    accepted(point, ReportTransaction("CP1", "t1", ((at(20), 2_500),), at(20), "Local", 2_500), at(60))
+    assert not accepted(point, ReportTransaction("CP1", "t1", ((at(40), 900),)), at(60))
+    assert session_of(point).energy_wh == 1_500
+
+
+def test_a_late_sample_completes_a_bill_whose_end_had_no_reading():
+    point = charged(1_000, [2_000], None)
+    accepted(point, ReportTransaction("CP1", "t1", (), at(30), "Local"), at(30))
+    accepted(point, ReportTransaction("CP1", "t1", ((at(20), 3_000), (at(31), 4_000))), at(32))
+    assert session_of(point).energy_wh == 2_000
+
+
+@pytest.mark.parametrize("seed", range(100))
+def test_whatever_samples_say_a_plausible_start_and_stop_decide(seed):
+    rng = random.Random(seed)
+    start_wh, energy_wh = rng.choice([1, 700, 20_000, 5_000_000]), rng.randint(1, 20_000)
+    samples = [rng.choice([0, start_wh]) + rng.randint(0, 10 ** rng.randint(0, 8)) for _ in range(rng.randint(0, 12))]
+    assert session_of(charged(start_wh, samples, start_wh + energy_wh)).energy_wh == energy_wh

@@ -1,0 +1,84 @@
+"""What proxies do to a station's handshake, and what a server survives."""
+
+import asyncio
+import os
+import shutil
+import signal
+import socket
+from contextlib import AsyncExitStack, suppress
+from pathlib import Path
+
+import aiohttp
+import pytest
+
+from nodes.http_server.uvicorn_server import listen
+from sim.worlds.process import free_port
+from tests import refusing
+from tests.nodes.contracts.playing import until
+from tests.nodes.forked import Forked
+from tests.nodes.running import running_node
+
+_HANDSHAKE = (
+    b"GET /ocpp/CP1 HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
+    b"Sec-WebSocket-Key: AAECAwQFBgcICQoLDA0ODw==\r\nSec-WebSocket-Protocol: ocpp1.6\r\n\r\n"
+)
+
+
+def _listens(port: int) -> bool:
+    with suppress(OSError), socket.create_connection(("127.0.0.1", port)):
+        return True
+    return False
+
+
+@pytest.mark.parametrize("command", ["node", "web"])
+async def test_a_handshake_without_upgrade_gets_a_hint_also_after_sighup(
+    tmp_path: Path, command: str, capfd: pytest.CaptureFixture[str]
+) -> None:
+    port = free_port()
+    options = ("--id=a", f"--data={tmp_path}") if command == "node" else (f"--node=http://{refusing.ADDRESS}",)
+    process = await asyncio.to_thread(Forked, command, f"--port={port}", *options)
+    try:
+        await until(lambda: _listens(port))
+        os.kill(process.pid, signal.SIGHUP)
+        async with aiohttp.ClientSession(f"http://127.0.0.1:{port}") as http:
+            for path in ("/ocpp/CP1", "/ocpp/a/CP2"):
+                async with http.get(path, headers={"Sec-WebSocket-Protocol": "ocpp1.6"}) as response:
+                    assert (response.status, response.headers["Upgrade"]) == (426, "websocket")
+                    assert "Upgrade and Connection" in await response.text()
+    finally:
+        code = await asyncio.to_thread(process.stop)
+    assert (code, capfd.readouterr().err.count("plain HTTP request")) == (0, 1)
+
+
+@pytest.mark.long
+async def test_the_shipped_haproxy_keeps_the_names_of_the_handshake_on_ipv4_and_ipv6(tmp_path: Path) -> None:
+    if (haproxy := shutil.which("haproxy", path=f"{os.environ['PATH']}:/usr/sbin")) is None:
+        pytest.skip("haproxy is not installed")
+    hosts, port = ["127.0.0.1"], free_port()
+    with suppress(OSError), socket.create_server(("::1", 0), family=socket.AF_INET6):
+        hosts.append("::1")
+    text = (Path(__file__).parents[3] / "docker/haproxy/common.cfg").read_text().replace("maxconn 8000", "maxconn 50")
+    text = text.replace("bind :9000", f"bind 127.0.0.1:{port}").replace(":::9000", f"::1:{port}")
+    async with running_node(tmp_path) as client, AsyncExitStack() as stack:
+        (tmp_path / "cfg").write_text(f"{text}\nbackend node\n  server one {client.url.removeprefix('http://')}\n")
+        env = {"RECARGA_IPV6": "1"} if "::1" in hosts else {}
+        proxy = await asyncio.create_subprocess_exec(haproxy, "-db", "-f", tmp_path / "cfg", env=env)
+        stack.push_async_callback(proxy.wait)
+        stack.callback(proxy.kill)
+        await until(lambda: _listens(port))
+        for host in hosts:
+            reader, writer = await asyncio.open_connection(host, port)
+            writer.write(_HANDSHAKE)
+            names = {line.partition(b":")[0] for line in (await reader.readuntil(b"\r\n\r\n")).splitlines()}
+            writer.close()
+            assert {b"Upgrade", b"Connection", b"Sec-WebSocket-Accept", b"Sec-WebSocket-Protocol"} <= names
+
+
+@pytest.mark.parametrize("has_ipv6", [True, False])
+def test_all_addresses_include_ipv4_with_and_without_ipv6(has_ipv6: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    has_ipv6 &= socket.has_dualstack_ipv6()
+    monkeypatch.setattr(socket, "has_dualstack_ipv6", lambda: has_ipv6)
+    with listen("::", 0) as listener:
+        listener.listen()
+        assert listener.family == (socket.AF_INET6 if has_ipv6 else socket.AF_INET)
+        assert _listens(listener.getsockname()[1])

@@ -1,0 +1,24 @@
+import asyncio
+
+import pytest
+from sqlalchemy import make_url
+
+from nodes.config import Limits
+from nodes.store.postgres.election import Election, LockSession
+
+
+@pytest.fixture
+async def compete():
+    """Starts an election; its session is closed after the test."""
+    tasks: list[asyncio.Task[LockSession]] = []
+
+    def start(url: str, limits: Limits | None = None) -> asyncio.Task[LockSession]:
+        tasks.append(asyncio.create_task(Election(make_url(url), "server1", limits or Limits()).win()))
+        return tasks[-1]
+
+    yield start
+    for task in tasks:
+        task.cancel()
+    for outcome in await asyncio.gather(*tasks, return_exceptions=True):
+        if isinstance(outcome, LockSession):
+            await outcome.release()

@@ -1,0 +1,32 @@
+import asyncio
+import threading
+
+import pytest
+
+from nodes.errors import NodeBusy
+from nodes.util.long_work import Calculations, paced
+
+
+async def test_a_scan_lets_other_tasks_run_and_ignores_their_changes():
+    items, seen = dict.fromkeys(range(6)), []
+
+    async def other():
+        seen.append("other")
+        items[9] = None
+
+    task = asyncio.create_task(other())
+    async for item in paced(items, 4):
+        seen.append(item)  # noqa: PERF401 - the other task appends, too
+    await task
+    assert seen == [0, 1, 2, 3, "other", 4, 5]
+
+
+async def test_calculations_run_beside_the_loop_and_too_many_are_refused():
+    calculations, may_end = Calculations(), threading.Event()
+    waiting = [asyncio.create_task(calculations.run(may_end.wait, 60)) for _ in range(8)]
+    await asyncio.sleep(0)
+    with pytest.raises(NodeBusy):
+        await calculations.run(int)
+    may_end.set()
+    assert await asyncio.gather(*waiting) == [True] * 8
+    assert await calculations.run(int, "7") == 7
