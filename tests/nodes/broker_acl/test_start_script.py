@@ -1,0 +1,49 @@
+"""The script that runs Mosquitto in containers (docker/mosquitto/run)."""
+
+import os
+import shutil
+import signal
+import subprocess
+import sys
+from contextlib import suppress
+
+import pytest
+
+from tests.deploy.waiting import eventually
+from tests.nodes.broker_acl.mosquitto import ROOT
+
+# The real broker is too quick to be caught in its start. This one is held there until the script has had some turns.
+_SLOW_TO_START = """#!/bin/sh
+echo new > {folder}/kept/acl
+echo > {folder}/turns
+until [ "$(wc -l < {folder}/turns)" -gt 2 ]; do {sleep} 0.01; done
+trap 'cp {folder}/own/acl {folder}/loaded' HUP
+while true; do {sleep} 0.01; done
+"""
+_COUNTING_SLEEP = "#!/bin/sh\necho >> {folder}/turns\nexec {sleep} 0.01\n"
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="the script reads /proc")
+async def test_a_list_that_changes_during_the_start_is_loaded_and_does_not_end_the_broker(tmp_path):
+    for name in ("bin", "kept"):
+        (tmp_path / name).mkdir()
+    for name in ("acl", "passwords"):
+        (tmp_path / "kept" / name).write_text("old\n")
+    for name, text in (("mosquitto", _SLOW_TO_START), ("sleep", _COUNTING_SLEEP)):
+        (tmp_path / "bin" / name).write_text(text.format(folder=tmp_path, sleep=shutil.which("sleep")))
+        (tmp_path / "bin" / name).chmod(0o755)
+    command = ["sh", ROOT / "docker/mosquitto/run", "unused.conf", tmp_path / "kept", tmp_path / "own"]
+    environment = {"PATH": f"{tmp_path / 'bin'}:{os.environ['PATH']}"}
+    loaded = tmp_path / "loaded"
+
+    with subprocess.Popen(command, env=environment, start_new_session=True) as script:
+
+        async def is_decided():
+            return script.poll() is not None or (loaded.exists() and loaded.read_text() == "new\n")
+
+        try:
+            await eventually(is_decided)
+            assert script.poll() is None
+        finally:
+            with suppress(ProcessLookupError):
+                os.killpg(script.pid, signal.SIGKILL)
