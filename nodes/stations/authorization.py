@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from nodes.domain.commands import BeginTransaction
 from nodes.domain.point import Point
+from nodes.domain.session import Session
 from nodes.domain.stations.station import AppTag, CardStatus, PendingTransaction, canonical_tag
 from nodes.domain.stations.transaction_rules import transaction_of
 from nodes.ocpp.messages import (
@@ -57,6 +58,15 @@ class Authorization:
         if len(self._shown_ms) >= _SHOWN_MAX:
             del self._shown_ms[next(iter(self._shown_ms))]
         self._shown_ms[canonical_tag(id_tag)] = self._clock.now_ms()
+        if self._connectors is not None:
+            station = self._connectors.record
+            shown_after = tuple(
+                last.id
+                for point in self._connectors.points()
+                if (last := point.ended_session)
+                and (last.id in station.shown_after or self._has_called_off(last, id_tag))
+            )
+            self._registry.note(replace(station, shown_after=shown_after))
 
     def check(self, id_tag: str, point: Point | None) -> CardAnswer:
         """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
@@ -156,11 +166,13 @@ class Authorization:
         message to take a start back. None: it doesn't, or the driver has shown the card since.
         """
         last, tag = point.ended_session, first.id_tag
-        card = None if tag is None else self._registry.card(tag)
-        if last is None or tag is None or card is None or point.session is not None:
+        if last is None or tag is None or point.session is not None or not self._has_called_off(last, tag):
             return None
-        is_it = last.station_id is None and last.driver_id == card.driver_id and last.reason == "driver"
-        ended_ms = last.ended_ms or 0
-        since_ms = first.began_ms - ended_ms
-        was_shown = self._shown_ms.get(canonical_tag(tag), 0) >= ended_ms
-        return since_ms if is_it and 0 <= since_ms < _CALLED_OFF_MS and not was_shown else None
+        since_ms = first.began_ms - (last.ended_ms or 0)
+        was_shown = self._connectors is not None and last.id in self._connectors.record.shown_after
+        return since_ms if 0 <= since_ms < _CALLED_OFF_MS and not was_shown else None
+
+    def _has_called_off(self, ended: Session, id_tag: str) -> bool:
+        """Whether a card's driver has stopped a session before its station began it."""
+        card, was_called_off = self._registry.card(id_tag), ended.station_id is None and ended.reason == "driver"
+        return was_called_off and card is not None and card.driver_id == ended.driver_id

@@ -384,6 +384,7 @@ class StationRow(Row, table=True):
     app_tags: str | None = Field(default=None, sa_type=_JSON)
     meter_keys: str | None = Field(default=None, sa_type=_JSON)
     withdrawal: int | None = Field(default=None, sa_type=BigInteger)
+    shown_after: str | None = Field(default=None, sa_type=_JSON)
 
 
 class StationEventRow(Row, table=True):

@@ -160,6 +160,8 @@ class Station:
     """Public keys of its meters, as the operator has set them: DER in hexadecimal."""
     withdrawal: Annotated[int, Layout(is_public=False, since=10)] = 0
     """The number of the last withdrawal of a card that it has carried out."""
+    shown_after: Annotated[tuple[str, ...], Layout(is_public=False, is_nullable=True, since=12)] = ()
+    """Starts by app that were called off, and whose driver has shown a card here since: the ids of their sessions."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

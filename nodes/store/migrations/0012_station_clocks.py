@@ -1,4 +1,4 @@
-"""What a session knows of its station's clock, and a site of its stations."""
+"""What a session knows of its station's clock, a site of its stations, and a station of shown cards."""
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Boolean, Column
@@ -11,3 +11,4 @@ def upgrade(op: Operations) -> None:
     op.add_column("session", Column("lag_ms", BigInteger))
     op.add_column("session", Column("is_lag_steady", Boolean))
     op.add_column("allotment", Column("traits", JSON_TEXT))
+    op.add_column("station", Column("shown_after", JSON_TEXT))

@@ -422,6 +422,7 @@ CREATE TABLE station (
   app_tags TEXT,
   meter_keys TEXT,
   withdrawal BIGINT,
+  shown_after TEXT,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 

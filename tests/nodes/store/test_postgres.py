@@ -229,6 +229,7 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 AS_SCHEMA_11 = """
     alter table session drop lag_ms, drop is_lag_steady;
     alter table allotment drop traits;
+    alter table station drop shown_after;
     update node set schema_version = 11;"""
 AS_SCHEMA_10 = f"""{AS_SCHEMA_11}
     drop index reservation_in_force, session_ended, session_point;
