@@ -32,6 +32,9 @@ _LOG_HEAD, _FRAME_HEAD = 32, 24
 """Bytes in the headers of the log and of each frame."""
 _NOTHING_SHARE, _ALL_SHARE, _CUT_SHARE = 0.2, 0.2, 0.3
 
+_SOON_S = 10
+"""A commit that ends within that time keeps its end when the disk recovers."""
+
 
 class WritableDatabase(Protocol):
     """A database into which a batch can be written."""
@@ -179,10 +182,21 @@ class VirtualDisk:
         takes_s = self._fsync_ms.draw(self._rng) * self.slowness / 1000
         if self.cpu is not None:
             takes_s += self.cpu.commit(len(batch))
-        timer = self._loop.call_later(takes_s, self._synced, batch, done, context=self._context)
-        self._writing, self._synced_s = (batch, timer), self._loop.time() + takes_s
+        self._sync_after(takes_s, batch, done)
         self.on_commit(takes_s)
         return done
+
+    def speed_up(self, factor: float) -> None:
+        """End a slow phase. That shortens a long commit too, which might otherwise outlast its fault by minutes."""
+        self.slowness /= factor
+        if self._writing is not None and (left_s := self._synced_s - self._loop.time()) > _SOON_S:
+            batch, timer = self._writing
+            timer.cancel()
+            self._sync_after(left_s / factor, batch, self._done)
+
+    def _sync_after(self, takes_s: float, batch: Batch, done: "asyncio.Future[None]") -> None:
+        timer = self._loop.call_later(takes_s, self._synced, batch, done, context=self._context)
+        self._writing, self._synced_s, self._done = (batch, timer), self._loop.time() + takes_s, done
 
     def read_s(self) -> float:
         """Draw the duration of one read."""

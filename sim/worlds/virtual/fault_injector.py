@@ -183,7 +183,7 @@ class FaultInjector:
         disk.slowness *= fault.factor
 
         async def mend() -> None:
-            disk.slowness /= fault.factor
+            disk.speed_up(fault.factor)
 
         return mend
 

@@ -72,6 +72,17 @@ def test_commits_and_reads_take_longer_on_a_slow_disk(tmp_path: Path) -> None:
     assert with_disk(tmp_path, body).counts["commits"] == 2
 
 
+def test_a_slow_commit_does_not_outlast_its_fault_for_long(tmp_path: Path) -> None:
+    async def body(disk: VirtualDisk, store: VirtualStore) -> None:
+        loop = asyncio.get_running_loop()
+        disk.slowness, begun_s = 30_000, loop.time()
+        loop.call_later(150, disk.speed_up, 30_000)
+        await store.append(numbered_batch(1, 0))
+        assert loop.time() - begun_s == pytest.approx(150.005)
+
+    assert with_disk(tmp_path, body).counts["commits"] == 1
+
+
 def test_a_commit_is_not_visible_before_it_is_durable(tmp_path: Path) -> None:
     """A crash could undo what a reader has seen."""
 
