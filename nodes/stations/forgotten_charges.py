@@ -4,8 +4,8 @@ Such a session ends at its last reading, which frees the point, and stays open: 
 wrong conclusion costs no energy. It is drawn slowly all the same, because states overtake a backlog, and some stations
 report ``Available`` for a moment while they charge.
 
-The signs are a connector that becomes ``Available``, ``Reserved``, ``Preparing``, ``Finishing`` or ``Unavailable``, and a boot
-after which it isn't reported as charging. The node then asks: for the connector's state in OCPP 1.6, by
+The signs are a connector that becomes ``Available``, ``Reserved``, ``Preparing``, ``Finishing`` or ``Unavailable``, a boot
+after which it isn't reported as charging, and in 2.0.1 a new connection. The node then asks: for the state in OCPP 1.6, by
 ``GetTransactionStatus`` in 2.0.1. A start by app gets ``station-not-ready`` meanwhile.
 """
 
@@ -36,7 +36,7 @@ class _Doubt:
     session: Session
     since_ms: int
     status: str | None
-    """The connector's state that is the sign. None: the station has booted."""
+    """The connector's state that is the sign. None: the station has booted, or is back."""
     is_asked: bool = False
     silent_s: int = 0
     """For how long the station has been connected without reporting a reading."""
@@ -70,6 +70,11 @@ class ForgottenCharges:
         """The station has booted. Some resume their transactions, and some boot with every connection."""
         if not self.is_doubted(point):
             self._doubt(actor, connector, point, None)
+
+    def on_ready(self, actor: StationActor, connector: int, point: Point) -> None:
+        """The station is back. One of OCPP 2.0.1 reports only the states that it takes for changed, and may miss one."""
+        if actor.status.get(connector) == "Occupied":
+            self.on_boot(actor, connector, point)
 
     def on_started(self, actor: StationActor, connector: int, point: Point) -> None:
         """A transaction has begun. If it is from the backlog, the connector's state is newer."""

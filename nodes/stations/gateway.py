@@ -251,7 +251,8 @@ class StationGateway(StationCalls):
             self._on_link(actor.record)
             if actor.record.registration is Registration.ACCEPTED:
                 self._states.on_disconnected(station_id)
-            if any(actor.states.sessions()) or any(actor.states.at_bays()):
+            # A message that is still being handled may yet begin a charge, or show a parked car.
+            if actor.turn.locked() or any(actor.states.sessions()) or any(actor.states.at_bays()):
                 self.later(0, partial(self._report_silence, actor))
         if not self._is_closed and actor.connection is None:  # afterwards nothing is written
             self.registry.note(replace(actor.record, last_seen_ms=self._clock.now_ms()))
@@ -315,6 +316,8 @@ class StationGateway(StationCalls):
         """A station has connected and been accepted, or its operator has changed it: tell it what it has to know."""
         for each in station.connectors:
             self.instructions.on_ready(each.point_id, may_be_inoperative=each.connector in station.inoperative)
+            if (place := self._connector_of(each.point_id)) is not None and place[0].id == station.id:
+                self._forgotten.on_ready(*place)
         self.withdrawals.on_ready(station.id)
         self._on_link(station)
 

@@ -159,3 +159,22 @@ def test_a_start_that_its_driver_repeats_reaches_the_station(tmp_path: Path, ver
         assert (await place.point())["session_id"] is None
 
     play(tmp_path, story)
+
+
+@pytest.mark.parametrize(
+    ("reply", "status"),
+    [({"ongoingIndicator": False}, "COMPLETED"), ({"ongoingIndicator": True}, "ACTIVE"), ({}, "ACTIVE")],
+)
+def test_a_station_that_is_back_and_reports_no_state_is_asked(tmp_path: Path, reply: dict, status: str) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, Version.V2_0_1)
+        await box.shows("Charging")
+        box.replies["GetTransactionStatus"] = reply | {"messagesInQueue": False}
+        box.disconnect()
+        await sleep(600)
+        box.connect()
+        await box.call("Heartbeat")
+        await sleep(45)
+        assert (await place.session(session_id))["status"] == status
+
+    play(tmp_path, story)
