@@ -63,7 +63,7 @@ def explore(
     The lowest seed that breaks a promise is saved as a run folder, shrunk, and described as a timeline. Exit code: 0 no
     violation (--planted all: every bug found; --twice: no difference), 1 error, 2 bad scenario or option, 99 otherwise.
     """
-    from sim.cli.exploring import Exploring
+    from sim.cli.explore_call import Exploring
     from sim.explore.cluster import cluster_workers
 
     with foreseen(json=json):

@@ -41,21 +41,21 @@ def price(
 
     With only a tariff, check it and say what it means.
     """
-    from sim.cli import pricing
+    from sim.cli import price_call
 
-    simple = pricing.SimpleCharge(start, charge, idle, kwh, reserved, amperes)
+    simple = price_call.SimpleCharge(start, charge, idle, kwh, reserved, amperes)
     has_charge = any(each is not None for each in simple)
     with errors(json):
         if sum((cdr is not None, has_charge, ocpi is not None)) > 1:
             raise ConfigError(
                 "expected only one of --cdr, --ocpi and a simple charge (--start, --charge, --idle, --kwh)"
             )
-        zone = pricing.checked_zone(time_zone)
+        zone = price_call.checked_zone(time_zone)
         if cdr is not None:
-            pricing.check_cdrs(tariff, cdr, zone, is_foreign=not strict, json=json)
+            price_call.check_cdrs(tariff, cdr, zone, is_foreign=not strict, json=json)
         elif tariff is None:
             raise ConfigError("expected a tariff's file, or --cdr with a CDR that contains its tariffs")
         elif has_charge:
-            pricing.price_charge(tariff, simple, zone, is_foreign=strict is False, json=json)
+            price_call.price_charge(tariff, simple, zone, is_foreign=strict is False, json=json)
         else:
-            pricing.show_tariff(tariff, ocpi, is_foreign=strict is False, json=json, party=party)
+            price_call.show_tariff(tariff, ocpi, is_foreign=strict is False, json=json, party=party)

@@ -74,7 +74,7 @@ def sweep(
     The same command resumes an interrupted sweep. Exit code: 0 pass, 1 error (some replications could not be run), 2 bad
     scenario or option, 3 a run proves nothing, 99 a promise was broken or a limit failed.
     """
-    from sim.cli.sweeping import Sweeping, cores, settings_of
+    from sim.cli.sweep_call import Sweeping, cores, settings_of
     from sim.errors import BadSweep
     from sim.experiments.measuring import MEASURES
 

@@ -26,10 +26,11 @@ _MOVED: dict[str, str] = {
     "sim.audit.rows": "sim.audit.made_rows",
     "sim.audit.run_metadata": "sim.audit.circumstances",
     "sim.audit.violation_story": "sim.audit.civil_time sim.audit.story",
-    "sim.cli.exploring": "sim.cli.exploration_summary",
+    "sim.cli.explore_call": "sim.cli.exploration_summary sim.cli.exploring",
     "sim.cli.progress": "sim.cli.display sim.cli.exploration_display sim.cli.sweep_display",
     "sim.cli.run": "sim.cli.remote_options",
     "sim.cli.run_folders": "sim.cli.audit sim.cli.replay sim.cli.report sim.cli.show",
+    "sim.cli.sweep_call": "sim.cli.sweeping",
     "sim.cli.validate": "sim.cli.version",
     "sim.deprecated.bug_groups": (
         "sim.audit.planted_bugs.books sim.audit.planted_bugs.bounds sim.audit.planted_bugs.calendars "

@@ -118,7 +118,7 @@ def test_planted_all_is_a_table_for_programs(tiny: Path, monkeypatch: pytest.Mon
     Of the catalogue two bugs are enough here: one that every bill shows, and one that takes faults which TINY lacks.
     """
     bugs = (find("cost-off-by-one"), find("failed-batch-acknowledged"))
-    monkeypatch.setattr("sim.cli.exploring.CATALOGUE", bugs)
+    monkeypatch.setattr("sim.cli.explore_call.CATALOGUE", bugs)
     off = ["--set", "random_faults.disk_full.per_hour=0"]
     said = recarga("explore", tiny, *off, "--planted", "all", "--seeds", "1..2", "--json")
     (table,) = said.events
@@ -128,7 +128,7 @@ def test_planted_all_is_a_table_for_programs(tiny: Path, monkeypatch: pytest.Mon
     assert easy["broke"][0] == "P9 cost"
     assert (hard["name"], hard["found"], hard["seeds"], hard["error"]) == ("failed-batch-acknowledged", False, 2, None)
     assert said.code == 99
-    monkeypatch.setattr("sim.cli.exploring.CATALOGUE", bugs[:1])
+    monkeypatch.setattr("sim.cli.explore_call.CATALOGUE", bugs[:1])
     said = recarga("explore", tiny, "--planted", "all")
     assert said.code == 0
     assert said.out.endswith("1 of 1 planted bugs found\n")
@@ -175,7 +175,7 @@ def test_a_worker_that_dies_loses_nothing_that_was_played(tiny: Path, monkeypatc
         yield next(iter(explore_seeds(plan, workers)))
         raise WorkerDied(2, "was killed by signal 9")
 
-    monkeypatch.setattr("sim.cli.exploring.explore_seeds", play_one)
+    monkeypatch.setattr("sim.cli.explore_call.explore_seeds", play_one)
     options = ["--seeds", "1..3", "--workers", "1", "--keep-going", "--planted", "cost-off-by-one"]
     said = recarga("explore", tiny, *options)
     assert (said.code, said.err) == (1, "recarga: seed 2: its worker process was killed by signal 9\n")
