@@ -24,7 +24,18 @@ from sim.experiments.measuring import (
 )
 from sim.experiments.model import CellRow, Interval
 from sim.experiments.setting_names import is_scheduler, value_words
-from sim.report.figures.canvas import Scale, Size, element, figure_svg, joined, line, number, round_ticks, text
+from sim.report.figures.canvas import (
+    Scale,
+    Size,
+    element,
+    figure_svg,
+    grid_line,
+    joined,
+    line,
+    number,
+    round_ticks,
+    text,
+)
 from sim.report.wording import NOTHING, milliseconds, share
 from sim.wording import count, numeral, percent
 
@@ -247,8 +258,7 @@ def _key(cell: CellRow, axis: str) -> str:
 def _axes(axis: str, places: dict[str, float], x: Scale, y: Scale, ticks: Sequence[tuple[float, str]]) -> Markup:
     parts: list[str] = []
     for tick, words in ticks:
-        parts.append(line(x.at_low, y(tick), x.at_high, y(tick), "axis" if tick == 0 else "grid"))
-        parts.append(text(words, x.at_low - 11, y(tick) + 4, "tick", "end"))
+        parts.append(grid_line(x, y, tick, words, gap=11))
     free_from = 0.0
     for key, place in places.items():
         half = len(key) * _LABEL_WIDTH / 2

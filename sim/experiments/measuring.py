@@ -7,19 +7,19 @@ from pathlib import Path
 
 from nodes.domain.amounts import NO_CURRENCY
 from nodes.domain.frozen import statically_frozen
-from sim.experiments.power_measures import power_figures
 from sim.history import Json, select_history
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.databases import NodeDatabase
 from sim.measure.economics import arrivals_end_s, sites_economics, total_of
 from sim.measure.intervals import Interval, clipped
 from sim.measure.points import use_by_point
-from sim.measure.power import sites_power
+from sim.measure.power import SitePower, over_sites, sites_power
 from sim.measure.recording import Recording
 from sim.measure.revenue import sales_of, share_within
 from sim.measure.vehicle_outcomes import SERVED, TOO_EXPENSIVE
 from sim.report.run_files import RunFiles, read_run_files
 from sim.scenario.schema import Scenario
+from sim.scenario.site_limits import OF_POWER
 from sim.scenario.vehicle_class import is_satisfied
 from sim.scenario.visits import follows_the_clock
 from sim.statistics.samples import Histogram, mser5
@@ -399,3 +399,17 @@ def _only_currency(databases: Sequence[NodeDatabase]) -> str | None:
     found = {point.currency for database in databases for point in database.points} - {NO_CURRENCY}
     found |= {session.currency for database in databases for session in database.sessions}
     return found.pop() if len(found) == 1 and NO_CURRENCY not in found else None
+
+
+def power_figures(sites: Sequence[SitePower], currency: str | None) -> tuple[dict[str, float | None], str | None]:
+    """Return the measures that the sites have, and the replication's currency. ``currency`` is that of its revenue.
+
+    A replication has one currency, so costs in another one than the revenue are left out.
+    """
+    figures = {name: value for name in OF_POWER if (value := over_sites(name, sites)) is not None}
+    if all(site.limit_w is None for site in sites):  # then it only repeats the share that charged
+        figures.pop("vehicles_without_energy", None)
+    costs = [name for name in figures if name.endswith("_minor")]
+    if costs and currency in (None, sites[0].currency):
+        return dict(figures), sites[0].currency
+    return {name: value for name, value in figures.items() if name not in costs}, currency

@@ -23,9 +23,8 @@ from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
 from sim.report import answers, captions, economics, key_figures, power, stations, takeovers, wording
 from sim.report.captions import WAY_PARTS
-from sim.report.charts import chart_data, drawings
+from sim.report.charts import chart_data, drawings, first_charts
 from sim.report.figures.sequence import sequence_figures, step_time
-from sim.report.first_charts import first_charts
 from sim.report.model import Report
 from sim.report.random_day import random_day
 from sim.report.verdict import PROMISES, limit_value, story_of

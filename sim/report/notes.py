@@ -1,14 +1,26 @@
 """The notes at the head of a report: which limits and defaults changed the run's answer, and the keys that change them."""
 
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+from nodes.documents.problems import dotted
+from nodes.domain.amounts import NO_CURRENCY
+from sim.power_log import Json
 from sim.report.default_notes import default_notes
 from sim.report.economics_notes import economics_notes
-from sim.report.input_notes import input_notes
 from sim.report.mode_notes import mode_notes
 from sim.report.model import Note
-from sim.report.power_notes import power_notes
-from sim.report.price_notes import price_notes
 from sim.report.run_files import RunFiles
 from sim.report.stations import station_notes
+from sim.report.wording import count, duration, listed
+from sim.scenario.plausibility import probable_mistakes
+from sim.scenario.power import Power
+from sim.scenario.tariffs import has_tariffs
+from sim.wording import numeral, percent
+
+_IGNORE_DEPARTURES = ("first_come", "equal_share")
+_IN_ORDER = ("first_come", "earliest_deadline", "least_laxity")
+"""They offer the first vehicles all that their chargers can give."""
 
 
 def notes_of(files: RunFiles) -> list[Note]:
@@ -29,3 +41,186 @@ def notes_of(files: RunFiles) -> list[Note]:
         ],
         key=lambda note: not note.is_warning,
     )
+
+
+def input_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield one warning for each key: sweeps and comparisons tell notes apart by their keys."""
+    by_key: dict[str, list[str]] = {}
+    for key, text in (*_about_settings(files), *_about_files_and_demand(files)):
+        by_key.setdefault(key, []).append(f"{text}.")
+    return (Note(key=key, text=" ".join(texts)) for key, texts in by_key.items())
+
+
+def _about_settings(files: RunFiles) -> Iterator[tuple[str, str]]:
+    for path, message in probable_mistakes(files.scenario):
+        if path[0] != "time":  # the report shows the length of the run, and counts the vehicles that it cut
+            yield dotted(path), f"{dotted(path)}: {message}"
+
+
+def _about_files_and_demand(files: RunFiles) -> Iterator[tuple[str, str]]:
+    """Yield what the run found when it began. Files are named without their folder, as reports are passed on."""
+    replay = files.scenario.fleet.replay
+    keys = dict.fromkeys(map(str, files.scenario.network.points_files.values()), "network.points_files")
+    if replay is not None:
+        keys[str(replay.path)] = "fleet.replay.path"
+    for _, power in files.scenario.network.power_sections():
+        keys |= {path: f"power.{key}" for key, path in power.files()}
+    for warning in files.recording.begin.warnings:
+        path = next((path for path in keys if warning.startswith(f"{path}: ")), None)
+        yield ("network", warning) if path is None else (keys[path], Path(path).name + warning.removeprefix(path))
+
+
+def price_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield a note if points have no price, and one if the scenario's prices have no currency."""
+    network = files.scenario.network
+    currencies = [point.currency for database in files.databases for point in database.points]
+    if without := currencies.count(NO_CURRENCY):
+        where = "in the points file" if network.points_files else "in network.kinds, and network.currency"
+        text = (
+            f"No revenue is reported for {count(without, 'charger')} without a price. Set price_per_kwh_minor {where}."
+        )
+        yield Note(key="price_per_kwh_minor", text=text, is_warning=False)
+    has_prices = any("price_per_kwh_minor" in kind.model_fields_set for _, kind in network.charger_kinds())
+    if (has_prices or has_tariffs(files.scenario)) and network.currency is None and "BRL" in currencies:
+        yield Note(key="network.currency", text="Prices are in BRL, the default of network.currency.", is_warning=False)
+    if files.scenario.fleet.replay is None:
+        yield from _of_prices(files)
+        yield from _of_idle_fees(files)
+
+
+def _of_prices(files: RunFiles) -> Iterator[Note]:
+    scenario, key = files.scenario, "fleet.classes[].accepted_price_per_kwh"
+    limits = [
+        f"{_span(each.accepted_price_per_kwh.parameter_range(), numeral)} ({each.name})"
+        for each in scenario.fleet.classes
+        if each.accepted_price_per_kwh is not None
+    ]
+    if limits:
+        vehicles = files.recording.vehicle_outcomes.limited_by["accepted_price_per_kwh"].total()
+        text = (
+            f"{count(vehicles, 'vehicle')} stayed away for the price. That rests on the assumption that drivers accept "
+            f"{listed(limits)} per kWh, fees and taxes included: accepted_price_per_kwh in fleet.classes."
+        )
+        yield Note(key=key, text=text, vehicles=vehicles, is_warning=False)
+    elif has_tariffs(scenario):
+        text = (
+            "Drivers accept any price, so a higher one always earns more. Set accepted_price_per_kwh in fleet.classes."
+        )
+        yield Note(key=key, text=text, is_warning=False)
+
+
+def _of_idle_fees(files: RunFiles) -> Iterator[Note]:
+    scenario, key = files.scenario, "fleet.classes[].avoids_idle_fee_share"
+    outcomes = files.recording.vehicle_outcomes
+    shares = [
+        f"{percent(each.avoids_idle_fee_share)} ({each.name}) unplug "
+        + _span(each.idle_fee_delay_s.parameter_range(), lambda delay_s: numeral(delay_s / 60, 1))
+        for each in scenario.fleet.classes
+        if each.avoids_idle_fee_share
+    ]
+    if vehicles := outcomes.limited_by["avoids_idle_fee_share"].total():
+        text = (
+            f"{count(vehicles, 'vehicle')} left sooner because of an idle fee. That rests on the assumption that "
+            f"{listed(shares)} minutes after it begins: avoids_idle_fee_share and idle_fee_delay_s in fleet.classes."
+        )
+        yield Note(key=key, text=text, vehicles=vehicles, is_warning=False)
+    elif not shares and any("idle" in sale.kinds for database in files.databases for sale in database.bills):
+        text = "Nobody leaves sooner because of an idle fee. Set avoids_idle_fee_share in fleet.classes."
+        yield Note(key=key, text=text, is_warning=False)
+
+
+def _span(ends: tuple[float, float], words: Callable[[float], str]) -> str:
+    return " to ".join(dict.fromkeys(map(words, ends)))
+
+
+def power_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield the notes."""
+    sections = [power for _, power in files.scenario.network.power_sections()]
+    if not sections:
+        return
+    yield from _about_problems(files.power)
+    yield from _about_ends(files.power)
+    limited = [power for power in sections if power.has_limit]
+    if vehicles := sum(files.recording.vehicle_outcomes.limited_by.get("power", {}).values()):
+        text = f"{count(vehicles, 'vehicle')} left without the wanted energy, and would have got more without the limit of power."
+        yield Note(key="power.limit_w", text=text, vehicles=vehicles, is_warning=False)
+        yield from _about_readings(files, limited)
+    yield from _about_departures(limited)
+    yield from _about_defaults(limited)
+    curves = [Path(path).name for power in limited for path in (power.load, power.solar) if path is not None]
+    if curves and files.recording.begin.has_nodes:
+        text = (
+            f"Nodes know {listed(dict.fromkeys(curves))} as one week in quarters of an hour, with the highest load and the "
+            "least solar power of the run. --mode model follows the files exactly."
+        )
+        yield Note(key="power.load", text=text, is_warning=False)
+
+
+def _about_readings(files: RunFiles, limited: Sequence[Power]) -> Iterator[Note]:
+    """Yield why nodes deliver less than the model. It is a warning where the revenue depends on it."""
+    if names := listed(dict.fromkeys(each.scheduler for each in limited if each.scheduler in _IN_ORDER)):
+        scenario = files.scenario
+        text = (
+            f"Under {names}, nodes keep a charger's whole power for a vehicle that takes less, until two or three readings "
+            f"have shown it; one comes every {duration(scenario.fleet.meter_every_s)} (fleet.meter_every_s). --mode model "
+            "knows it at once, and can deliver much more energy. The scheduler fair, or more frequent readings, narrow the gap."
+        )
+        is_warning = any(site.economics and site.power in limited for site in scenario.network.sites)
+        yield Note(key="fleet.meter_every_s", text=text, is_warning=is_warning)
+
+
+def _about_problems(records: Sequence[Json]) -> Iterator[Note]:
+    problems = [record for record in records if record["type"] == "problem"]
+    if problems:
+        first = problems[0]
+        when = "" if first["at_s"] is None else f", first after {duration(first['at_s'])}"
+        others = f" power.jsonl has {count(len(problems) - 1, 'other such message')}." if problems[1:] else ""
+        text = f"At {first['site']}{when}: {first['text']} The figures are not those of your scheduler alone.{others}"
+        yield Note(key="power.scheduler", text=text)
+
+
+def _about_ends(records: Sequence[Json]) -> Iterator[Note]:
+    """Yield a warning for each kind of file that ended while vehicles still charged."""
+    ends_s = {each["site"]: each["ends_s"] for each in records if each["type"] == "site" and each.get("ends_s")}
+    late: dict[str, int] = {}
+    for record in records if ends_s else ():
+        if record["type"] == "charge" and record["segments"]:
+            for key, end_s in ends_s.get(record["site"], {}).items():
+                if record["segments"][-1][1] > end_s:
+                    late[key] = late.get(key, 0) + 1
+    for key, vehicles in late.items():
+        text = (
+            f"{count(vehicles, 'vehicle')} still charged when the file of power.{key} ended, so its last value was used. "
+            "Extend the file beyond time.duration_s, until the last vehicle has left."
+        )
+        yield Note(key=f"power.{key}", text=text, vehicles=vehicles)
+
+
+def _about_departures(limited: Sequence[Power]) -> Iterator[Note]:
+    by_default = (power for power in limited if "knows_departures" not in power.model_fields_set)
+    if any(power.scheduler not in _IGNORE_DEPARTURES for power in by_default):
+        text = (
+            "The scheduler doesn't know when vehicles leave or what they need: power.knows_departures is false by default. "
+            "Where that is known, a smaller connection may do."
+        )
+        yield Note(key="power.knows_departures", text=text, is_warning=False)
+
+
+def _about_defaults(limited: Sequence[Power]) -> Iterator[Note]:
+    if any("scheduler" not in power.model_fields_set for power in limited):
+        yield Note(
+            key="power.scheduler", text="Power is shared by fair, the default of power.scheduler.", is_warning=False
+        )
+    if power := next((each for each in limited if each.min_power_w is None), None):
+        text = (
+            f"A vehicle gets at least 6 A or nothing, the default of power.min_power_w: {6 * power.voltage_v:,} W on one "
+            f"phase, {18 * power.voltage_v:,} W on three."
+        )
+        yield Note(key="power.min_power_w", text=text, is_warning=False)
+    in_amperes = (each for each in limited if any(part.limit_a for part in (each, *each.circuits)))
+    if any(power.phases is None for power in in_amperes):
+        text = (
+            "Chargers of up to 7,400 W load one phase and others three, the default of power.phases. "
+            "Vehicles use all phases of their charger."
+        )
+        yield Note(key="power.phases", text=text, is_warning=False)

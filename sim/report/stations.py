@@ -14,6 +14,7 @@ from sim.report.figures.canvas import (
     Size,
     element,
     figure_svg,
+    grid_line,
     joined,
     line,
     number,
@@ -143,8 +144,7 @@ def _chart(load: StationLoad, size: Size) -> Markup:
         y = Scale(0, ticks[-1], bottom, top)
         parts += [text(name, 0, top - 12, "axis-name"), *(_band(storm, x, top, height) for storm in load.storms)]
         for tick in ticks:
-            parts.append(line(x.at_low, y(tick), x.at_high, y(tick), "axis" if tick == 0 else "grid"))
-            parts.append(text(numeral(tick), x.at_low - 6, y(tick) + 4, "tick", "end"))
+            parts.append(grid_line(x, y, tick, numeral(tick)))
         parts += [_curve(values, series.bucket_s, x, y, ink) for ink, values in curves]
     step_s = time_step_s(x.high, 8 if size.wide else 4)
     for at_s in (step_s * each for each in range(int(x.high / step_s) + 1)):

@@ -1,16 +1,21 @@
 """A run against nodes that are deployed elsewhere. Their ids, points and civil time are read from their APIs."""
 
 import asyncio
-from collections.abc import Callable, Iterable, Sequence
+import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
 import orjson
 
 from nodes.documents import DocumentError
+from nodes.domain.commands import Cancel, Stop
+from nodes.domain.ids import owner_of
 from nodes.points import read_points_file
+from nodes.requests.request import Request
+from sim.databases import open_read_only
+from sim.fleet.target import NoAnswerError, NotSentError
 from sim.runs.event_loop import uninterrupted
-from sim.runs.leftovers import give_back
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
@@ -20,10 +25,16 @@ from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_nodes, check_rate, check_remote, ignored_keys, warnings_in_mode
 from sim.wording import listed
 from sim.worlds.credentials import Credentials
+from sim.worlds.http_target import HttpTarget
 from sim.worlds.remote import RemoteError, RemoteWorld
 
 _HEAD_START_S = 5.0
 """Wall-clock seconds between reading the nodes' time and the first vehicle, in which the fleet is planned."""
+_AT_ONCE = 8
+_TIMEOUT_MS = 5_000
+_BUSY = (429, 503)
+_RETRIES_S = 60.0
+"""For how long requests that a busy node turns away are repeated."""
 
 
 class RemoteRun:
@@ -133,3 +144,43 @@ def read_token(file: Path | None, environment: str | None) -> str | None:
     if not token or not token.isascii() or not token.isprintable():
         raise RemoteError(f"{file}: contains no token: expected one line of printable ASCII")
     return token
+
+
+async def give_back(world: RemoteWorld, folder: Path, driver_suffix: str) -> int:
+    """Stop the sessions and cancel the reservations that the exports in ``folder`` have for drivers with this suffix.
+
+    Returns how many of them the nodes still hold, for example because their terms forbid a late cancellation.
+    """
+    target = HttpTarget(world.urls, _AT_ONCE, world.credentials)
+    requests = list(_releases(folder, driver_suffix))
+    held, deadline_s = len(requests), time.monotonic() + _RETRIES_S
+
+    async def send() -> None:
+        nonlocal held
+        while requests:
+            request = requests.pop()
+            try:
+                answer = await target.ask(owner_of(request.point_id), request, _TIMEOUT_MS)
+            except (NotSentError, NoAnswerError):
+                return  # each further request would take as long to fail
+            if answer.status in _BUSY and time.monotonic() < deadline_s:  # the run may have used up a rate limit
+                requests.append(request)
+                await asyncio.sleep(answer.retry_after_s or 1)
+            held -= answer.status < 300
+
+    try:
+        await asyncio.gather(*(send() for _ in range(_AT_ONCE)))
+    finally:
+        await target.close()
+    return held
+
+
+def _releases(folder: Path, driver_suffix: str) -> Iterator[Request]:
+    """Yield a request for each session and reservation that is still in force."""
+    query = "SELECT id, point_id, driver_id FROM {} WHERE status = ? AND driver_id LIKE '%' || ?"
+    for path in folder.glob("*.db"):
+        with open_read_only(path) as connection:
+            for name, point, driver in connection.execute(query.format("session"), ("ACTIVE", driver_suffix)):
+                yield Request(point, Stop(name, None, driver), f"leftover-{name}")
+            for name, point, driver in connection.execute(query.format("reservation"), ("RESERVED", driver_suffix)):
+                yield Request(point, Cancel(name, driver), f"leftover-{name}")

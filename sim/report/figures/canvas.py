@@ -149,6 +149,12 @@ def line(x1: float, y1: float, x2: float, y2: float, class_: str) -> Markup:
     return element("path", d=f"M{x1:.1f} {y1:.1f}L{x2:.1f} {y2:.1f}", class_=class_)
 
 
+def grid_line(x: Scale, y: Scale, value: float, words: str, gap: float = 6) -> Markup:
+    """Return the line across a chart at a value, with its label on the left. The line at zero is the axis."""
+    across = line(x.at_low, y(value), x.at_high, y(value), "grid" if value else "axis")
+    return across + text(words, x.at_low - gap, y(value) + 4, "tick", "end")
+
+
 def fault_bands(faults: Sequence[Fault], x: Scale, top: float, bottom: float) -> Markup:
     """Return a shaded band for every fault. ``x`` maps the history's time; a fault without an end lasts to the end
     of the run.

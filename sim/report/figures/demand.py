@@ -14,8 +14,8 @@ from sim.report.figures.canvas import (
     fault_bands,
     fault_flags,
     figure_svg,
+    grid_line,
     joined,
-    line,
     number,
     round_ticks,
     round_top,
@@ -125,10 +125,7 @@ def _panel(series: Timeline, strips: Sequence[Strip], x: Scale, top: float, heig
     peak = max(stacked) * factor
     ticks = round_ticks(peak, 5) if height > 100 else [0.0, round_top(peak)]
     y = Scale(0, ticks[-1], top + height, top)
-    parts: list[str] = []
-    for tick in ticks:
-        parts.append(line(x.at_low, y(tick), x.at_high, y(tick), "axis" if tick == 0 else "grid"))
-        parts.append(text(_tick_words(tick), x.at_low - 6, y(tick) + 4, "tick", "end"))
+    parts: list[str] = [grid_line(x, y, tick, _tick_words(tick)) for tick in ticks]
     below = [0.0] * len(stacked)
     for strip in strips:
         rates = [count * factor for count in strip.counts]

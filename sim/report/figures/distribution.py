@@ -6,7 +6,18 @@ from math import ceil, log10
 from markupsafe import Markup
 
 from sim.measure.timeline import Heatmap
-from sim.report.figures.canvas import Scale, Size, element, fault_flags, figure_svg, joined, line, number, text
+from sim.report.figures.canvas import (
+    Scale,
+    Size,
+    element,
+    fault_flags,
+    figure_svg,
+    grid_line,
+    joined,
+    line,
+    number,
+    text,
+)
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Report
 from sim.report.wording import count, duration, milliseconds, share
@@ -24,8 +35,7 @@ def lorenz_figure(lorenz: Sequence[tuple[float, float]], label: str) -> Markup:
     path = "L".join(f"{number(x(points))} {number(y(requests))}" for points, requests in places)
     parts: list[str] = []
     for tick in (0.0, 0.25, 0.5, 0.75, 1.0):
-        parts.append(line(x.at_low, y(tick), x.at_high, y(tick), "grid" if tick else "axis"))
-        parts.append(text(f"{100 * tick:.0f} %", x.at_low - 6, y(tick) + 4, "tick", "end"))
+        parts.append(grid_line(x, y, tick, f"{100 * tick:.0f} %"))
         anchor = "end" if tick == 1 else "start" if tick == 0 else "middle"
         parts.append(text(f"{100 * tick:.0f} %", x(tick), y.at_low + 17, "tick", anchor))
     parts.append(

@@ -13,6 +13,7 @@ from sim.report.figures.canvas import (
     fault_bands,
     fault_flags,
     figure_svg,
+    grid_line,
     joined,
     line,
     number,
@@ -73,11 +74,7 @@ def vehicles_figure(report: Report, size: Size, label: str) -> Markup:
 def _vertical(most: float, x: Scale, bottom: float) -> tuple[Scale, Markup]:
     ticks = round_ticks(most, 4)
     y = Scale(0, ticks[-1], bottom, _TOP)
-    parts: list[str] = []
-    for tick in ticks:
-        parts.append(line(x.at_low, y(tick), x.at_high, y(tick), "axis" if tick == 0 else "grid"))
-        parts.append(text(numeral(tick), x.at_low - 6, y(tick) + 4, "tick", "end"))
-    return y, joined(parts)
+    return y, joined(grid_line(x, y, tick, numeral(tick)) for tick in ticks)
 
 
 def _steps(values: Sequence[float], below: Sequence[float], x: Scale, y: Scale, width_s: float, fill: str) -> Markup:

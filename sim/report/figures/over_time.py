@@ -13,6 +13,7 @@ from sim.report.figures.canvas import (
     fault_bands,
     fault_flags,
     figure_svg,
+    grid_line,
     joined,
     line,
     number,
@@ -120,11 +121,9 @@ def strip_figure(
         fault_bands(report.faults, x, _TOP, bottom),
         fault_flags(report.faults, x, _TOP - 5),
         text(name, 0, 12, "axis-name"),
+        *(grid_line(x, y, tick, format(tick, tick_format)) for tick in ticks),
+        *draw(x, y),
     ]
-    for tick in ticks:
-        parts.append(line(x.at_low, y(tick), x.at_high, y(tick), "axis" if tick == 0 else "grid"))
-        parts.append(text(format(tick, tick_format), x.at_low - 6, y(tick) + 4, "tick", "end"))
-    parts += draw(x, y)
     civil_x = Scale(0, span_s * run.scale, x.at_low, x.at_high)
     parts.append(clock_axis(run.civil_start, civil_x, bottom, scale=run.scale))
     return figure_svg(size, bottom + _FOOT, label, parts)

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from sim.report.first_charts import first_charts
+from sim.report.charts import first_charts
 from sim.report.html import render
 from tests.sim.report.conftest import Reported
 from tests.sim.report.page import read_page, visible_text
