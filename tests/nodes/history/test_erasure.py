@@ -58,7 +58,7 @@ retention: id file
 session: point_id reservation_id status currency reason station_id transaction_id stop_reason tariff_id time_zone curve states
 site: id name time_zone circuits points scheduler schedule load solar meter prices grid_limits file_digest tariff
 station: id registration connectors protocol vendor model serial firmware password_hash next_password_hash
-station: certificate_name inoperative meter_keys
+station: certificate_name inoperative meter_keys shown_after
 station_event: station_id kind code
 station_online: station_id
 tariff: id name definition groups short_form created_by file_digest
