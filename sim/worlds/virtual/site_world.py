@@ -65,6 +65,13 @@ def _rated_w(site: PowerSite) -> int:
     return power.limit_w or 3 * power.voltage_v * (power.limit_a or 0)
 
 
+def _may_charge(station: Station, connector: Connector) -> bool:
+    """Whether a connector has a transaction that the node has neither refused nor tried to stop."""
+    if (transaction := connector.transaction) is None or transaction.is_refused:
+        return False
+    return not any(charge.stop_requests for charge in station.charges if charge.transaction == transaction.key)
+
+
 class SiteWorld:
     """One site. Its coroutines run until they are cancelled; then ``close`` it."""
 
@@ -136,7 +143,7 @@ class SiteWorld:
             if connector.offered_w > 0 or connector.conduct is not Conduct.OBEYS:
                 self._served.add(key)
                 is_idle = False
-            elif key not in self._served and not transaction.is_refused:
+            elif key not in self._served and _may_charge(station, connector):
                 waiting.append(point)
         return waiting if is_idle else []
 
@@ -149,9 +156,7 @@ class SiteWorld:
                 continue
             if connector.usable_w:
                 return []
-            if connector.permit is not None or (
-                connector.transaction is not None and not connector.transaction.is_refused
-            ):
+            if connector.permit is not None or _may_charge(station, connector):
                 willing.append(point)
         node = self._hosts[self._node_id].node
         if not willing or node is None:
