@@ -156,7 +156,9 @@ class SiteWorld:
                 continue
             if connector.usable_w:
                 return []
-            if connector.permit is not None or _may_charge(station, connector):
+            if connector.permit is not None or (
+                connector.transaction is not None and not connector.transaction.is_refused
+            ):
                 willing.append(point)
         node = self._hosts[self._node_id].node
         if not willing or node is None:
