@@ -36,7 +36,7 @@ class _Doubt:
     session: Session
     since_ms: int
     status: str | None
-    """The connector's state that is the sign. None: the station has booted, or is back."""
+    """The connector's state that is the sign. None: the station has booted or reconnected."""
     is_asked: bool = False
     silent_s: int = 0
     """For how long the station has been connected without reporting a reading."""
@@ -72,7 +72,7 @@ class ForgottenCharges:
             self._doubt(actor, connector, point, None)
 
     def on_ready(self, actor: StationActor, connector: int, point: Point) -> None:
-        """The station is back. One of OCPP 2.0.1 reports only the states that it takes for changed, and may miss one."""
+        """The station has reconnected. In OCPP 2.0.1 it reports only changed states, so a lost report is not repeated."""
         if actor.status.get(connector) == "Occupied":
             self.on_boot(actor, connector, point)
 

@@ -1,4 +1,4 @@
-"""What a session knows of its station's clock, a site of its stations, and a station of shown cards."""
+"""Columns for a station's clock error, its charging traits, and cards shown after a cancelled start."""
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Boolean, Column
