@@ -1,10 +1,9 @@
 """``recarga client readings`` and ``recarga station accept --meter-key``, run against real nodes."""
 
-import json
-
 import pytest
 from websockets.sync.client import connect
 
+from tests.nodes.charging_station import call
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import NodeProcess
 from tests.nodes.stations.stations import ago
@@ -21,16 +20,11 @@ def test_readings_and_verdicts_are_printed_through_another_node(nodes: tuple[Nod
     samples = [{"value": "4000"}, {"value": "7.4", "measurand": "Power.Active.Import", "unit": "kW"}]
     data = [{"timestamp": ago(minutes=9), "sampledValue": [*samples, {"value": BOTH, "format": "SignedData"}]}]
     with connect(f"{nodes[1].url.replace('http', 'ws')}/ocpp/CP1", subprotocols=["ocpp1.6"]) as connection:
-
-        def call(action: str, **payload: object) -> dict[str, object]:
-            connection.send(json.dumps([2, action, action, payload]))
-            while (frame := json.loads(connection.recv()))[0] != 3:
-                pass  # calls of the node
-            return frame[2]
-
-        started = call("StartTransaction", connectorId=1, idTag="ANA1", meterStart=1_000, timestamp=ago(hours=1))
+        started = call(
+            connection, "StartTransaction", connectorId=1, idTag="ANA1", meterStart=1_000, timestamp=ago(hours=1)
+        )
         stop = {"meterStop": 5_500, "timestamp": ago(minutes=1), "transactionData": data}
-        call("StopTransaction", transactionId=started["transactionId"], **stop)
+        call(connection, "StopTransaction", transactionId=started["transactionId"], **stop)
     session_id = client.one("sessions", "--past")["id"]
     assert [each["energy_wh"] for each in client.one("readings", session_id)["readings"]] == [0, 3_000, 4_500]
     assert "has not set its public key" in client.run("readings", session_id).stdout

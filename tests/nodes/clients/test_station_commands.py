@@ -1,7 +1,6 @@
 """``recarga station`` and ``recarga card``, run against real nodes and simulated stations of both OCPP versions."""
 
 import asyncio
-import json
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
@@ -17,7 +16,7 @@ from nodes.clients.api import Network
 from nodes.clients.objects import Station
 from nodes.clients.station_api import CommandResult, Stations, restart_call, start_call, unlock_call
 from nodes.requests.principal import Role
-from tests.nodes.charging_station import charge_without_a_point, charging_station
+from tests.nodes.charging_station import call, charge_without_a_point, charging_station
 from tests.nodes.clients.command_runner import CommandRunner
 from tests.nodes.clients.processes import START_S, NodeProcess, get
 from tests.nodes.clients.protected_node import ProtectedNode
@@ -259,7 +258,6 @@ def test_a_session_is_listed_while_its_stop_is_unconfirmed(nodes: Nodes) -> None
     ask(f"{url}/v1/cards/DORA1", "PUT", {"driver_id": "dora"})
     start = {"connectorId": 1, "idTag": "DORA1", "meterStart": 1_000, "timestamp": "1970-01-01T00:00:00Z"}
     with connect(f"{url.replace('http', 'ws')}/ocpp/DEAF", subprotocols=["ocpp1.6"]) as connection:
-        connection.send(json.dumps([2, "1", "StartTransaction", start]))
-        connection.recv()
+        call(connection, "StartTransaction", **start)
     stopped = client.one("stop", client.one("sessions")["id"])
     assert [(each["id"], each["stop_pending"]) for each in client.lines("sessions")] == [(stopped["id"], True)]

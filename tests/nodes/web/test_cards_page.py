@@ -1,11 +1,11 @@
 """The operator's page of cards, and the alerts on Today."""
 
-import json
 from typing import Any
 
 import pytest
 from websockets.sync.client import connect
 
+from tests.nodes.charging_station import call
 from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import Network, ask
 
@@ -52,8 +52,7 @@ def test_a_refused_card_is_registered(network: Network, user: BrowserUser) -> No
     assert ask(f"{url}/v1/stations/GATE", "PUT", {}).status == 200
     assert ask(f"{url}/v1/cards/FIRST", "PUT", {"driver_id": "Zélia"}).status == 200
     with connect(f"{url.replace('http', 'ws')}/ocpp/GATE", subprotocols=["ocpp1.6"]) as connection:
-        connection.send(json.dumps([2, "1", "Authorize", {"idTag": "<b>04&1"}]))
-        assert json.loads(connection.recv())[2]["idTagInfo"]["status"] == "Invalid"
+        assert call(connection, "Authorize", idTag="<b>04&1")["idTagInfo"]["status"] == "Invalid"
     page = user.open(network.client_1.url, "/#/operator/cards", width=390)
     register = page.get_by_role("button", name="Register <B>04&1")
     register.wait_for()

@@ -1,6 +1,5 @@
 """Attaching a station on the page Stations, and finding out what happens at it."""
 
-import json
 import subprocess
 import sys
 import time
@@ -10,6 +9,7 @@ from typing import Any
 import pytest
 from websockets.sync.client import connect
 
+from tests.nodes.charging_station import call
 from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import Network, Process, ask, point
 
@@ -79,8 +79,7 @@ def test_the_list_says_why_a_card_was_refused(network: Network, user: BrowserUse
     page = user.open(network.server1.url, "/ui/#/operator/stations", width=390)
     address = attach(page, "GATE", "server1.gate")
     with connect(f"{address}/GATE", subprotocols=["ocpp1.6"]) as box:
-        box.send(json.dumps([2, "1", "Authorize", {"idTag": "<b>04A1"}]))
-        assert json.loads(box.recv(30))[2]["idTagInfo"]["status"] == "Invalid"
+        assert call(box, "Authorize", idTag="<b>04A1")["idTagInfo"]["status"] == "Invalid"
     page.locator(".page-header .back").click()
     refused = page.get_by_role("table", name="Refused cards").get_by_role("row").filter(has_text="<B>04A1")
     refused.get_by_text("The card was not registered.").wait_for()

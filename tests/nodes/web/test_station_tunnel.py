@@ -1,6 +1,5 @@
 """Stations that connect through ``recarga web``."""
 
-import json
 import socket
 from base64 import b64encode
 from collections.abc import Iterator
@@ -13,6 +12,7 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus
 from websockets.sync.client import connect
 
 from sim.worlds.process import free_port
+from tests.nodes.charging_station import send_call
 from tests.nodes.web.network import Process, ask, node
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(300)]
@@ -44,8 +44,7 @@ def station(urls: dict[str, str], path: str, **options: Any) -> Any:
 )
 def test_the_path_chooses_the_node(urls: dict[str, str], path: str, owner: str) -> None:
     with station(urls, path) as box:
-        box.send(json.dumps([2, "1", "Heartbeat", {}]))
-        assert (box.subprotocol, json.loads(box.recv(30))[0]) == ("ocpp1.6", 3)
+        assert (box.subprotocol, send_call(box, "Heartbeat")[0]) == ("ocpp1.6", 3)
         assert ask(f"{urls[owner]}/v1/stations/{path.rstrip('/').rpartition('/')[2]}").json["connected"]
     assert ask(f"{urls['web']}/charging/ocpp").json == {"nodes": ["server1", "server2"]}
 
@@ -71,8 +70,7 @@ def test_the_nodes_password_and_limits_apply(urls: dict[str, str]) -> None:
         station(urls, "/ocpp/server2/LOCKED")
     login = {"Authorization": "Basic " + b64encode(f"LOCKED:{PASSWORD}".encode()).decode()}
     with station(urls, "/ocpp/server2/LOCKED", additional_headers=login) as box:
-        box.send(json.dumps([2, "1", "DataTransfer", {"vendorId": "v", "data": "x" * 1_000_000}]))
-        assert json.loads(box.recv(30))[0] == 3
+        assert send_call(box, "DataTransfer", vendorId="v", data="x" * 1_000_000)[0] == 3
     events = ask(f"{urls['server2']}/v1/stations/LOCKED/events").json["items"]
     assert events[-1]["text"].startswith("A connection was refused: the station needs its password")
     with station(urls, "/ocpp/server2/STRANGER") as box:

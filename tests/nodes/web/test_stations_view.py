@@ -2,13 +2,12 @@
 
 import json
 import re
-from typing import Any
 from urllib.parse import quote
 
 import pytest
 from websockets.sync.client import connect
 
-from tests.nodes.charging_station import charge_without_a_point, charging_station
+from tests.nodes.charging_station import accept_call, call, charge_without_a_point, charging_station, send_call
 from tests.nodes.stations.stations import ago
 from tests.nodes.web.browser_user import BrowserUser, press_and_confirm, wait_until
 from tests.nodes.web.network import Network, ask
@@ -74,10 +73,8 @@ def test_a_refused_message_is_shown_as_text_and_the_station_is_made_lenient(
     url, name = network.server1.url, f"ODD <i>{width}%"
     boot = {"chargePointVendor": "<b>A Vendor With A Long Name</b>", "chargePointModel": 22}
     with connect(f"{url.replace('http', 'ws')}/ocpp/{quote(name)}", subprotocols=["ocpp1.6"]) as connection:
-        connection.send(json.dumps([2, "1", "BootNotification", boot]))
-        assert json.loads(connection.recv())[0] == 4
-        connection.send(json.dumps([2, "2", "Authorize", {"idTag": [boot["chargePointVendor"]]}]))
-        assert json.loads(connection.recv())[0] == 4
+        assert send_call(connection, "BootNotification", **boot)[0] == 4
+        assert send_call(connection, "Authorize", idTag=[boot["chargePointVendor"]])[0] == 4
         page = user.open(network.client_1.url, "/#/operator/stations", width=width)
         station = page.get_by_role("row").filter(has_text=name)
         station.get_by_text(boot["chargePointVendor"]).wait_for()
@@ -86,8 +83,7 @@ def test_a_refused_message_is_shown_as_text_and_the_station_is_made_lenient(
         page.get_by_label("Messages that violate OCPP").select_option("lenient")
         page.locator("dialog .primary").click()
         page.wait_for_selector(f".toast >> text={name} has been accepted")
-        connection.send(json.dumps([2, "3", "BootNotification", boot]))
-        assert json.loads(connection.recv())[2]["status"] == "Accepted"
+        assert call(connection, "BootNotification", **boot)["status"] == "Accepted"
     assert ask(f"{url}/v1/stations/{quote(name)}?force=true", "DELETE").status == 200
 
 
@@ -171,19 +167,13 @@ def test_a_driver_sees_a_station_that_is_offline_a_plugged_in_car_and_an_unconfi
     assert page.locator("fieldset:disabled").count() == 0
     assert not page.get_by_role("button", name="Charge now").is_visible()
     with connect(f"{url.replace('http', 'ws')}/ocpp/CAIS", subprotocols=["ocpp1.6"]) as box:
-
-        def call(action: str, **payload: Any) -> Any:
-            box.send(json.dumps([2, action, action, payload]))
-            return json.loads(box.recv(30))[2]
-
-        call("StatusNotification", connectorId=1, status="Preparing", errorCode="NoError")
+        call(box, "StatusNotification", connectorId=1, status="Preparing", errorCode="NoError")
         page.wait_for_selector("text=A car is plugged in here.")
         page.get_by_role("button", name="Charge now").click()
-        _, message_id, _, start = json.loads(box.recv(30))
-        box.send(json.dumps([3, message_id, {"status": "Accepted"}]))
-        number = call("StartTransaction", **start, meterStart=0, timestamp=ago(seconds=0))["transactionId"]
+        start = accept_call(box, "RemoteStartTransaction")
+        number = call(box, "StartTransaction", **start, meterStart=0, timestamp=ago(seconds=0))["transactionId"]
         press_and_confirm(page.get_by_role("button", name="Stop charging"))
         note = page.get_by_text("The station at Cais has not confirmed the stop yet.")
         note.wait_for()
-        call("StopTransaction", transactionId=number, meterStop=0, timestamp=ago(seconds=0))
+        call(box, "StopTransaction", transactionId=number, meterStop=0, timestamp=ago(seconds=0))
         note.wait_for(state="hidden")

@@ -1,6 +1,5 @@
 """Tariffs, running costs and receipts, as drivers and operators see them."""
 
-import json
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -8,7 +7,7 @@ from typing import Any
 import pytest
 from websockets.sync.client import connect
 
-from tests.nodes.charging_station import charge_without_a_point
+from tests.nodes.charging_station import call, charge_without_a_point
 from tests.nodes.stations.stations import ago
 from tests.nodes.stations.test_signed_values import BOTH, KEY
 from tests.nodes.web.browser_user import BrowserUser
@@ -177,14 +176,18 @@ def test_a_receipt_has_the_signed_values_and_stray_energy_is_billed(server: Proc
     done(f"{url}/v1/stations/SIGNS", "PUT", {"connectors": {"1": "server1.ilha"}, "meter_keys": [KEY]})
     done(f"{url}/v1/cards/EVA", "PUT", {"driver_id": "Eva"})
     with connect(f"{url.replace('http', 'ws')}/ocpp/SIGNS", subprotocols=["ocpp1.6"]) as box:
-
-        def call(action: str, **payload: Any) -> Any:
-            box.send(json.dumps([2, action, action, payload | {"timestamp": ago(seconds=0)}]))
-            return json.loads(box.recv(30))[2]
-
-        number = call("StartTransaction", connectorId=1, idTag="EVA", meterStart=1_000)["transactionId"]
+        number = call(box, "StartTransaction", timestamp=ago(seconds=0), connectorId=1, idTag="EVA", meterStart=1_000)[
+            "transactionId"
+        ]
         signed = {"timestamp": ago(seconds=0), "sampledValue": [{"value": BOTH, "format": "SignedData"}]}
-        call("StopTransaction", transactionId=number, meterStop=5_000, transactionData=[signed])
+        call(
+            box,
+            "StopTransaction",
+            timestamp=ago(seconds=0),
+            transactionId=number,
+            meterStop=5_000,
+            transactionData=[signed],
+        )
     page = user.open(url, "/ui/#/mine", driver="Eva", width=320, language="pt-BR", scheme="dark")
     page.get_by_role("link", name="Recibo").click()
     page.locator(".signed", has_text="As assinaturas do medidor são válidas.").get_by_text(KEY).wait_for()

@@ -1,6 +1,5 @@
 """The operator's page Today."""
 
-import json
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -8,6 +7,7 @@ from pathlib import Path
 import pytest
 from websockets.sync.client import connect
 
+from tests.nodes.charging_station import call
 from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import ask, node
 from tests.nodes.web.test_sites_view import assert_accessible
@@ -29,23 +29,21 @@ def charge(url: str, connector: int, *, is_ended: bool) -> None:
     """Let CP1 report a charge of 2 kWh with the card ``TAG<connector>``, and go offline."""
     now = datetime.now(UTC)
     with connect(f"{url.replace('http', 'ws')}/ocpp/CP1", subprotocols=["ocpp1.6"]) as connection:
-
-        def call(action: str, **payload: object) -> dict[str, object]:
-            connection.send(json.dumps([2, action, action, payload]))
-            while (frame := json.loads(connection.recv()))[0] != 3:
-                pass  # calls of the node
-            return frame[2]
-
         began = (now - timedelta(minutes=20)).isoformat()
         started = call(
-            "StartTransaction", connectorId=connector, idTag=f"TAG{connector}", meterStart=0, timestamp=began
+            connection,
+            "StartTransaction",
+            connectorId=connector,
+            idTag=f"TAG{connector}",
+            meterStart=0,
+            timestamp=began,
         )
         number = started["transactionId"]
         if is_ended:
-            call("StopTransaction", transactionId=number, meterStop=2_000, timestamp=now.isoformat())
+            call(connection, "StopTransaction", transactionId=number, meterStop=2_000, timestamp=now.isoformat())
         else:
             values = [{"timestamp": now.isoformat(), "sampledValue": [{"value": "2000"}]}]
-            call("MeterValues", connectorId=connector, transactionId=number, meterValue=values)
+            call(connection, "MeterValues", connectorId=connector, transactionId=number, meterValue=values)
 
 
 def test_a_new_network_gets_first_steps_then_figures_and_charges_that_can_be_stopped(
