@@ -9,8 +9,8 @@ needs a migration (``nodes.store.migrations``). New columns go last, where a mig
 
 from typing import Any, ClassVar
 
-from sqlalchemy import BigInteger, Index, Integer, MetaData, String, Table, Text, column, text
-from sqlmodel import Field, SQLModel
+from sqlalchemy import INTEGER, BigInteger, Column, Index, Integer, MetaData, String, Table, Text, column, text
+from sqlmodel import AutoString, Field, SQLModel
 
 from nodes.domain.alerts import Alert, WebhookMessage
 from nodes.domain.billing.bill import Bill, DueBill
@@ -28,7 +28,8 @@ from nodes.domain.tariffs.catalog import Company, GroupVersion, TariffVersion
 from nodes.domain.trips.trip import Trip
 from nodes.store.postgres.text import PlainText
 
-_STRING: Any = String().with_variant(PlainText(), "postgresql")
+_TYPES: dict[type, Any] = {AutoString: String().with_variant(PlainText(), "postgresql"), Integer: BigInteger()}
+"""What replaces SQLModel's column types of ``str`` and ``int``. A field that needs only 32 bits says ``INTEGER``."""
 _JSON: Any = Text().with_variant(PlainText(), "postgresql")
 """JSON as text, which both databases return byte for byte."""
 _SERIAL: Any = BigInteger().with_variant(Integer, "sqlite")
@@ -45,19 +46,32 @@ class Row(SQLModel):
     record: ClassVar[type | None] = None
     """The record that a row stores. The store writes it whenever an event has changed it."""
 
+    @classmethod
+    def __table_cls__(cls, name: str, metadata: MetaData, *parts: Any, **options: Any) -> Table:
+        """SQLAlchemy calls this to make a model's table."""
+        for part in parts:
+            if isinstance(part, Column):
+                part.type = _TYPES.get(type(part.type), part.type)
+        return Table(name, metadata, *parts, **options)
+
+
+def _counter() -> Any:
+    """Return a primary key that the node counts up."""
+    return Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
+
 
 class NodeRow(Row, table=True):
     """The node itself; one row."""
 
     __tablename__ = "node"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    schema_version: int
-    epoch: int = Field(sa_type=BigInteger)
-    ver: int = Field(sa_type=BigInteger)
+    id: str = Field(primary_key=True)
+    schema_version: int = Field(sa_type=INTEGER)
+    epoch: int
+    ver: int
     """That of the last event."""
-    created_ms: int = Field(sa_type=BigInteger)
-    started_ms: int = Field(sa_type=BigInteger)
+    created_ms: int
+    started_ms: int
 
 
 class PointRow(Row, table=True):
@@ -67,31 +81,31 @@ class PointRow(Row, table=True):
     __tablename__ = "charging_point"
     __table_args__ = _IN_ORDER_OF_IDS
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    name: str = Field(sa_type=_STRING)
+    id: str = Field(primary_key=True)
+    name: str
     lat: float | None = None
     lon: float | None = None
-    address: str | None = Field(default=None, sa_type=_STRING)
-    max_power_w: int
-    connector: str | None = Field(default=None, sa_type=_STRING)
-    connector_label: str | None = Field(default=None, sa_type=_STRING)
-    price_per_kwh_minor: int
-    currency: str = Field(sa_type=_STRING)
+    address: str | None = None
+    max_power_w: int = Field(sa_type=INTEGER)
+    connector: str | None = None
+    connector_label: str | None = None
+    price_per_kwh_minor: int = Field(sa_type=INTEGER)
+    currency: str
     terms: str = Field(sa_type=_JSON)
     maintenance: bool
-    fault: str | None = Field(default=None, sa_type=_STRING)
-    file_digest: str | None = Field(default=None, sa_type=_STRING)
-    changed_ms: int = Field(sa_type=BigInteger)
-    updated_ms: int = Field(sa_type=BigInteger)
-    epoch: int = Field(sa_type=BigInteger)
-    seq: int = Field(sa_type=BigInteger)
-    time_zone: str | None = Field(default=None, sa_type=_STRING)
-    station_state: str | None = Field(default=None, sa_type=_STRING)
-    tariff: str | None = Field(default=None, sa_type=_STRING)
-    tariff_id: str | None = Field(default=None, sa_type=_STRING)
-    own_price_minor: int | None = None
-    retired_ms: int | None = Field(default=None, sa_type=BigInteger)
-    company: str | None = Field(default=None, sa_type=_STRING)
+    fault: str | None = None
+    file_digest: str | None = None
+    changed_ms: int
+    updated_ms: int
+    epoch: int
+    seq: int
+    time_zone: str | None = None
+    station_state: str | None = None
+    tariff: str | None = None
+    tariff_id: str | None = None
+    own_price_minor: int | None = Field(default=None, sa_type=INTEGER)
+    retired_ms: int | None = None
+    company: str | None = None
 
 
 class CompanyRow(Row, table=True):
@@ -100,9 +114,9 @@ class CompanyRow(Row, table=True):
     record = Company
     __tablename__ = "company"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    name: str | None = Field(default=None, sa_type=_STRING)
-    file_name: str | None = Field(default=None, sa_type=_STRING)
+    id: str = Field(primary_key=True)
+    name: str | None = None
+    file_name: str | None = None
 
 
 HOLDS_WINDOW = text("status in ('ACTIVE', 'PENDING', 'RESERVED')")
@@ -122,29 +136,29 @@ class ReservationRow(Row, table=True):
         Index("reservation_in_force", "created_ms", sqlite_where=HOLDS_WINDOW),
     )
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    point_id: str = Field(sa_type=_STRING)
-    driver_id: str = Field(sa_type=_STRING)
-    status: str = Field(sa_type=_STRING)
-    start_ms: int = Field(sa_type=BigInteger)
-    end_ms: int = Field(sa_type=BigInteger)
-    released_ms: int | None = Field(default=None, sa_type=BigInteger)
-    trip_id: str | None = Field(default=None, sa_type=_STRING)
-    trip_stop: int | None = None
+    id: str = Field(primary_key=True)
+    point_id: str
+    driver_id: str
+    status: str
+    start_ms: int
+    end_ms: int
+    released_ms: int | None = None
+    trip_id: str | None = None
+    trip_stop: int | None = Field(default=None, sa_type=INTEGER)
     trip_points: str | None = Field(default=None, sa_type=_JSON)
-    idempotency_key: str | None = Field(default=None, sa_type=_STRING)
-    price_per_kwh_minor: int
-    currency: str = Field(sa_type=_STRING)
+    idempotency_key: str | None = None
+    price_per_kwh_minor: int = Field(sa_type=INTEGER)
+    currency: str
     extended: bool
-    reason: str | None = Field(default=None, sa_type=_STRING)
-    created_ms: int = Field(sa_type=BigInteger)
-    epoch: int = Field(sa_type=BigInteger)
-    seq: int = Field(sa_type=BigInteger)
+    reason: str | None = None
+    created_ms: int
+    epoch: int
+    seq: int
     open_ended: bool | None = None
-    departure_ms: int | None = Field(default=None, sa_type=BigInteger)
-    wanted_wh: int | None = Field(default=None, sa_type=BigInteger)
-    tariff_id: str | None = Field(default=None, sa_type=_STRING)
-    time_zone: str | None = Field(default=None, sa_type=_STRING)
+    departure_ms: int | None = None
+    wanted_wh: int | None = None
+    tariff_id: str | None = None
+    time_zone: str | None = None
 
 
 _AT_STATION = column("station_id").is_not(None)
@@ -166,42 +180,42 @@ class SessionRow(Row, table=True):
         Index("session_point", "point_id", "started_ms", "id"),
     )
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    point_id: str = Field(sa_type=_STRING)
-    reservation_id: str = Field(sa_type=_STRING)
-    driver_id: str = Field(sa_type=_STRING)
-    status: str = Field(sa_type=_STRING)
-    started_ms: int = Field(sa_type=BigInteger)
-    ended_ms: int | None = Field(default=None, sa_type=BigInteger)
-    energy_wh: int = Field(sa_type=BigInteger)
-    cost_minor: int = Field(sa_type=BigInteger)
-    price_per_kwh_minor: int
-    currency: str = Field(sa_type=_STRING)
-    max_power_w: int
-    max_energy_wh: int | None = Field(default=None, sa_type=BigInteger)
-    metered_ms: int | None = Field(default=None, sa_type=BigInteger)
-    reason: str | None = Field(default=None, sa_type=_STRING)
-    epoch: int = Field(sa_type=BigInteger)
-    seq: int = Field(sa_type=BigInteger)
-    implausible_wh: int | None = Field(default=None, sa_type=BigInteger)
-    station_id: str | None = Field(default=None, sa_type=_STRING)
-    transaction_id: str | None = Field(default=None, sa_type=_STRING)
-    id_tag: str | None = Field(default=None, sa_type=_STRING)
-    stop_reason: str | None = Field(default=None, sa_type=_STRING)
-    meter_start_wh: int | None = Field(default=None, sa_type=BigInteger)
-    meter_stop_wh: int | None = Field(default=None, sa_type=BigInteger)
-    meter_peak_wh: int | None = Field(default=None, sa_type=BigInteger)
-    start_key: str | None = Field(default=None, sa_type=_STRING)
-    departure_ms: int | None = Field(default=None, sa_type=BigInteger)
-    wanted_wh: int | None = Field(default=None, sa_type=BigInteger)
-    tariff_id: str | None = Field(default=None, sa_type=_STRING)
-    time_zone: str | None = Field(default=None, sa_type=_STRING)
-    idle_since_ms: int | None = Field(default=None, sa_type=BigInteger)
-    idle_fee_from_ms: int | None = Field(default=None, sa_type=BigInteger)
-    reserved_ms: int | None = Field(default=None, sa_type=BigInteger)
+    id: str = Field(primary_key=True)
+    point_id: str
+    reservation_id: str
+    driver_id: str
+    status: str
+    started_ms: int
+    ended_ms: int | None = None
+    energy_wh: int
+    cost_minor: int
+    price_per_kwh_minor: int = Field(sa_type=INTEGER)
+    currency: str
+    max_power_w: int = Field(sa_type=INTEGER)
+    max_energy_wh: int | None = None
+    metered_ms: int | None = None
+    reason: str | None = None
+    epoch: int
+    seq: int
+    implausible_wh: int | None = None
+    station_id: str | None = None
+    transaction_id: str | None = None
+    id_tag: str | None = None
+    stop_reason: str | None = None
+    meter_start_wh: int | None = None
+    meter_stop_wh: int | None = None
+    meter_peak_wh: int | None = None
+    start_key: str | None = None
+    departure_ms: int | None = None
+    wanted_wh: int | None = None
+    tariff_id: str | None = None
+    time_zone: str | None = None
+    idle_since_ms: int | None = None
+    idle_fee_from_ms: int | None = None
+    reserved_ms: int | None = None
     curve: str | None = Field(default=None, sa_type=_JSON)
     states: str | None = Field(default=None, sa_type=_JSON)
-    lag_ms: int | None = Field(default=None, sa_type=BigInteger)
+    lag_ms: int | None = None
     is_lag_steady: bool | None = None
 
 
@@ -209,16 +223,15 @@ class ReadingRow(Row, table=True):
     """What was measured at one moment of a session (``Reading``). The row of the session has its first register."""
 
     __tablename__ = "reading"
-    __table_args__ = (
-        _IN_ORDER_OF_IDS  # although it grows: an index by session would change as many pages, and double its size
-    )
+    # Although it grows: an index by session would change as many pages, and double its size.
+    __table_args__ = _IN_ORDER_OF_IDS
 
-    session_id: str = Field(sa_type=_STRING, primary_key=True)
-    at_ms: int = Field(sa_type=BigInteger, primary_key=True)
-    register_wh: int | None = Field(default=None, sa_type=BigInteger)
-    power_w: int | None = None
-    current_ma: int | None = None
-    soc: int | None = None
+    session_id: str = Field(primary_key=True)
+    at_ms: int = Field(primary_key=True)
+    register_wh: int | None = None
+    power_w: int | None = Field(default=None, sa_type=INTEGER)
+    current_ma: int | None = Field(default=None, sa_type=INTEGER)
+    soc: int | None = Field(default=None, sa_type=INTEGER)
 
 
 class SignedValueRow(Row, table=True):
@@ -226,14 +239,14 @@ class SignedValueRow(Row, table=True):
 
     __tablename__ = "signed_value"
 
-    session_id: str = Field(sa_type=_STRING, primary_key=True)
-    digest: str = Field(sa_type=_STRING, primary_key=True)
+    session_id: str = Field(primary_key=True)
+    digest: str = Field(primary_key=True)
     """Of ``data``, because stations repeat it."""
-    at_ms: int = Field(sa_type=BigInteger)
-    context: str | None = Field(default=None, sa_type=_STRING)
-    data: str = Field(sa_type=_STRING)
-    station_key: str | None = Field(default=None, sa_type=_STRING)
-    operator_keys: str | None = Field(default=None, sa_type=_STRING)
+    at_ms: int
+    context: str | None = None
+    data: str
+    station_key: str | None = None
+    operator_keys: str | None = None
 
 
 _SUMMED = ("currency", "kind", "energy_wh", "excl_minor", "incl_minor")
@@ -264,38 +277,38 @@ class BillRow(Row, table=True):
         Index("bill_replaces", "replaces", unique=True, sqlite_where=column("replaces").is_not(None)),
     )
 
-    id: str = Field(sa_type=_STRING)
-    number: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
-    kind: str = Field(sa_type=_STRING)
-    cause: str = Field(sa_type=_STRING)
-    session_id: str | None = Field(default=None, sa_type=_STRING)
-    reservation_id: str | None = Field(default=None, sa_type=_STRING)
-    point_id: str = Field(sa_type=_STRING)
-    site_id: str | None = Field(default=None, sa_type=_STRING)
-    driver_id: str = Field(sa_type=_STRING)
-    id_tag: str | None = Field(default=None, sa_type=_STRING)
-    tariff_id: str | None = Field(default=None, sa_type=_STRING)
-    price_per_kwh_minor: int = Field(sa_type=BigInteger)
-    time_zone: str | None = Field(default=None, sa_type=_STRING)
-    currency: str = Field(sa_type=_STRING)
-    started_ms: int = Field(sa_type=BigInteger)
-    ended_ms: int = Field(sa_type=BigInteger)
-    issued_ms: int = Field(sa_type=BigInteger)
-    energy_wh: int = Field(sa_type=BigInteger)
-    excl_minor: int = Field(sa_type=BigInteger)
-    incl_minor: int = Field(sa_type=BigInteger)
-    credits: str | None = Field(default=None, sa_type=_STRING)
-    replaces: str | None = Field(default=None, sa_type=_STRING)
-    issued_by: str | None = Field(default=None, sa_type=_STRING)
-    reason: str | None = Field(default=None, sa_type=_STRING)
+    id: str
+    number: int = _counter()
+    kind: str
+    cause: str
+    session_id: str | None = None
+    reservation_id: str | None = None
+    point_id: str
+    site_id: str | None = None
+    driver_id: str
+    id_tag: str | None = None
+    tariff_id: str | None = None
+    price_per_kwh_minor: int
+    time_zone: str | None = None
+    currency: str
+    started_ms: int
+    ended_ms: int
+    issued_ms: int
+    energy_wh: int
+    excl_minor: int
+    incl_minor: int
+    credits: str | None = None
+    replaces: str | None = None
+    issued_by: str | None = None
+    reason: str | None = None
     periods: str = Field(sa_type=_JSON)
     lines: str = Field(sa_type=_JSON)
     taxes: str = Field(sa_type=_JSON)
     place: str = Field(sa_type=_JSON)
     corrections: str | None = Field(default=None, sa_type=_JSON)
     has_net_prices: bool
-    session_seq: int | None = Field(default=None, sa_type=BigInteger)
-    folded_driver: str | None = Field(default=None, sa_type=_STRING)
+    session_seq: int | None = None
+    folded_driver: str | None = None
     """``driver_id`` without case and accents, for searches. The store derives it."""
 
 
@@ -305,16 +318,16 @@ class OldChargeRow(Row, table=True):
     __tablename__ = "old_charge"
     __table_args__ = (Index("old_charge_id", "id", unique=True), _IN_ORDER_OF_IDS)
 
-    ended_ms: int = Field(sa_type=BigInteger, primary_key=True)
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    point_id: str = Field(sa_type=_STRING)
-    driver_id: str = Field(sa_type=_STRING)
-    folded_driver: str = Field(sa_type=_STRING)
-    id_tag: str | None = Field(default=None, sa_type=_STRING)
-    started_ms: int = Field(sa_type=BigInteger)
-    energy_wh: int = Field(sa_type=BigInteger)
-    cost_minor: int = Field(sa_type=BigInteger)
-    currency: str = Field(sa_type=_STRING)
+    ended_ms: int = Field(primary_key=True)
+    id: str = Field(primary_key=True)
+    point_id: str
+    driver_id: str
+    folded_driver: str
+    id_tag: str | None = None
+    started_ms: int
+    energy_wh: int
+    cost_minor: int
+    currency: str
 
 
 class DueBillRow(Row, table=True):
@@ -324,8 +337,8 @@ class DueBillRow(Row, table=True):
     __tablename__ = "bill_due"
     __table_args__ = _IN_ORDER_OF_IDS
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    due_ms: int = Field(sa_type=BigInteger)
+    id: str = Field(primary_key=True)
+    due_ms: int
     awaits_station: bool
 
 
@@ -339,22 +352,22 @@ class TripRow(Row, table=True):
         Index("trip_under_way", "id", sqlite_where=column("settled").is_(False) | column("cancel_asked").is_(True)),
     )
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    driver_id: str = Field(sa_type=_STRING)
-    status: str = Field(sa_type=_STRING)
-    idempotency_key: str = Field(sa_type=_STRING)
-    fingerprint: str = Field(sa_type=_STRING)
+    id: str = Field(primary_key=True)
+    driver_id: str
+    status: str
+    idempotency_key: str
+    fingerprint: str
     wanted: str = Field(sa_type=_JSON)
     stops: str = Field(sa_type=_JSON)
-    reason: str | None = Field(default=None, sa_type=_STRING)
-    failed_stop: int | None = None
-    created_ms: int = Field(sa_type=BigInteger)
-    decided_ms: int | None = Field(default=None, sa_type=BigInteger)
+    reason: str | None = None
+    failed_stop: int | None = Field(default=None, sa_type=INTEGER)
+    created_ms: int
+    decided_ms: int | None = None
     settled: bool
     cancel_asked: bool
     outcomes: str = Field(sa_type=_JSON)
-    epoch: int = Field(sa_type=BigInteger)
-    seq: int = Field(sa_type=BigInteger)
+    epoch: int
+    seq: int
 
 
 class StationRow(Row, table=True):
@@ -364,26 +377,26 @@ class StationRow(Row, table=True):
     __tablename__ = "station"
     __table_args__ = _IN_ORDER_OF_IDS
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    registration: str = Field(sa_type=_STRING)
+    id: str = Field(primary_key=True)
+    registration: str
     connectors: str = Field(sa_type=_JSON)
-    protocol: str | None = Field(default=None, sa_type=_STRING)
-    vendor: str | None = Field(default=None, sa_type=_STRING)
-    model: str | None = Field(default=None, sa_type=_STRING)
-    serial: str | None = Field(default=None, sa_type=_STRING)
-    firmware: str | None = Field(default=None, sa_type=_STRING)
-    password_hash: str | None = Field(default=None, sa_type=_STRING)
-    next_password_hash: str | None = Field(default=None, sa_type=_STRING)
-    last_seen_ms: int | None = Field(default=None, sa_type=BigInteger)
-    created_ms: int = Field(sa_type=BigInteger)
-    certificate_name: str | None = Field(default=None, sa_type=_STRING)
+    protocol: str | None = None
+    vendor: str | None = None
+    model: str | None = None
+    serial: str | None = None
+    firmware: str | None = None
+    password_hash: str | None = None
+    next_password_hash: str | None = None
+    last_seen_ms: int | None = None
+    created_ms: int
+    certificate_name: str | None = None
     pending: str | None = Field(default=None, sa_type=_JSON)
     inoperative: str | None = Field(default=None, sa_type=_JSON)
     lenient: bool | None = None
     unassigned: str | None = Field(default=None, sa_type=_JSON)
     app_tags: str | None = Field(default=None, sa_type=_JSON)
     meter_keys: str | None = Field(default=None, sa_type=_JSON)
-    withdrawal: int | None = Field(default=None, sa_type=BigInteger)
+    withdrawal: int | None = None
     shown_after: str | None = Field(default=None, sa_type=_JSON)
 
 
@@ -397,16 +410,16 @@ class StationEventRow(Row, table=True):
         Index("station_event_kind", "kind", "id"),
     )
 
-    id: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
-    station_id: str = Field(sa_type=_STRING)
-    kind: str = Field(sa_type=_STRING)
-    code: str = Field(sa_type=_STRING)
-    at_ms: int = Field(sa_type=BigInteger)
-    last_ms: int = Field(sa_type=BigInteger)
-    count: int = Field(sa_type=BigInteger)
-    connector: int | None = None
-    id_tag: str | None = Field(default=None, sa_type=_STRING)
-    detail: str | None = Field(default=None, sa_type=_STRING)
+    id: int = _counter()
+    station_id: str
+    kind: str
+    code: str
+    at_ms: int
+    last_ms: int
+    count: int
+    connector: int | None = Field(default=None, sa_type=INTEGER)
+    id_tag: str | None = None
+    detail: str | None = None
 
 
 class OnlineSpanRow(Row, table=True):
@@ -416,13 +429,13 @@ class OnlineSpanRow(Row, table=True):
     __tablename__ = "station_online"
     __table_args__ = (Index("station_online_station", "station_id", "id"),)
 
-    id: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
-    station_id: str = Field(sa_type=_STRING)
-    epoch: int = Field(sa_type=BigInteger)
-    from_ms: int = Field(sa_type=BigInteger)
-    resumed_ms: int = Field(sa_type=BigInteger)
-    gaps_ms: int = Field(sa_type=BigInteger)
-    to_ms: int | None = Field(default=None, sa_type=BigInteger)
+    id: int = _counter()
+    station_id: str
+    epoch: int
+    from_ms: int
+    resumed_ms: int
+    gaps_ms: int
+    to_ms: int | None = None
 
 
 class NodeRunRow(Row, table=True):
@@ -431,9 +444,9 @@ class NodeRunRow(Row, table=True):
     record = NodeRun
     __tablename__ = "node_run"
 
-    id: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
-    started_ms: int = Field(sa_type=BigInteger)
-    alive_ms: int = Field(sa_type=BigInteger)
+    id: int = _counter()
+    started_ms: int
+    alive_ms: int
 
 
 class CardRow(Row, table=True):
@@ -443,13 +456,13 @@ class CardRow(Row, table=True):
     __tablename__ = "card"
     __table_args__ = _IN_ORDER_OF_IDS
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    driver_id: str = Field(sa_type=_STRING)
-    status: str = Field(sa_type=_STRING)
-    expires_ms: int | None = Field(default=None, sa_type=BigInteger)
-    parent: str | None = Field(default=None, sa_type=_STRING)
+    id: str = Field(primary_key=True)
+    driver_id: str
+    status: str
+    expires_ms: int | None = None
+    parent: str | None = None
     is_app: bool
-    created_ms: int = Field(sa_type=BigInteger)
+    created_ms: int
     is_deleted: bool | None = None
     deletions: str | None = Field(default=None, sa_type=_JSON)
     concurrent: bool | None = None
@@ -461,8 +474,8 @@ class WithdrawalRow(Row, table=True):
     record = Withdrawal
     __tablename__ = "card_withdrawal"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    number: int = Field(sa_type=BigInteger)
+    id: str = Field(primary_key=True)
+    number: int
 
 
 class AlertRow(Row, table=True):
@@ -471,13 +484,13 @@ class AlertRow(Row, table=True):
     record = Alert
     __tablename__ = "alert"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    kind: str = Field(sa_type=_STRING)
-    subject: str = Field(sa_type=_STRING)
-    since_ms: int = Field(sa_type=BigInteger)
+    id: str = Field(primary_key=True)
+    kind: str
+    subject: str
+    since_ms: int
     details: str = Field(sa_type=_JSON)
     told: str = Field(sa_type=_JSON)
-    closed_ms: int | None = Field(default=None, sa_type=BigInteger)
+    closed_ms: int | None = None
 
 
 class WebhookMessageRow(Row, table=True):
@@ -486,10 +499,10 @@ class WebhookMessageRow(Row, table=True):
     record = WebhookMessage
     __tablename__ = "webhook_message"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    number: int = Field(sa_type=BigInteger)
-    receiver: str = Field(sa_type=_STRING)
-    created_ms: int = Field(sa_type=BigInteger)
+    id: str = Field(primary_key=True)
+    number: int
+    receiver: str
+    created_ms: int
     body: str = Field(sa_type=_JSON)
 
 
@@ -499,25 +512,25 @@ class SiteRow(Row, table=True):
     record = Site
     __tablename__ = "site"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    name: str = Field(sa_type=_STRING)
-    time_zone: str | None = Field(default=None, sa_type=_STRING)
-    voltage_v: int
-    limit_w: int | None = Field(default=None, sa_type=BigInteger)
+    id: str = Field(primary_key=True)
+    name: str
+    time_zone: str | None = None
+    voltage_v: int = Field(sa_type=INTEGER)
+    limit_w: int | None = None
     limit_a: float | None = None
     circuits: str = Field(sa_type=_JSON)
     points: str = Field(sa_type=_JSON)
-    scheduler: str = Field(sa_type=_STRING)
-    period_s: int
-    min_power_w: int | None = None
+    scheduler: str
+    period_s: int = Field(sa_type=INTEGER)
+    min_power_w: int | None = Field(default=None, sa_type=INTEGER)
     schedule: str = Field(sa_type=_JSON)
     load: str = Field(sa_type=_JSON)
     solar: str = Field(sa_type=_JSON)
     meter: str | None = Field(default=None, sa_type=_JSON)
     prices: str = Field(sa_type=_JSON)
     grid_limits: str = Field(sa_type=_JSON)
-    file_digest: str | None = Field(default=None, sa_type=_STRING)
-    tariff: str | None = Field(default=None, sa_type=_STRING)
+    file_digest: str | None = None
+    tariff: str | None = None
 
 
 class AllotmentRow(Row, table=True):
@@ -527,13 +540,13 @@ class AllotmentRow(Row, table=True):
     __tablename__ = "allotment"
     __table_args__ = _IN_ORDER_OF_IDS
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    station_id: str | None = Field(default=None, sa_type=_STRING)
-    default_w: int | None = None
+    id: str = Field(primary_key=True)
+    station_id: str | None = None
+    default_w: int | None = Field(default=None, sa_type=INTEGER)
     disobeys: bool
-    number: int = Field(sa_type=BigInteger)
+    number: int
     grants: str = Field(sa_type=_JSON)
-    wiring: str | None = Field(default=None, sa_type=_STRING)
+    wiring: str | None = None
     is_cleared: bool
     traits: str | None = Field(default=None, sa_type=_JSON)
 
@@ -545,15 +558,15 @@ class TariffRow(Row, table=True):
     __tablename__ = "tariff"
     __table_args__ = (Index("tariff_version", "name", "version"),)
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    name: str = Field(sa_type=_STRING)
-    version: int
+    id: str = Field(primary_key=True)
+    name: str
+    version: int = Field(sa_type=INTEGER)
     definition: str | None = Field(default=None, sa_type=_JSON)
     groups: str = Field(sa_type=_JSON)
     short_form: str | None = Field(default=None, sa_type=_JSON)
-    created_ms: int = Field(sa_type=BigInteger)
-    created_by: str | None = Field(default=None, sa_type=_STRING)
-    file_digest: str | None = Field(default=None, sa_type=_STRING)
+    created_ms: int
+    created_by: str | None = None
+    file_digest: str | None = None
 
 
 class GroupRow(Row, table=True):
@@ -563,13 +576,13 @@ class GroupRow(Row, table=True):
     __tablename__ = "driver_group"
     __table_args__ = (Index("driver_group_version", "name", "version"),)
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    name: str = Field(sa_type=_STRING)
-    version: int
+    id: str = Field(primary_key=True)
+    name: str
+    version: int = Field(sa_type=INTEGER)
     drivers: str | None = Field(default=None, sa_type=_JSON)
-    created_ms: int = Field(sa_type=BigInteger)
-    created_by: str | None = Field(default=None, sa_type=_STRING)
-    file_digest: str | None = Field(default=None, sa_type=_STRING)
+    created_ms: int
+    created_by: str | None = None
+    file_digest: str | None = None
 
 
 class InvitationRow(Row, table=True):
@@ -579,17 +592,17 @@ class InvitationRow(Row, table=True):
     __tablename__ = "invitation"
     __table_args__ = (Index("invitation_expires", "expires_ms"),)
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    role: str = Field(sa_type=_STRING)
-    holder: str = Field(sa_type=_STRING)
-    grants: str | None = Field(default=None, sa_type=_STRING)
-    created_ms: int = Field(sa_type=BigInteger)
-    created_by: str | None = Field(default=None, sa_type=_STRING)
-    use_by_ms: int = Field(sa_type=BigInteger)
-    expires_ms: int = Field(sa_type=BigInteger)
-    used_ms: int | None = Field(default=None, sa_type=BigInteger)
-    device: str | None = Field(default=None, sa_type=_STRING)
-    attempt: str | None = Field(default=None, sa_type=_STRING)
+    id: str = Field(primary_key=True)
+    role: str
+    holder: str
+    grants: str | None = None
+    created_ms: int
+    created_by: str | None = None
+    use_by_ms: int
+    expires_ms: int
+    used_ms: int | None = None
+    device: str | None = None
+    attempt: str | None = None
 
 
 class DriverNoticeRow(Row, table=True):
@@ -598,13 +611,13 @@ class DriverNoticeRow(Row, table=True):
     record = DriverNotice
     __tablename__ = "driver_notice"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    subject: str = Field(sa_type=_STRING)
+    id: str = Field(primary_key=True)
+    subject: str
     is_blocked: bool
-    at_ms: int = Field(sa_type=BigInteger)
+    at_ms: int
     nodes: str = Field(sa_type=_JSON)
-    text: str = Field(sa_type=_STRING)
-    driver_id: str | None = Field(default=None, sa_type=_STRING)
+    text: str
+    driver_id: str | None = None
 
 
 class ErasureRow(Row, table=True):
@@ -613,13 +626,13 @@ class ErasureRow(Row, table=True):
     record = Erasure
     __tablename__ = "erasure"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    until_ms: int = Field(sa_type=BigInteger)
+    id: str = Field(primary_key=True)
+    until_ms: int
     card_digests: str = Field(sa_type=_JSON)
-    secret: str | None = Field(default=None, sa_type=_STRING)
-    name: str | None = Field(default=None, sa_type=_STRING)
+    secret: str | None = None
+    name: str | None = None
     cards: str = Field(sa_type=_JSON)
-    done_ms: int | None = Field(default=None, sa_type=BigInteger)
+    done_ms: int | None = None
 
 
 OF_SETTINGS = text("type in ('point.created', 'point.changed')")
@@ -632,14 +645,14 @@ class JournalRow(Row, table=True):
     __tablename__ = "journal"
     __table_args__ = (Index("journal_settings", "point_id", "ver", sqlite_where=OF_SETTINGS),)
 
-    ver: int = Field(sa_type=_SERIAL, primary_key=True, sa_column_kwargs={"autoincrement": False})
+    ver: int = _counter()
     """Counts the node's events, without gaps after ``RetentionRow.removed_ver``."""
-    node: str = Field(sa_type=_STRING)
-    epoch: int = Field(sa_type=BigInteger)
-    point_id: str = Field(sa_type=_STRING)
-    point_seq: int = Field(sa_type=BigInteger)
-    type: str = Field(sa_type=_STRING)
-    at_ms: int = Field(sa_type=BigInteger)
+    node: str
+    epoch: int
+    point_id: str
+    point_seq: int
+    type: str
+    at_ms: int
     data: str = Field(sa_type=_JSON)
 
 
@@ -649,14 +662,14 @@ class RetentionRow(Row, table=True):
     record = RetentionState
     __tablename__ = "retention"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    removed_ver: int = Field(sa_type=BigInteger)
-    archived_ver: int = Field(sa_type=BigInteger)
-    file: str = Field(sa_type=_STRING)
-    until_ms: int = Field(sa_type=BigInteger)
-    station_event_id: int = Field(sa_type=BigInteger)
-    clock_ms: int = Field(sa_type=BigInteger)
-    jumped_ms: int | None = Field(default=None, sa_type=BigInteger)
+    id: str = Field(primary_key=True)
+    removed_ver: int
+    archived_ver: int
+    file: str
+    until_ms: int
+    station_event_id: int
+    clock_ms: int
+    jumped_ms: int | None = None
 
 
 class ArchivedReadingsRow(Row, table=True):
@@ -665,9 +678,9 @@ class ArchivedReadingsRow(Row, table=True):
     record = ArchivedReadings
     __tablename__ = "archived_readings"
 
-    id: str = Field(sa_type=_STRING, primary_key=True)
-    file: str = Field(sa_type=_STRING)
-    count: int
+    id: str = Field(primary_key=True)
+    file: str
+    count: int = Field(sa_type=INTEGER)
     curve: str = Field(sa_type=_JSON)
 
 
@@ -679,11 +692,11 @@ class AnswerRow(Row, table=True):
 
     id: int | None = Field(default=None, sa_type=_SERIAL, primary_key=True)
     """Grows with time, so that expired responses have the lowest ids."""
-    key: str = Field(sa_type=_STRING)
-    fingerprint: str = Field(sa_type=_STRING)
-    status: int
+    key: str
+    fingerprint: str
+    status: int = Field(sa_type=INTEGER)
     body: str = Field(sa_type=_JSON)
-    location: str | None = Field(default=None, sa_type=_STRING)
-    epoch: int | None = Field(default=None, sa_type=BigInteger)
-    seq: int | None = Field(default=None, sa_type=BigInteger)
-    created_ms: int = Field(sa_type=BigInteger)
+    location: str | None = None
+    epoch: int | None = None
+    seq: int | None = None
+    created_ms: int
