@@ -320,7 +320,7 @@ class Node:
         self.stations.history.save()
         lease = self._lease
         if lease is not None and (lease.lock.has_standby or not lease.is_valid):
-            finishing = asyncio.get_running_loop().create_task(self._finish_work())
+            finishing = asyncio.create_task(self._finish_work())
             await asyncio.wait([finishing], timeout=self.config.limits.handover_s)
             await lease.release()  # as safe as a kill, whatever is still in flight
             self.stations.close()  # only now: closing a thousand connections takes a quarter of a second
@@ -430,7 +430,7 @@ class Node:
         self._stop_changes()
         self.membership.prober.stop_sending()
         if self.bus is not None:
-            self._disconnecting = asyncio.get_running_loop().create_task(self.bus.stop())
+            self._disconnecting = asyncio.create_task(self.bus.stop())
 
     def _on_forked(self, reason: str) -> None:
         self.stations.close()
@@ -450,4 +450,4 @@ class Node:
         self.retention.halt()
         self.actor.timers.stop()
         if self._stopping_trips is None:
-            self._stopping_trips = asyncio.get_running_loop().create_task(self.trips.stop())
+            self._stopping_trips = asyncio.create_task(self.trips.stop())

@@ -43,7 +43,7 @@ class AlertMonitor:
         """Begin to check and to send. ``measure`` updates ``space``."""
         if not self._is_stopped:
             self.webhooks.start(receivers)
-            self._task = asyncio.get_running_loop().create_task(self._watch(measure))
+            self._task = asyncio.create_task(self._watch(measure))
 
     def stop(self) -> None:
         """Change and send nothing more."""

@@ -87,7 +87,7 @@ class Webhooks:
         self._recovered.clear()
         if self.dropped:
             _log.warning("%d webhooks are dropped: their address is no longer configured", self.dropped)
-        self._tasks = [asyncio.get_running_loop().create_task(self._send(each)) for each in self.receivers.values()]
+        self._tasks = [asyncio.create_task(self._send(each)) for each in self.receivers.values()]
 
     def stop(self) -> None:
         """Send nothing more. A message under way is sent again by the next process."""

@@ -32,7 +32,7 @@ from nodes.api.routes.sessions import sessions_router
 from nodes.api.routes.sign_in import session_router
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.permissions import LegacyApi
-from nodes.billing.routes import bills_router, charges_router, figures_router
+from nodes.billing.routes import bills_router
 from nodes.drivers.routes import drivers_router
 from nodes.history.routes import privacy_router
 from nodes.node import Node
@@ -61,8 +61,6 @@ ROUTERS = (
     stations_router,
     sites_router,
     bills_router,
-    charges_router,
-    figures_router,
     quotes_router,
     tariffs_router,
     groups_router,

@@ -96,8 +96,7 @@ class BillIssuer:
     async def stop(self) -> None:
         """As ``halt``, and wait until the task has ended."""
         self.halt()
-        if self._task is not None:
-            await end(self._task)
+        await end(self._task)
 
     def site_id(self, point: Point) -> str | None:
         """Return the id of the site that a point is in."""
@@ -159,9 +158,8 @@ class BillIssuer:
         elif booking.status is SessionStatus.INVALID:
             pass
         elif booking.is_parked:
-            if (
-                booking.states[-1][1] == ChargeState.PARKED or booking.id not in self.due
-            ):  # a flapping link adds no time
+            # A link that comes and goes adds no time.
+            if booking.states[-1][1] == ChargeState.PARKED or booking.id not in self.due:
                 self._set_due(booking.id, self._wait_ms, awaits_station=True)
         elif not rules.is_closed(booking):
             closing_ms = _STOPPED_MS if booking.reason == "driver" else _UNNOTICED_MS
@@ -198,7 +196,7 @@ class BillIssuer:
         self._timer = at_ms, self._clock.call_at_ms(at_ms, self._wake)
 
     def _wake(self) -> None:
-        self._timer, self._task = None, asyncio.get_running_loop().create_task(self._issue_due())
+        self._timer, self._task = None, asyncio.create_task(self._issue_due())
 
     async def _issue_due(self) -> None:
         now_ms = self._clock.now_ms()

@@ -11,7 +11,6 @@ from zoneinfo import ZoneInfo
 from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 from fastapi.responses import StreamingResponse
-from pydantic import Field
 
 from nodes.api.documentation import listed, success
 from nodes.api.middleware.caller import caller_of, driver_of, identity_of
@@ -19,8 +18,6 @@ from nodes.api.operations import DRIVERS, OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes.driver_bookings import linked
-from nodes.api.schemas.fields import NodeId
-from nodes.api.schemas.responses import AnswerModel, MissingAnswer
 from nodes.billing.cdr_export import CdrFormat
 from nodes.billing.corrections import Assignment
 from nodes.billing.csv_export import CsvFormat
@@ -33,6 +30,8 @@ from nodes.billing.schemas import (
     BillsParameters,
     CdrAnswer,
     CdrParameters,
+    ChargePage,
+    ChargesParameters,
     ComparisonAnswer,
     CorrectionBody,
     DraftAnswer,
@@ -40,14 +39,12 @@ from nodes.billing.schemas import (
     Filters,
     IssuedAnswer,
     ReceiptAnswer,
-    signed_field,
 )
 from nodes.domain.billing.bill import BILL_ID_PATTERN, BillQuery, Correction
-from nodes.domain.billing.charges import Charge, ChargeQuery, ChargeTotals
-from nodes.domain.ids import SESSION_ID_PATTERN, owner_of
+from nodes.domain.billing.charges import ChargeQuery
+from nodes.domain.ids import owner_of
 from nodes.domain.stations.station import canonical_tag
 from nodes.responses.answer import Answer
-from nodes.responses.record_models import ModelOf
 from nodes.stations.routes.stations import StationPath
 
 _BillPath = Annotated[str, Path(alias="id", pattern=BILL_ID_PATTERN, examples=["server1.b1"])]
@@ -121,6 +118,7 @@ def bills_router(handler: RequestHandler) -> APIRouter:
             body.model_dump(exclude_defaults=True),  # older nodes refuse a preview
         )
 
+    _add_charges_and_figures(api, handler)
     return api.router
 
 
@@ -199,37 +197,7 @@ def _operator(http: HttpRequest) -> str:
     return "operator" if identity is None else identity.principal.sub
 
 
-_CURSOR = rf"^[0-9]{{1,16}}_(?:{BILL_ID_PATTERN[1:-1]}|{SESSION_ID_PATTERN[1:-1]})$"
-
-
-class ChargesParameters(Filters):
-    """Filters of a list of charges."""
-
-    running: bool = Field(default=False, description="only running charges")
-    cursor: str | None = Field(default=None, pattern=_CURSOR)
-
-
-class ChargeAnswer(ModelOf[AnswerModel, Charge, signed_field]):
-    """A bill in force, with its corrections, or a session that has none."""
-
-
-class ChargeTotalsAnswer(ModelOf[AnswerModel, ChargeTotals, signed_field]):
-    """All charges of the list in one currency."""
-
-
-class ChargePage(AnswerModel):
-    """A page of charges."""
-
-    items: list[ChargeAnswer]
-    next_cursor: str | None
-    totals: list[ChargeTotalsAnswer] | None = Field(description="of all pages")
-    nodes: list[NodeId] = Field(description="whose charges these are")
-    missing: list[MissingAnswer] = Field(description="nodes that did not respond; items and totals lack theirs")
-
-
-def charges_router(handler: RequestHandler) -> APIRouter:
-    """Return the routes."""
-    api = Operations("bills", "/v1")
+def _add_charges_and_figures(api: Operations, handler: RequestHandler) -> None:
     node = handler.node
 
     @api.get("/charges", "listCharges", "List charges", DRIVERS, listed(ChargePage))
@@ -246,14 +214,6 @@ def charges_router(handler: RequestHandler) -> APIRouter:
         page = partial(node.billing.charges.page, query, node_ids, caller, asked.cursor)
         return linked(await handler.answer_of_nodes(http, node_ids, page), http)
 
-    return api.router
-
-
-def figures_router(handler: RequestHandler) -> APIRouter:
-    """Return the route."""
-    api = Operations("bills", "/v1")
-    node = handler.node
-
     @api.get("/figures", "getFigures", "Get revenue, energy and utilisation", OPERATORS, ComparisonAnswer)
     async def get_figures(http: HttpRequest, asked: Annotated[FiguresParameters, Query()]) -> Response:
         """Of all nodes that the token is valid for. Days on which clocks change have 23 or 25 hours. A correction or refund
@@ -269,5 +229,3 @@ def figures_router(handler: RequestHandler) -> APIRouter:
         return await handler.answer_of_nodes(
             http, node_ids, partial(node.billing.figures.read, query, node_ids, caller)
         )
-
-    return api.router

@@ -21,7 +21,9 @@ from nodes.api.schemas.fields import (
 from nodes.api.schemas.responses import AnswerModel, MissingAnswer
 from nodes.billing.periods import PeriodKind
 from nodes.domain.billing.bill import BILL_ID_PATTERN, Bill, BillTotals
+from nodes.domain.billing.charges import Charge, ChargeTotals
 from nodes.domain.fields import Member
+from nodes.domain.ids import SESSION_ID_PATTERN
 from nodes.domain.stations.station import ID_TAG_PATTERN
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, PARTY_PATTERN
 from nodes.responses.record_models import ModelOf
@@ -32,6 +34,10 @@ _Reason = Annotated[
 
 
 _Preview = Annotated[StrictBool, Field(description="true: issue nothing, and respond with 200 and the bill's draft")]
+_CHARGE_CURSOR = rf"^[0-9]{{1,16}}_(?:{BILL_ID_PATTERN[1:-1]}|{SESSION_ID_PATTERN[1:-1]})$"
+_FIRST_DAY = dt.date(2000, 1, 1)
+_FIRST_MS, _LAST_MS = 946_684_800_000, 7_258_118_400_000
+"""The years 2000 and 2200."""
 
 
 class CorrectionBody(Body):
@@ -127,12 +133,12 @@ class BillsParameters(CdrParameters, Filters):
     time_zone: TimeZone = Field(default="UTC", description="of the times in CSV")
 
 
-def signed_field(member: Member) -> tuple[Any, Any]:
+def _signed_field(member: Member) -> tuple[Any, Any]:
     """Return a member's field without its range: the amounts of a credit are negative."""
     return response_field(member)[0], ...
 
 
-class BillAnswer(ModelOf[AnswerModel, Bill, signed_field]):
+class BillAnswer(ModelOf[AnswerModel, Bill, _signed_field]):
     """A bill, or a credit: its energy and amounts are negative. The lines add up to the totals."""
 
     replaced_by: str | None = Field(description="the bill that followed its credit")
@@ -141,14 +147,13 @@ class BillAnswer(ModelOf[AnswerModel, Bill, signed_field]):
 class ReceiptAnswer(BillAnswer):
     """A bill with its tariff."""
 
-    __module__ = (
-        "nodes.api.schemas._bills"  # two models have this name, so their released names in OpenAPI include the module
-    )
+    # Two models have this name, so their released names in OpenAPI include the module.
+    __module__ = "nodes.api.schemas._bills"
     tariff: dict[str, Any] = Field(description="`line` (English), `summary`, and `tariff` in the form of OCPI 2.3.0")
     signed_values: str | None = Field(description="the path of the meter's signed values")
 
 
-class TotalsAnswer(ModelOf[AnswerModel, BillTotals, signed_field]):
+class TotalsAnswer(ModelOf[AnswerModel, BillTotals, _signed_field]):
     """Bills minus credits in one currency."""
 
 
@@ -188,9 +193,29 @@ class DraftAnswer(AnswerModel):
     )
 
 
-_FIRST_DAY = dt.date(2000, 1, 1)
-_FIRST_MS, _LAST_MS = 946_684_800_000, 7_258_118_400_000
-"""The years 2000 and 2200."""
+class ChargesParameters(Filters):
+    """Filters of a list of charges."""
+
+    running: bool = Field(default=False, description="only running charges")
+    cursor: str | None = Field(default=None, pattern=_CHARGE_CURSOR)
+
+
+class ChargeAnswer(ModelOf[AnswerModel, Charge, _signed_field]):
+    """A bill in force, with its corrections, or a session that has none."""
+
+
+class ChargeTotalsAnswer(ModelOf[AnswerModel, ChargeTotals, _signed_field]):
+    """All charges of the list in one currency."""
+
+
+class ChargePage(AnswerModel):
+    """A page of charges."""
+
+    items: list[ChargeAnswer]
+    next_cursor: str | None
+    totals: list[ChargeTotalsAnswer] | None = Field(description="of all pages")
+    nodes: list[NodeId] = Field(description="whose charges these are")
+    missing: list[MissingAnswer] = Field(description="nodes that did not respond; items and totals lack theirs")
 
 
 class FiguresParameters(BaseModel):

@@ -117,5 +117,5 @@ class Billing:
         answer = await self._ask(Request(owner, CallApi("GET", path), caller=caller))
         if answer.status != 200:
             raise NodeMissing(owner, answer)
-        shown: Json = orjson.loads(answer.body)
+        shown: Json = answer.json()
         return shown

@@ -6,7 +6,7 @@ from urllib.parse import quote
 import aiohttp
 from pydantic import BaseModel
 
-from nodes.billing.schemas import BillAnswer
+from nodes.billing.schemas import BillAnswer, ComparisonAnswer, TotalsAnswer
 from nodes.clients.api import Network
 from nodes.clients.errors import InvalidResponse, NotFound, Unreachable
 from nodes.clients.http_client import Query, query_text
@@ -14,6 +14,7 @@ from nodes.clients.objects import ApiObject, Identified, Json, Station
 from nodes.clients.output import Localizer, plain
 from nodes.clients.times import local_time
 from nodes.domain.billing.bill import Bill as BillRecord
+from nodes.domain.billing.bill import BillTotals
 from nodes.responses.record_models import ClientModelOf, TypedAs
 
 _SILENCE_S = 60.0
@@ -68,13 +69,8 @@ class Bill(
     place: _Place  # type: ignore[assignment] # the client's model
 
 
-class Totals(BaseModel):
+class Totals(ClientModelOf[TotalsAnswer, "bills", "credits"], TypedAs[BillTotals, None]):
     """Bills minus credits, in one currency."""
-
-    currency: str
-    energy_wh: int
-    excl_minor: int
-    incl_minor: int
 
 
 class BillPage(ApiObject):
@@ -92,35 +88,8 @@ class BillPage(ApiObject):
         return [Bill.read(each) for each in self.items]
 
 
-class _Revenue(BaseModel):
-    currency: str
-    incl_minor: int
-
-
-class Figures(BaseModel):
-    """Those of an hour, a day or a month."""
-
-    from_ms: int
-    until_ms: int
-    charges: int
-    energy_wh: int
-    revenue: list[_Revenue]
-    utilisation: float | None
-
-
-class _Period(BaseModel):
-    until_ms: int
-    total: Figures
-    steps: list[Figures]
-
-
-class Comparison(ApiObject):
+class Comparison(ApiObject, ClientModelOf[ComparisonAnswer, "period", "time_zone"]):
     """A period and the one before."""
-
-    current: _Period
-    previous: _Period
-    nodes: list[str]
-    missing: list[Json]
 
 
 class Bills:

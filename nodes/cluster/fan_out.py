@@ -61,7 +61,7 @@ class Gathered(Generic[T]):
     @property
     def missing(self) -> list[Json]:
         """What a list says about the nodes that it lacks."""
-        bodies = {node_id: orjson.loads(answer.body) for node_id, answer in self.problems.items()}
+        bodies = {node_id: answer.json() for node_id, answer in self.problems.items()}
         return [
             {"node": node_id, "type": body.get("type"), "detail": str(body.get("detail", ""))}
             for node_id, body in bodies.items()
@@ -125,7 +125,7 @@ class FanOut:
         if (answer := await self._ask(request)).status != 200:
             return answer
         try:
-            part = question.read(node_id, orjson.loads(answer.body))
+            part = question.read(node_id, answer.json())
         except (LookupError, TypeError, ValueError, AttributeError):
             part = None
         return error_answer(PeerTimeout(node_id, "its response doesn't match the request")) if part is None else part

@@ -68,7 +68,7 @@ class Lease:
         """Renew now, which may raise ``StoreError``, and then at intervals. ``on_lost`` is called once if that fails."""
         self._on_lost = on_lost
         await self._renew()
-        self._task = asyncio.get_running_loop().create_task(self._keep())
+        self._task = asyncio.create_task(self._keep())
 
     def revoke(self) -> None:
         """Act no more, for good. The lock stays taken."""
@@ -80,8 +80,7 @@ class Lease:
         """Act no more, and let a standby take over."""
         self.is_released = True
         self.revoke()
-        if self._task is not None:
-            await end(self._task)
+        await end(self._task)
         await self.lock.release()
 
     async def _keep(self) -> None:

@@ -2,8 +2,9 @@
 
 import json
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path as FilePath
+from typing import Any
 
 from nodes.documents.parsing import Lines, Mark, Positions, fail, json_flaw, parse_json, parse_yaml
 from nodes.documents.problems import DocumentError, Path, Plain, Problem, dotted, one_line
@@ -66,6 +67,10 @@ class Document:
         """Return a problem with the position of the value at a path; with ``on_key``, of the path's last key."""
         file, mark = self.locate(path, on_key=on_key)
         return Problem(file, mark.line, mark.column, dotted(path), one_line(message))
+
+    def problems(self, at: Path, findings: Iterable[Any]) -> list[Problem]:
+        """Return the problems of findings about the value at a path. Each has ``path``, ``message`` and ``on_key``."""
+        return [self.problem((*at, *each.path), each.message, on_key=each.on_key) for each in findings]
 
     def error(self, path: Path, message: str, *, on_key: bool = False) -> DocumentError:
         """Return an error with that single problem."""

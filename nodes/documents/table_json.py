@@ -11,6 +11,7 @@ from nodes.documents.document import Document, parse_document
 from nodes.documents.parsing import MAX_DEPTH, fail, json_flaw
 from nodes.documents.problems import DocumentError, Path, Problem, dotted, one_line
 from nodes.documents.tables import Row, Table, column_name, encoding_of, parse_table, read_content
+from nodes.documents.validation import value_at
 from nodes.documents.workbooks import is_workbook, parse_workbook
 
 _LIST_KEYS = ("_items", "sessions", "data", "items", "results", "result", "cdrs", "transactions")
@@ -38,14 +39,18 @@ class JsonTable(Table):
             for name in names
             if "." in name and name not in self.header
         }
-        there = {name: path for name, path in paths.items() if any(_cell(_at(item, path)) for item in self.objects)}
+        there = {
+            name: path for name, path in paths.items() if any(_cell(value_at(item, path)) for item in self.objects)
+        }
         return replace(self, header=[*self.header, *there], nested=(*self.nested, *there.values()))
 
     def rows(self) -> Iterator[Row]:
         """Yield a row for each object: scalars as text; null, lists and mappings as empty cells."""
         keys = self.header[: len(self.header) - len(self.nested)]
         for number, item in enumerate(self.objects, 1):
-            yield Row(number, [_cell(item.get(key)) for key in keys] + [_cell(_at(item, path)) for path in self.nested])
+            yield Row(
+                number, [_cell(item.get(key)) for key in keys] + [_cell(value_at(item, path)) for path in self.nested]
+            )
 
     def place(self, line: int) -> str:
         """See ``Table.place``."""
@@ -114,18 +119,6 @@ def parse_json_table(content: bytes, name: str) -> Table:
 
 def _is_single(data: object) -> bool:
     return isinstance(data, dict) and _KEY_OF_SINGLE in data
-
-
-def _at(value: Any, path: Path) -> object:
-    """Return the value at a path; None if there is none."""
-    for step in path:
-        if isinstance(value, dict):
-            value = value.get(step)
-        elif isinstance(value, list) and isinstance(step, int) and step < len(value):
-            value = value[step]
-        else:
-            return None
-    return value
 
 
 def _cell(value: object) -> str:

@@ -99,7 +99,7 @@ def check(model: type[Model], data: Plain) -> Model | list[Finding]:
     may_be_whole = len(errors) > MAX_PROBLEMS or any(
         error["type"] in _WHOLE_TYPES and _is_whole(error["input"]) for error in errors
     )
-    if may_be_whole and (whole := json.dumps(_with_whole_numbers(data))) != text:
+    if may_be_whole and (whole := json.dumps(with_whole_numbers(data))) != text:
         try:
             return model.model_validate_json(whole)
         except ValidationError as invalid:
@@ -129,12 +129,12 @@ def _is_whole(value: object) -> bool:
     return isinstance(value, float) and value.is_integer() and abs(value) <= _MAX_EXACT
 
 
-def _with_whole_numbers(data: Plain) -> Plain:
+def with_whole_numbers(data: Plain) -> Plain:
     """Return the data with ``22000`` for ``22000.0``."""
     if isinstance(data, dict):
-        return {key: _with_whole_numbers(value) for key, value in data.items()}
+        return {key: with_whole_numbers(value) for key, value in data.items()}
     if isinstance(data, list):
-        return [_with_whole_numbers(value) for value in data]
+        return [with_whole_numbers(value) for value in data]
     return int(data) if isinstance(data, float) and _is_whole(data) else data
 
 

@@ -45,6 +45,14 @@ def apply_event(point: Point, event: Event, at_ms: int, key: str | None = None) 
     """
     point.seq += 1
     point.updated_ms = at_ms
+    changed = _changed_by(point, event, at_ms, key)
+    for record in changed:
+        if isinstance(record, (Reservation, Session)):
+            record.epoch, record.seq = point.epoch, point.seq
+    return changed
+
+
+def _changed_by(point: Point, event: Event, at_ms: int, key: str | None) -> tuple[Any, ...]:
     match event:
         case ReservationReserved():
             return (_reserved(point, event, key),)
@@ -85,13 +93,12 @@ def _of_point(point: Point, event: PointCreated | PointChanged | StationStateCha
     return point
 
 
-def _changed(point: Point, event: PointChanged, at_ms: int) -> Point:
+def _changed(point: Point, event: PointChanged, at_ms: int) -> None:
     was_out = point.out_of_service is not None
     point.spec, point.changed_ms = event.spec, at_ms
     point.maintenance, point.fault = event.maintenance, event.fault
     if was_out and point.out_of_service is None:
         point.restored_ms = at_ms
-    return point
 
 
 def _reserved(point: Point, event: ReservationReserved, key: str | None) -> Reservation:
@@ -138,7 +145,6 @@ def _confirmed(point: Point, event: ReservationConfirmed) -> Reservation:
     reservation = point.reservations[event.reservation_id]
     _decided(point, reservation)
     reservation.status = ReservationStatus.RESERVED
-    reservation.epoch, reservation.seq = point.epoch, point.seq
     return reservation
 
 
@@ -161,7 +167,6 @@ def _with_window(point: Point, event: ReservationExtended | ReservationMoved) ->
         reservation.price_per_kwh_minor, reservation.currency = event.price_per_kwh_minor, event.currency
         reservation.tariff_id, reservation.time_zone = event.tariff_id, event.time_zone
         reservation.departure_ms = event.departure_ms
-    reservation.epoch, reservation.seq = point.epoch, point.seq
     point.calendar.add(reservation.start_ms, reservation.end_ms, reservation.id)
     return reservation
 
@@ -177,41 +182,19 @@ def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]
         reservation.start_ms = event.start_ms
         point.calendar.add(reservation.start_ms, reservation.end_ms, reservation.id)
     reservation.status = ReservationStatus.ACTIVE
-    reservation.epoch, reservation.seq = point.epoch, point.seq
-    point.session = Session(
-        id=event.session_id,
-        point_id=point.id,
-        reservation_id=event.reservation_id,
-        driver_id=event.driver_id,
-        status=SessionStatus.ACTIVE,
-        started_ms=event.start_ms if event.began_ms is None else event.began_ms,
-        max_power_w=event.max_power_w,
-        price_per_kwh_minor=event.price_per_kwh_minor,
-        currency=event.currency,
-        epoch=point.epoch,
-        seq=point.seq,
-        max_energy_wh=event.max_energy_wh,
-        station_id=event.station_id,
-        transaction_id=event.transaction_id,
-        id_tag=event.id_tag,
-        meter_start_wh=event.meter_start_wh,
-        meter_stop_wh=event.meter_start_wh,
-        start_key=event.start_key,
-        departure_ms=event.departure_ms,
-        wanted_wh=event.wanted_wh,
-        tariff_id=event.tariff_id,
-        time_zone=event.time_zone,
-        reserved_ms=reserved_ms,
-        states=((event.start_ms, ChargeState.AWAITED.value),) if event.awaits_car and reserved_ms else (),
-    )
-    if (
-        reservation.driver_id == event.driver_id
-    ):  # else a card of the same group uses it, whose driver may not read them
+    began_ms = event.start_ms if event.began_ms is None else event.began_ms
+    session = point.session = _new_session(point, event, SessionStatus.ACTIVE, began_ms)
+    session.max_energy_wh, session.reserved_ms = event.max_energy_wh, reserved_ms
+    session.departure_ms, session.wanted_wh = event.departure_ms, event.wanted_wh
+    if event.awaits_car and reserved_ms:
+        session.states = ((event.start_ms, ChargeState.AWAITED.value),)
+    # Otherwise a card of the same group uses the reservation, and its driver may not read the needs.
+    if reservation.driver_id == event.driver_id:
         if event.departure_ms is None:
-            point.session.departure_ms = reservation.departure_ms
+            session.departure_ms = reservation.departure_ms
         if event.wanted_wh is None:
-            point.session.wanted_wh = reservation.wanted_wh
-    return point.session, reservation
+            session.wanted_wh = reservation.wanted_wh
+    return session, reservation
 
 
 def _stated(point: Point, event: SessionNeedsStated | SessionStateChanged | SessionClockNoted) -> Session:
@@ -223,7 +206,6 @@ def _stated(point: Point, event: SessionNeedsStated | SessionStateChanged | Sess
     else:
         session.states, session.cost_minor = (*session.states, (event.at_ms, event.state)), event.cost_minor
         session.idle_since_ms, session.idle_fee_from_ms = event.idle_since_ms, event.idle_fee_from_ms
-    session.epoch, session.seq = point.epoch, point.seq
     return session
 
 
@@ -254,23 +236,30 @@ def _attached(point: Point, event: SessionAttached) -> Session:
     session.driver_id, session.start_key = event.driver_id, event.start_key
     if event.tariff_id is not None and event.price_per_kwh_minor is not None:
         session.tariff_id, session.price_per_kwh_minor = event.tariff_id, event.price_per_kwh_minor
-    session.epoch, session.seq = point.epoch, point.seq
     return session
 
 
 def _recorded(point: Point, event: SessionRecorded) -> Session:
-    session = Session(
+    session = point.open_sessions[event.session_id] = _new_session(
+        point, event, SessionStatus.COMPLETED, event.began_ms
+    )
+    session.ended_ms, session.reason = event.began_ms, event.reason
+    return session
+
+
+def _new_session(
+    point: Point, event: SessionStarted | SessionRecorded, status: SessionStatus, started_ms: int
+) -> Session:
+    return Session(
         id=event.session_id,
         point_id=point.id,
         reservation_id=event.reservation_id,
         driver_id=event.driver_id,
-        status=SessionStatus.COMPLETED,
-        started_ms=event.began_ms,
-        ended_ms=event.began_ms,
+        status=status,
+        started_ms=started_ms,
         max_power_w=event.max_power_w,
         price_per_kwh_minor=event.price_per_kwh_minor,
         currency=event.currency,
-        reason=event.reason,
         epoch=point.epoch,
         seq=point.seq,
         station_id=event.station_id,
@@ -282,8 +271,6 @@ def _recorded(point: Point, event: SessionRecorded) -> Session:
         tariff_id=event.tariff_id,
         time_zone=event.time_zone,
     )
-    point.open_sessions[session.id] = session
-    return session
 
 
 def _empty_reservation(point: Point, event: SessionRecorded, key: str | None) -> Reservation:
@@ -310,7 +297,7 @@ def _empty_reservation(point: Point, event: SessionRecorded, key: str | None) ->
 
 def _metered(point: Point, event: SessionMetered) -> Session:
     session = _session(point, event.session_id)
-    return _read(point, session, event)
+    return _read(session, event)
 
 
 def _stopped(point: Point, event: SessionStopped) -> tuple[Session, Reservation]:
@@ -322,7 +309,7 @@ def _stopped(point: Point, event: SessionStopped) -> tuple[Session, Reservation]
         point.open_sessions[session.id] = session
     reservation = _end(point, event.reservation_id, event.reservation_status, event.end_ms, event.reason)
     point.session, point.ended_session = None, session
-    return _read(point, session, event), reservation
+    return _read(session, event), reservation
 
 
 def _settled(point: Point, event: SessionSettled) -> Session:
@@ -331,10 +318,10 @@ def _settled(point: Point, event: SessionSettled) -> Session:
         session.ended_ms, session.stop_reason = event.ended_ms, event.stop_reason
     if not session.is_open:
         point.open_sessions.pop(session.id, None)
-    return _read(point, session, event)
+    return _read(session, event)
 
 
-def _read(point: Point, session: Session, event: SessionMetered | SessionStopped | SessionSettled) -> Session:
+def _read(session: Session, event: SessionMetered | SessionStopped | SessionSettled) -> Session:
     session.energy_wh, session.implausible_wh = event.energy_wh, event.implausible_wh
     session.cost_minor, session.metered_ms = event.cost_minor, event.metered_ms
     session.meter_stop_wh, session.meter_peak_wh = event.meter_stop_wh, event.meter_peak_wh
@@ -343,7 +330,6 @@ def _read(point: Point, session: Session, event: SessionMetered | SessionStopped
         session.idle_since_ms = session.idle_fee_from_ms = None
         if isinstance(event, SessionMetered):
             session.idle_since_ms, session.idle_fee_from_ms = event.idle_since_ms, event.idle_fee_from_ms
-    session.epoch, session.seq = point.epoch, point.seq
     return session
 
 
@@ -355,7 +341,6 @@ def _end(point: Point, reservation_id: str, status: ReservationStatus, released_
     _decided(point, reservation)
     point.calendar.remove(reservation.start_ms)
     reservation.status, reservation.released_ms, reservation.reason = status, released_ms, reason
-    reservation.epoch, reservation.seq = point.epoch, point.seq
     return reservation
 
 

@@ -8,8 +8,6 @@ import asyncio
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-import orjson
-
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.domain.cluster import NodeState
@@ -195,13 +193,12 @@ class Blocks:
         """Pass notices on, because there is a new one, or a node's state has changed."""
         self._is_due = True
         if self._is_running and self.notices and (self._spreading is None or self._spreading.done()):
-            self._spreading = asyncio.get_running_loop().create_task(self._spread())
+            self._spreading = asyncio.create_task(self._spread())
 
     async def stop(self) -> None:
         """Send no more."""
         self._is_running = False
-        if self._spreading is not None:
-            await end(self._spreading)
+        await end(self._spreading)
 
     async def _spread(self) -> None:
         while self._is_due:
@@ -223,7 +220,7 @@ class Blocks:
         """Returns whether the node has responded. What it can't verify is sent again at the next occasion."""
         has, call = self._has(peer), CallApi("POST", NOTICES_PATH, {"items": texts})
         answer = await self._ask(Request(peer.node_id, call, timeout_ms=self._node_actor.config.limits.list_ms))
-        refused = orjson.loads(answer.body).get("refused") if answer.status == 200 else None
+        refused = answer.json().get("refused") if answer.status == 200 else None
         if isinstance(refused, list):
             has.update(text for place, text in enumerate(texts) if place not in refused)
         return isinstance(refused, list)

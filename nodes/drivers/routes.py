@@ -6,7 +6,6 @@ from functools import partial
 from itertools import islice
 from typing import Annotated, Any
 
-import orjson
 from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 
@@ -154,7 +153,7 @@ def _add_opening(api: Operations, handler: RequestHandler, invitations: Invitati
                 told = await node.handle(request, forwarded_by=read_headers(http).forwarded_by)
                 if told.status != 200:
                     return told
-                found = orjson.loads(told.body)
+                found = told.json()
             # Only the node that sets the cookie gets the token in the body, where a page's scripts could read it.
             if coordinator_of(http) is None:
                 token = str(found.pop("token", None) or "")

@@ -99,7 +99,6 @@ class NoticesBody(Body):
 class ReceiptAnswer(AnswerModel):
     """The notices are durable, except the refused ones."""
 
-    __module__ = (
-        "nodes.api.schemas._drivers"  # two models have this name, so their released names in OpenAPI include the module
-    )
+    # Two models have this name, so their released names in OpenAPI include the module.
+    __module__ = "nodes.api.schemas._drivers"
     refused: list[int] = Field(description="the places of those whose signature doesn't count here")

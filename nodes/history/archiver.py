@@ -73,8 +73,7 @@ class Archiver:
         """Halt, and wait for the task."""
         task = self._task
         self.halt()
-        if task is not None:
-            await end(task)
+        await end(task)
 
     @contextmanager
     def paused(self) -> Iterator[None]:
@@ -89,7 +88,7 @@ class Archiver:
 
     def _resume(self) -> None:
         if self._is_started and not self._pauses and self._keep_ms and self.folder is not None:
-            self._task = asyncio.get_running_loop().create_task(self._work(self.folder))
+            self._task = asyncio.create_task(self._work(self.folder))
 
     def _interrupt(self) -> None:
         if self._task is not None:

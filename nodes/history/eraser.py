@@ -102,7 +102,7 @@ class Eraser:
         self._hold()
         is_idle = self._task is None or self._task.done()
         if self._is_running and is_idle and self._unfinished():
-            self._task = asyncio.get_running_loop().create_task(self._run())
+            self._task = asyncio.create_task(self._run())
 
     def start(self) -> None:
         """Go on with the unfinished erasures."""
@@ -118,8 +118,7 @@ class Eraser:
     async def stop(self) -> None:
         """As ``halt``, and wait until the task has ended."""
         self.halt()
-        if self._task is not None:
-            await end(self._task)
+        await end(self._task)
 
     def progress(self, notice: DriverNotice) -> tuple[int | None, list[str], list[str]]:
         """Return when a notice's erasure was done, what it waits for, and for which stations."""

@@ -258,7 +258,7 @@ class Connection:
         self._waiting.append(call)
         self._count_waiting(call.size_bytes)
         if self._answering is None:
-            self._answering = asyncio.get_running_loop().create_task(self._answer_all())
+            self._answering = asyncio.create_task(self._answer_all())
 
     def _count_waiting(self, more_bytes: int) -> None:
         self._waiting_bytes += more_bytes

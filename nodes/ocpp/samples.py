@@ -56,9 +56,8 @@ def readings_for(
 ) -> list[Reading]:
     """Return, in order, the registers that were matched with a session, and the report's other values of its time."""
     by_time = dict(registers)
-    if not (
-        is_new or session.is_open
-    ):  # a time that is still to come was replaced by now, so a repetition has another one
+    # A time that is still to come was replaced by now, so a repetition has another one.
+    if not (is_new or session.is_open):
         by_time = {at_ms: wh for at_ms, wh in registers if wh != session.meter_stop_wh and _is_during(session, at_ms)}
     elif report.stop_wh is not None:
         by_time[report.at_ms] = report.stop_wh

@@ -57,7 +57,7 @@ def read_sites(document: Document, given: Plain, slugs: Collection[str], warning
         findings = list(_point_findings(data.get("points"), slug, slugs, site_of))
         site = findings or site_from(_with_prices(document, at, data, warnings), point_id(_ANY_NODE, slug))
         if isinstance(site, list):
-            problems += _problems(document, at, site)
+            problems += document.problems(at, site)
         else:
             digest = hashlib.sha256(orjson.dumps(without_later(site))).hexdigest()[:16]
             entries[slug] = SiteEntry(slug, replace(site, file_digest=digest), document, at)
@@ -91,7 +91,7 @@ def import_sites(
     for entry, site in zip(entries, sites, strict=True):
         if site.id in changed:
             findings = [*scheduler_findings(site, own_schedulers), *registry.conflicts(site, {*changed, *renamed})]
-            problems += _problems(entry.document, entry.at, findings)
+            problems += entry.document.problems(entry.at, findings)
     if problems:
         raise DocumentError(problems)
     registry.define([_with_grid_limits(site, renamed.values()) for site in changed.values()], renamed)
@@ -132,10 +132,6 @@ def _with_prices(document: Document, at: Path, data: dict[str, Plain], warnings:
     prices = read_prices(FilePath(document.path).parent / name, zone)
     warnings += prices.notes
     return data | {"prices": [{"start_ms": round(from_s * 1000), "price": price} for from_s, price in prices.steps]}
-
-
-def _problems(document: Document, at: Path, findings: list[Finding]) -> list[Problem]:
-    return [document.problem((*at, *each.path), each.message, on_key=each.on_key) for each in findings]
 
 
 def _slug(identifier: str) -> str:

@@ -303,4 +303,4 @@ def _digest(data: object) -> str:
 
 def _problems(place: _Place, findings: Iterable[Finding]) -> list[Problem]:
     document, at = place
-    return [document.problem((*at, *each.path), each.message, on_key=each.on_key) for each in findings]
+    return document.problems(at, findings)

@@ -1,6 +1,8 @@
 """The response to a request, as actors make it, the journal keeps it and the API sends it."""
 
-from typing import NamedTuple
+from typing import Any, NamedTuple
+
+import orjson
 
 from nodes.domain.frozen import statically_frozen
 
@@ -41,6 +43,10 @@ class Answer:
     """The timing, if the request asks for it."""
     epoch: int | None = None
     """The epoch of the responding process; only in responses to other nodes."""
+
+    def json(self) -> Any:
+        """Return the data in its body."""
+        return orjson.loads(self.body)
 
 
 @statically_frozen

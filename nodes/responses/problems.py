@@ -113,7 +113,7 @@ def _field_names(kind: type) -> tuple[str, ...]:
 
 def is_refusal(answer: Answer, *kinds: type[Refusal]) -> bool:
     """Whether the response is a refusal of one of these kinds."""
-    return answer.status >= 400 and orjson.loads(answer.body).get("type") in {type_of(kind).uri for kind in kinds}
+    return answer.status >= 400 and answer.json().get("type") in {type_of(kind).uri for kind in kinds}
 
 
 def is_problem(answer: Answer, kind: ProblemType) -> bool:
@@ -121,7 +121,7 @@ def is_problem(answer: Answer, kind: ProblemType) -> bool:
     if answer.status != kind.status:
         return False
     try:
-        body = orjson.loads(answer.body)
+        body = answer.json()
     except orjson.JSONDecodeError:
         return False
     return isinstance(body, dict) and body.get("type") == kind.uri

@@ -272,7 +272,7 @@ class SiteController:
             except StoreError:  # the node says why, and stops
                 self.stop()
 
-        task = asyncio.get_running_loop().create_task(run())
+        task = asyncio.create_task(run())
         self._tasks[task] = slot
         task.add_done_callback(self._tasks.pop)
         if self._is_stopped:

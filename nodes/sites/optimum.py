@@ -113,8 +113,6 @@ def solve(
     return [energies[bounds[number] : bounds[number + 1]] for number in range(len(stays))]
 
 
-__all__ = ["NoOptimum", "Optimum", "Stay", "optimum"]
-
 _GROUP_COLUMNS_MAX = 300_000
 """Variables of one program. Its time grows faster than its size; this many take a few seconds."""
 _COLUMNS_MAX = 4_000_000

@@ -64,9 +64,8 @@ class Plan:
         most_w = min(slot.max_w, slot.usage.most_w(self._now_ms / 1000, slot.min_w)) - floor_w
         if session is None or most_w <= 0:
             return None
-        least_w = min(
-            slot.usage.least_w - floor_w, most_w, _most_w(self._room_w, slot)
-        )  # as far as it can ever get that
+        # As far as it can ever get that.
+        least_w = min(slot.usage.least_w - floor_w, most_w, _most_w(self._room_w, slot))
         return Car(
             slot.id,
             session.started_ms / 1000,

@@ -123,11 +123,7 @@ class PowerControl:
             await self._node_actor.flushed()  # the grant, before anybody learns of it
         if isinstance(action, FollowPower):
             return Answer(200, orjson.dumps({"power": power or (_ENDED if point_id in self.by_point else None)}))
-        return (
-            answer
-            if power is None
-            else replaced(answer, body=orjson.dumps(orjson.loads(answer.body) | {"power": power}))
-        )
+        return answer if power is None else replaced(answer, body=orjson.dumps(answer.json() | {"power": power}))
 
     def _note_standstill(self, point_id: str, meter: Meter) -> None:
         """Pass on an HTTP client's reading that equals the last one: it causes no event, but shows that the car is full."""
@@ -278,7 +274,7 @@ class PowerControl:
             self._left[point_id] = replace(allotment, wiring=None, default_w=None, grants=())
             self._node_actor.journal.register(self._left[point_id])
         if self._stations.is_ready(place[0]):
-            self._releasing[point_id] = asyncio.get_running_loop().create_task(self._release(point_id, *place))
+            self._releasing[point_id] = asyncio.create_task(self._release(point_id, *place))
 
     async def _release(self, point_id: str, station_id: str, connector: int) -> None:
         try:

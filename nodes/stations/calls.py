@@ -115,4 +115,4 @@ class StationCalls:
             finally:
                 del self._tasks[name]
 
-        self._tasks[name] = asyncio.get_running_loop().create_task(run())
+        self._tasks[name] = asyncio.create_task(run())

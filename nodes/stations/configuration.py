@@ -114,7 +114,7 @@ class Configuration:
         answer = await self._operator.command(station_id, action, payload)
         if answer.status != 200:
             return answer
-        result = orjson.loads(answer.body)
+        result = answer.json()
         response: Json = result["response"]
         if result["status"] == "ANSWERED":
             return response

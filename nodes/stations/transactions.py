@@ -7,8 +7,6 @@ without one. Then it is a session. Either is on disk before the station is answe
 from dataclasses import replace
 from itertools import pairwise
 
-import orjson
-
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import BeginTransaction, ReportTransaction
 from nodes.domain.decide import point_time_ms
@@ -234,7 +232,7 @@ class Transactions:
         answer = await self._connectors.command(point.id, wanted)
         if session := transaction_of(point, self._id, known.id):
             await self._station_clock.on_start(session, report)
-        if wanted.is_permitted and orjson.loads(answer.body)["reason"] == NOT_RESERVED:
+        if wanted.is_permitted and answer.json()["reason"] == NOT_RESERVED:
             card = _blocked(card)  # somebody has reserved meanwhile
         if known.id_tag is None and not is_whole(known, report):
             known = replace(known, reason=None)  # the report with the card may still come: the session stays open

@@ -245,10 +245,11 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     rows: Rows = defaultdict(list)
     states = _last_states(batch.events)
     for record in batch.registered.values():
+        # A card keeps its row.
         if (
             isinstance(record, (Station, Site, Allotment, DueBill, Withdrawal, Alert, WebhookMessage))
             and record.is_deleted
-        ):  # a card keeps its row
+        ):
             rows[_DELETE[type(record)]].append((record.id,))
         elif isinstance(record, Removal):
             rows[_REMOVE_EVENTS] += [record.vers] if record.vers else []

@@ -204,7 +204,7 @@ class Journal:
 
     def _wake(self) -> None:
         if self._writer is None:
-            self._writer = asyncio.get_running_loop().create_task(self._write())
+            self._writer = asyncio.create_task(self._write())
 
     async def _write(self) -> None:
         """Write segments, one after the other, until there is nothing to write; ``_wake`` starts this task again.

@@ -4,8 +4,9 @@ from typing import Annotated, Any
 
 from pydantic import Field
 
-from nodes.api.schemas.fields import Body, DriverId, Millis, PointId
+from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, Text
 from nodes.api.schemas.responses import AnswerModel
+from nodes.domain.fields import MAX_NAME_CHARS
 from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS
 
 _Json = dict[str, Any]
@@ -107,3 +108,16 @@ class GroupList(AnswerModel):
     """Groups by name."""
 
     items: list[GroupAnswer]
+
+
+class CompanyBody(Body):
+    """A company's name."""
+
+    name: Annotated[Text, Field(max_length=MAX_NAME_CHARS, description="empty: none", examples=["Recarga Sul"])]
+
+
+class CompanyAnswer(AnswerModel):
+    """The company that runs a node."""
+
+    node: NodeId
+    name: str | None = Field(description="null: clients show the node's id")

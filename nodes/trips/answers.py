@@ -1,7 +1,5 @@
 """JSON of trips, and responses to requests about them."""
 
-import orjson
-
 from nodes.domain.ids import owner_of
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.trips.trip import HELD_MEMBERS, STOP_MEMBERS, CancelOutcome, HeldStop, Trip, TripStatus
@@ -42,7 +40,7 @@ def trip_answer(trip: Trip, status: int = 200) -> Answer:
 
 def refused_answer(refusal: Answer, trip_id: str, stop: int) -> Answer:
     """Return the response to a trip that was refused: the stop's own problem, with the number of the stop."""
-    body = orjson.loads(refusal.body) | {"trip_id": trip_id, "stop": stop}
+    body = refusal.json() | {"trip_id": trip_id, "stop": stop}
     body["detail"] = f"stop {stop}: {body['detail']}"
     body.pop("witness", None)
     return Answer(refusal.status, json_bytes(body), retry_after_s=refusal.retry_after_s)
@@ -56,7 +54,7 @@ def aborted_answer(trip: Trip) -> Answer:
 
 def held_from(answer: Answer) -> HeldStop:
     """Return the prepared stop from an owner's response."""
-    reservation = orjson.loads(answer.body)
+    reservation = answer.json()
     reserved = {name: reservation[name] for name in HELD_MEMBERS}
     reserved.update(reservation_id=reservation["id"], witness=tuple(reservation["witness"]))
     return HeldStop(**reserved)
@@ -64,7 +62,7 @@ def held_from(answer: Answer) -> HeldStop:
 
 def is_unknown(answer: Answer) -> bool:
     """Whether the response leaves open if the request took effect."""
-    return answer.status >= 500 and orjson.loads(answer.body).get("outcome") == "unknown"
+    return answer.status >= 500 and answer.json().get("outcome") == "unknown"
 
 
 def is_final(answer: Answer) -> bool:
@@ -83,7 +81,7 @@ def is_busy(answer: Answer) -> bool:
 
 def slug_of(answer: Answer) -> str:
     """Return the problem type's last part."""
-    return str(orjson.loads(answer.body)["type"]).rpartition(":")[2]
+    return str(answer.json()["type"]).rpartition(":")[2]
 
 
 def _stop_status(trip: Trip, at: int) -> ReservationStatus:

@@ -231,7 +231,7 @@ class Coordinator:
             raise Draining("the node is stopping", retry_after_s=5)
 
     def _start_task(self, active: ActiveTrip) -> None:
-        active.task = asyncio.get_running_loop().create_task(self._run_trip(active))
+        active.task = asyncio.create_task(self._run_trip(active))
 
     async def _run_trip(self, active: ActiveTrip) -> None:
         """Complete a trip: decide it, deliver the decision, cancel its stops, whatever is left to do."""

@@ -9,8 +9,6 @@ import asyncio
 from collections.abc import Sequence
 from zlib import crc32
 
-import orjson
-
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import AbortStop, CommitStop
 from nodes.domain.events import ReservationConfirmed, ReservationPrepared, ReservationReleased
@@ -68,8 +66,7 @@ class InDoubtStops:
     async def stop(self) -> None:
         """End the task. The next process resumes it."""
         self._stopped = True
-        if self._task is not None:
-            await end(self._task)
+        await end(self._task)
 
     async def known(self, query: ReadStop) -> Known:
         """Return what this node has on disk about a trip at one of its points."""
@@ -86,7 +83,7 @@ class InDoubtStops:
 
     def _wake(self) -> None:
         if self._due and self._task is None and not self._stopped:
-            self._task = asyncio.get_running_loop().create_task(self._run())
+            self._task = asyncio.create_task(self._run())
 
     async def _run(self) -> None:
         try:
@@ -131,7 +128,7 @@ class InDoubtStops:
         assert trip_id is not None and at is not None
         answer = await self._ask(Request(trip_id, ReadDecision(trip_id, stop.id), timeout_ms=_ANSWER_MS))
         if answer.status == 200:
-            decision = orjson.loads(answer.body)
+            decision = answer.json()
             if decision["status"] == TripStatus.PENDING:
                 return None
             if decision["belongs"]:
@@ -139,7 +136,7 @@ class InDoubtStops:
             return AbortStop(trip_id, at, is_replaced=decision["status"] != TripStatus.ABORTED)
         for point_id in stop.trip_points:
             answer = await self._ask(Request(point_id, ReadStop(point_id, trip_id), timeout_ms=_ANSWER_MS))
-            known = orjson.loads(answer.body)["known"] if answer.status == 200 else Known.NOTHING
+            known = answer.json()["known"] if answer.status == 200 else Known.NOTHING
             if known == Known.COMMITTED:
                 return CommitStop(stop.id, trip_id)
             if known == Known.ABORTED:

@@ -4,8 +4,6 @@ import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-import orjson
-
 from nodes.domain.calendar import Window
 from nodes.domain.commands import PrepareStop
 from nodes.domain.ids import owner_of
@@ -177,5 +175,5 @@ async def _first_failure(tasks: Sequence[asyncio.Task[HeldStop | Failure]]) -> F
 
 def _next_free_ms(refusal: Answer) -> tuple[bool, int]:
     """Sort key of refusals: those that name the next free window, earliest first, then the others."""
-    free_ms = orjson.loads(refusal.body).get("next_free_start_ms")
+    free_ms = refusal.json().get("next_free_start_ms")
     return free_ms is None, free_ms or 0

@@ -18,7 +18,7 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.history import Operation
 from sim.audit.moves import check_driver_limits
-from sim.audit.point_model import AGAINST_TERMS, PointLog
+from sim.audit.point_model import AGAINST_TERMS, Anomaly, PointLog
 from sim.audit.requests import is_decision
 from sim.audit.rows import Event, ReservationRow
 from sim.audit.verdicts import Findings
@@ -46,11 +46,7 @@ def _check_grants(audit_input: AuditInput, log: PointLog, findings: Findings) ->
     findings.checked += sum(event.type in {"reservation.reserved", "session.started"} for event in log.events)
     for anomaly in log.anomalies:
         if anomaly.kind == "no-show":
-            made = [event for name in anomaly.subjects for event in log.about.get(name, ())][:1]
-            asked = audit_input.askers(*anomaly.subjects)
-            findings.violated(
-                "no-show-held", log.point_id, anomaly.text, operations=asked, events=[*made, anomaly.event]
-            )
+            _report(audit_input, log, findings, "no-show-held", anomaly)
 
 
 def _check_terms(audit_input: AuditInput, log: PointLog, findings: Findings, *, is_bent: bool) -> None:
@@ -60,9 +56,13 @@ def _check_terms(audit_input: AuditInput, log: PointLog, findings: Findings, *, 
     for anomaly in log.anomalies:
         # With a wrong clock, a restart may seem to be later than a reservation that was made after it.
         if anomaly.kind in AGAINST_TERMS and not (is_bent and anomaly.kind == "no-show-excused"):
-            asked = audit_input.askers(*anomaly.subjects)
-            made = [event for name in anomaly.subjects for event in log.about.get(name, ())][:1]
-            findings.violated(anomaly.kind, log.point_id, anomaly.text, operations=asked, events=[*made, anomaly.event])
+            _report(audit_input, log, findings, anomaly.kind, anomaly)
+
+
+def _report(audit_input: AuditInput, log: PointLog, findings: Findings, check: str, anomaly: Anomaly) -> None:
+    made = [event for name in anomaly.subjects for event in log.about.get(name, ())][:1]
+    asked = audit_input.askers(*anomaly.subjects)
+    findings.violated(check, log.point_id, anomaly.text, operations=asked, events=[*made, anomaly.event])
 
 
 def _check_end(audit_input: AuditInput, database: Database, log: PointLog, lived: "_Lived", findings: Findings) -> None:

@@ -5,7 +5,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from itertools import islice
-from typing import Any
+from typing import Any, TypeVar
 
 from sim.audit.databases import MEMBERS
 from sim.audit.point_prices import price_of, wrong_prices
@@ -24,6 +24,8 @@ from sim.audit.rows import (
 from sim.audit.violation_story import civil, span
 from sim.audit.windows import Windows
 from sim.wording import count
+
+_Row = TypeVar("_Row", ReservationRow, SessionRow)
 
 SETTLED_WITHIN_MS = 86_400_000
 """How long after a session's end a reading may complete its bill."""
@@ -157,7 +159,7 @@ class PointState:
 
     def apply(self, event: Event) -> list[Anomaly]:
         """Apply an event and return its anomalies. An event of a table that isn't read only raises the version."""
-        anomalies = _APPLY[event.type](self, event) if event.type in MEMBERS else []
+        anomalies = (_unknown(self, event) or _APPLY[event.type](self, event)) if event.type in MEMBERS else []
         self.seq, self.changed = event.seq, event
         return anomalies
 
@@ -171,6 +173,37 @@ class PointState:
 
 def _anomaly(event: Event, kind: str, text: str, *subjects: str) -> list[Anomaly]:
     return [Anomaly(kind, event, text, subjects)]
+
+
+_OF_RESERVATIONS = {
+    "reservation.confirmed": "is confirmed, but was never prepared",
+    "reservation.extended": "is extended, but was never reserved",
+    "reservation.moved": "is moved, but was never reserved",
+}
+_OF_SESSIONS = {
+    "session.attached": "gets a transaction",
+    "session.state": "changes its state",
+    "session.clock": "is moved in time",
+    "session.metered": "is metered",
+    "session.stopped": "is stopped",
+    "session.settled": "is settled",
+}
+"""The events that change a reservation or a session, which must exist then."""
+
+
+def _unknown(state: PointState, event: Event) -> list[Anomaly]:
+    if event.type in _OF_RESERVATIONS and (name := event.data["reservation_id"]) not in state.reservations:
+        return _anomaly(event, "unknown", f"{name} {_OF_RESERVATIONS[event.type]}", name)
+    if event.type in _OF_SESSIONS and (name := event.data["session_id"]) not in state.sessions:
+        return _anomaly(event, "unknown", f"session {name} {_OF_SESSIONS[event.type]}, but was never started", name)
+    return []
+
+
+def _change(rows: dict[str, _Row], name: str, event: Event, **members: Any) -> _Row:
+    """Give a row these members and the event's version. Returns it as it was."""
+    before = rows[name]
+    rows[name] = before._replace(**members, epoch=event.epoch, seq=event.seq)
+    return before
 
 
 def _clashes(state: PointState, event: Event, start_ms: int, end_ms: int, name: str) -> list[Anomaly]:
@@ -240,10 +273,7 @@ def _reserved(state: PointState, event: Event) -> list[Anomaly]:
 
 def _confirmed(state: PointState, event: Event) -> list[Anomaly]:
     name = event.data["reservation_id"]
-    held = state.reservations.get(name)
-    if held is None:
-        return _anomaly(event, "unknown", f"{name} is confirmed, but was never prepared", name)
-    state.reservations[name] = held._replace(status="RESERVED", epoch=event.epoch, seq=event.seq)
+    held = _change(state.reservations, name, event, status="RESERVED")
     if held.status != "PENDING":
         return _anomaly(event, "over", f"{name} is confirmed while {held.status}", name)
     return []
@@ -287,25 +317,21 @@ def _against_terms(event: Event, held: ReservationRow, kind: str | None) -> list
 
 def _extended(state: PointState, event: Event) -> list[Anomaly]:
     name, end_ms = event.data["reservation_id"], event.data["end_ms"]
-    held = state.reservations.get(name)
-    if held is None:
-        return _anomaly(event, "unknown", f"{name} is extended, but was never reserved", name)
+    held = state.reservations[name]
     found: list[Anomaly] = []
     if held.status != "ACTIVE":
         found += _anomaly(event, "over", f"{name} is extended while {held.status}", name)
     found += _clashes(state, event, held.start_ms, end_ms, name)
     if held.open_ended is not None and end_ms > state.extended_until_ms(held, event.at_ms):
         found += _against_terms(event, held, "window-stretched")
-    state.reservations[name] = held._replace(end_ms=end_ms, extended=True, epoch=event.epoch, seq=event.seq)
+    _change(state.reservations, name, event, end_ms=end_ms, extended=True)
     state.in_force.put(held.start_ms, end_ms, name)
     return found
 
 
 def _moved(state: PointState, event: Event) -> list[Anomaly]:
     data = event.data
-    name, held = data["reservation_id"], state.reservations.get(data["reservation_id"])
-    if held is None:
-        return _anomaly(event, "unknown", f"{name} is moved, but was never reserved", name)
+    held = state.reservations[name := data["reservation_id"]]
     changed: dict[str, Any] = {each: data.get(each) for each in _MOVED}
     moved = held._replace(
         **changed,
@@ -376,16 +402,14 @@ def _activate(state: PointState, event: Event, session: SessionRow) -> list[Anom
         found += _anomaly(event, "price", f"session {session.id} has another price than its reservation {name}", name)
     start_ms = min(held.start_ms, event.data["start_ms"])
     found += _clashes(state, event, start_ms, held.end_ms, name)
-    state.reservations[name] = held._replace(status="ACTIVE", start_ms=start_ms, epoch=event.epoch, seq=event.seq)
+    _change(state.reservations, name, event, status="ACTIVE", start_ms=start_ms)
     state.in_force.put(start_ms, held.end_ms, name)
     return found
 
 
 def _attached(state: PointState, event: Event) -> list[Anomaly]:
     name = event.data["session_id"]
-    session = state.sessions.get(name)
-    if session is None:
-        return _anomaly(event, "unknown", f"session {name} gets a transaction, but was never started", name)
+    session = state.sessions[name]
     names = ("station_id", "transaction_id", "id_tag", "meter_start_wh", "started_ms", "driver_id")
     changed = {each: event.data[each] for each in names}
     changed["start_key"] = event.data.get("start_key")
@@ -393,7 +417,7 @@ def _attached(state: PointState, event: Event) -> list[Anomaly]:
         changed |= {each: event.data.get(each) for each in ("tariff_id", "price_per_kwh_minor")}
     if session.meter_stop_wh is None:
         changed["meter_stop_wh"] = event.data["meter_start_wh"]
-    state.sessions[name] = session._replace(**changed, epoch=event.epoch, seq=event.seq)
+    _change(state.sessions, name, event, **changed)
     return []
 
 
@@ -415,47 +439,41 @@ def _needs_stated(state: PointState, event: Event) -> list[Anomaly]:
     name = event.data["session_id"]
     if name not in state.running:
         return _anomaly(event, "over", f"needs are stated for session {name}, which isn't active", name)
-    state.sessions[name] = state.sessions[name]._replace(epoch=event.epoch, seq=event.seq)
+    _change(state.sessions, name, event)
     return []
 
 
 def _state_changed(state: PointState, event: Event) -> list[Anomaly]:
-    name = event.data["session_id"]
-    session = state.sessions.get(name)
-    if session is None:
-        return _anomaly(event, "unknown", f"session {name} changes its state, but was never started", name)
-    state.sessions[name] = session._replace(cost_minor=event.data["cost_minor"], epoch=event.epoch, seq=event.seq)
+    _change(state.sessions, event.data["session_id"], event, cost_minor=event.data["cost_minor"])
     return []
 
 
 def _clock_noted(state: PointState, event: Event) -> list[Anomaly]:
     name, by_ms = event.data["session_id"], event.data["moved_ms"]
-    if (row := state.sessions.get(name)) is None:
-        return _anomaly(event, "unknown", f"session {name} is moved in time, but was never started", name)
-    state.sessions[name] = row._replace(
+    row = state.sessions[name]
+    _change(
+        state.sessions,
+        name,
+        event,
         started_ms=row.started_ms + by_ms,
         ended_ms=row.started_ms + by_ms if row.ended_ms == row.started_ms else row.ended_ms,
         metered_ms=row.metered_ms and row.metered_ms + by_ms,
-        epoch=event.epoch,
-        seq=event.seq,
     )
     return []
 
 
 def _metered(state: PointState, event: Event) -> list[Anomaly]:
     name, energy_wh, metered_ms = event.data["session_id"], event.data["energy_wh"], event.data["metered_ms"]
-    session = state.sessions.get(name)
-    if session is None:
-        return _anomaly(event, "unknown", f"session {name} is metered, but was never started", name)
-    state.sessions[name] = session._replace(
+    session = _change(
+        state.sessions,
+        name,
+        event,
         energy_wh=energy_wh,
         cost_minor=event.data.get("cost_minor", 0),
         implausible_wh=event.data.get("implausible_wh"),
         metered_ms=metered_ms,
         meter_stop_wh=event.data.get("meter_stop_wh"),
         meter_peak_wh=event.data.get("meter_peak_wh"),
-        epoch=event.epoch,
-        seq=event.seq,
     )
     if session.status != "ACTIVE":
         return _anomaly(event, "over", f"session {name} is metered while {session.status}", name)
@@ -465,9 +483,7 @@ def _metered(state: PointState, event: Event) -> list[Anomaly]:
 def _stopped(state: PointState, event: Event) -> list[Anomaly]:
     data = event.data
     name, under = data["session_id"], data["reservation_id"]
-    session = state.sessions.get(name)
-    if session is None:
-        return _anomaly(event, "unknown", f"session {name} is stopped, but was never started", name)
+    session = state.sessions[name]
     found: list[Anomaly] = []
     if session.status != "ACTIVE":
         found += _anomaly(event, "over", f"session {name} is stopped while {session.status}", name)
@@ -480,7 +496,10 @@ def _stopped(state: PointState, event: Event) -> list[Anomaly]:
         is_longest = held.end_ms >= held.start_ms + state.max_window_ms
         if not is_longest and not state.in_force.overlapping(held.end_ms, held.end_ms + 1, but=under):
             found += _against_terms(event, held, "charge-cut-short")
-    state.sessions[name] = session._replace(
+    _change(
+        state.sessions,
+        name,
+        event,
         status=data["status"],
         ended_ms=data["end_ms"] if data.get("stopped_ms") is None else data["stopped_ms"],
         stop_reason=data.get("stop_reason"),
@@ -491,8 +510,6 @@ def _stopped(state: PointState, event: Event) -> list[Anomaly]:
         cost_minor=data["cost_minor"],
         metered_ms=data.get("metered_ms", session.metered_ms),
         reason=data["reason"],
-        epoch=event.epoch,
-        seq=event.seq,
     )
     state.running = [other for other in state.running if other != name]
     return found + _end(state, event, under, data["reservation_status"], data["end_ms"], frozenset({"ACTIVE"}))
@@ -500,15 +517,11 @@ def _stopped(state: PointState, event: Event) -> list[Anomaly]:
 
 def _settled(state: PointState, event: Event) -> list[Anomaly]:
     data = event.data
-    name, session = data["session_id"], state.sessions.get(data["session_id"])
-    if session is None:
-        return _anomaly(event, "unknown", f"session {name} is settled, but was never started", name)
-    names = ("status", "energy_wh", "implausible_wh", "cost_minor", "metered_ms")
-    settled = session._replace(**{each: data[each] for each in names}, epoch=event.epoch, seq=event.seq)
-    state.sessions[name] = settled
-    if session.station_id is not None:  # its station reports until it has reported the end
-        later = {each: data[each] for each in ("meter_stop_wh", "meter_peak_wh", "stop_reason", "ended_ms")}
-        state.sessions[name] = settled._replace(**later)
+    name, members = data["session_id"], ["status", "energy_wh", "implausible_wh", "cost_minor", "metered_ms"]
+    if state.sessions[name].station_id is not None:  # its station reports until it has reported the end
+        members += "meter_stop_wh", "meter_peak_wh", "stop_reason", "ended_ms"
+    session = _change(state.sessions, name, event, **{each: data[each] for each in members})
+    if session.station_id is not None:
         is_closed = session.stop_reason is not None and data["stop_reason"] != session.stop_reason
         return _anomaly(event, "over", f"session {name} ends a second time", name) if is_closed else []
     if session.ended_ms is None or data["status"] != session.status:
@@ -528,7 +541,7 @@ def _end(
     if held is None:
         return _anomaly(event, "unknown", f"{name} is released, but was never reserved", name)
     ended = {"status": status, "released_ms": released_ms, "reason": event.data["reason"]}
-    state.reservations[name] = held._replace(**ended, epoch=event.epoch, seq=event.seq)
+    _change(state.reservations, name, event, **ended)
     state.in_force.remove(name)
     if held.status not in allowed:
         return _anomaly(event, "over", f"{name} is released while {held.status}", name)

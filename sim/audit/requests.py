@@ -210,9 +210,8 @@ class Callers:
                     and reservation is not None
                     and reservation.trip_id is None
                 ):
-                    return self.about(
-                        "start", data["reservation_id"]
-                    )  # of another client, perhaps with the same driver
+                    # Of another client, perhaps with the same driver.
+                    return self.about("start", data["reservation_id"])
                 return self.starts_of(data["reservation_id"], event.point_id, data["driver_id"])
             case "session.metered":
                 return self._reading(event, "meter")

@@ -220,7 +220,7 @@ class Loads:
 
 
 def _id_of(answer: Answer) -> str:
-    return str(orjson.loads(answer.body)["id"])
+    return str(answer.json()["id"])
 
 
 def _now() -> str:

@@ -3,11 +3,12 @@
 from collections.abc import Callable, Mapping
 from urllib.parse import urlsplit
 
+from nodes.ocpp.schemas import CallFailed, ErrorCode
 from sim.charger.cards import ACCEPTED
 from sim.charger.configuration import Setting
 from sim.charger.connector import Connector, Permit
 from sim.charger.dialect import Call
-from sim.charger.limits import Profile, Purpose, add_profile, schedule
+from sim.charger.limits import PURPOSES, Profile, Purpose, add_profile, schedule
 from sim.charger.memory import Authorization, Json, Reservation, Transaction
 from sim.charger.station import Station
 from sim.scenario.quirks import Quirk
@@ -26,6 +27,45 @@ class Commands:
 
     def __init__(self, station: Station) -> None:
         self._station = station
+        self._log_status = "Idle"
+        self.answers: dict[str, Callable[[Json], Json]] = {
+            "ClearCache": self._clear_cache,
+            "GetLog": self._get_log,
+            "CancelReservation": lambda payload: verdict(self.cancel_reservation(payload["reservationId"])),
+            "DataTransfer": lambda _: {"status": "UnknownVendorId"},
+        }
+        """By action. These are the same in all versions, and each version adds its own."""
+
+    def answer(self, action: str, payload: Json) -> Json:
+        """Answer a call. Raises ``CallFailed``."""
+        if action not in self.answers:
+            raise CallFailed(ErrorCode.NOT_SUPPORTED, f"the simulated charger has no {action}")
+        return self.answers[action](payload)
+
+    def trigger(self, message: str) -> Json:
+        """Answer a ``TriggerMessage`` for a message that is the same in all versions."""
+        uplink = self._station.uplink
+        match message:
+            case "BootNotification":
+                uplink.register()
+            case "Heartbeat":
+                uplink.notify(message, {})
+            case "LogStatusNotification":
+                uplink.notify(message, {"status": self._log_status})
+            case _:
+                return {"status": "NotImplemented"}
+        return {"status": "Accepted"}
+
+    def _clear_cache(self, _: Json) -> Json:
+        self._station.memory.cache.clear()
+        return {"status": "Accepted"}
+
+    def _get_log(self, payload: Json) -> Json:
+        def status(word: str) -> Call:
+            self._log_status = "Idle" if word == "Uploaded" else word
+            return "LogStatusNotification", {"status": word, "requestId": payload["requestId"]}
+
+        return {"status": "Accepted", "filename": self.upload_log(status)}
 
     def reset(self, *, is_hard: bool) -> None:
         """Restart. A soft reset first ends the transactions and reports them."""
@@ -219,6 +259,12 @@ class Commands:
         self._station.charging.refresh()
         return is_changed
 
+    def clear_chosen(self, profile_id: int | None, connector_id: int | None, criteria: Json) -> Json:
+        """Answer ``ClearChargingProfile``. ``criteria`` may name a purpose and a stack level."""
+        purpose = criteria.get("chargingProfilePurpose")
+        asked = profile_id, connector_id, purpose and PURPOSES[purpose], criteria.get("stackLevel")
+        return {"status": "Accepted" if self.clear_profiles(lambda profile: is_chosen(profile, *asked)) else "Unknown"}
+
     def schedule(self, number: int, duration_s: int, unit: str) -> list[Json]:
         """Return the limits of a connector, or the station (0), from now on, as OCPP's periods in W or A."""
         station = self._station
@@ -273,6 +319,11 @@ class Commands:
         for word in ("Uploading", "Uploaded"):
             await self._station.clock.sleep_s(_STEP_S)
             self._station.uplink.notify(*status(word))
+
+
+def verdict(is_accepted: bool) -> Json:
+    """Return the response to a call that is accepted or rejected."""
+    return {"status": "Accepted" if is_accepted else "Rejected"}
 
 
 def is_chosen(

@@ -330,7 +330,7 @@ class Station:
 
     def start(self, coroutine: Coroutine[Any, Any, Any]) -> "asyncio.Task[Any]":
         """Run a coroutine in the background, as long as the station has power."""
-        task = asyncio.get_running_loop().create_task(coroutine)
+        task = asyncio.create_task(coroutine)
         self._tasks[task] = None
         task.add_done_callback(self._tasks.pop)
         return task

@@ -113,7 +113,7 @@ class Uplink:
         connection = self.new_connection(self._dialect.version, self._link, self._answer, self._new_id)
         connection.ended.add_done_callback(lambda _: self._on_ended(connection))
         self._connection = connection
-        self._task = asyncio.get_running_loop().create_task(self._run(connection))
+        self._task = asyncio.create_task(self._run(connection))
         return connection
 
     def disconnect(self, code: int = 1000, reason: str = "") -> None:

@@ -1,16 +1,16 @@
 """OCPP 1.6J: the messages of a station, and its answers to the central system."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 
 import orjson
 
-from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
+from nodes.ocpp.schemas import Version
 from sim.charger.cards import ACCEPTED
-from sim.charger.commands import Commands, is_chosen
+from sim.charger.commands import Commands, verdict
 from sim.charger.configuration import Access, Setting
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect, samples
-from sim.charger.limits import PURPOSES, Profile, Purpose, read_profile
+from sim.charger.limits import Profile, Purpose, read_profile
 from sim.charger.memory import Authorization, Json, Reading, Reservation, StoredMessage, Transaction
 from sim.charger.signing import signed_value
 from sim.charger.station import Station
@@ -29,11 +29,10 @@ class Dialect16(Dialect):
     def __init__(self, station: Station) -> None:
         super().__init__(station)
         self.commands = Commands(station)
-        self._firmware = self._diagnostics = self._log = "Idle"
-        self._answers: dict[str, Callable[[Json], Json]] = {
+        self._firmware = self._diagnostics = "Idle"
+        self.commands.answers |= {
             "Reset": self._reset,
             "UnlockConnector": self._unlock,
-            "ClearCache": self._clear_cache,
             "ChangeAvailability": self._change_availability,
             "GetConfiguration": self._get_configuration,
             "ChangeConfiguration": self._change_configuration,
@@ -47,12 +46,9 @@ class Dialect16(Dialect):
             "UpdateFirmware": self._update_firmware,
             "SignedUpdateFirmware": self._signed_update_firmware,
             "GetDiagnostics": self._get_diagnostics,
-            "GetLog": self._get_log,
             "GetLocalListVersion": self._list_version,
             "SendLocalList": self._send_list,
             "ReserveNow": self._reserve,
-            "CancelReservation": self._cancel_reservation,
-            "DataTransfer": lambda _: {"status": "UnknownVendorId"},
         }
 
     def boot(self, reason: str) -> Json:
@@ -144,10 +140,7 @@ class Dialect16(Dialect):
 
     async def answer(self, action: str, payload: Json) -> Json:
         """See ``Dialect.answer``."""
-        answer = self._answers.get(action)
-        if answer is None:
-            raise CallFailed(ErrorCode.NOT_SUPPORTED, f"the simulated charger has no {action}")
-        return answer(payload)
+        return self.commands.answer(action, payload)
 
     def _signed(self, transaction: Transaction, reading: Reading) -> list[Json]:
         """Return a reading's signed sample, if it has one: as JSON text, which the Open Charge Alliance recommends."""
@@ -170,14 +163,10 @@ class Dialect16(Dialect):
 
     def _reset(self, payload: Json) -> Json:
         self.commands.reset(is_hard=payload["type"] == "Hard")
-        return _status(is_accepted=True)
+        return {"status": "Accepted"}
 
     def _unlock(self, payload: Json) -> Json:
         return {"status": "Unlocked" if self.commands.unlock(payload["connectorId"]) else "NotSupported"}
-
-    def _clear_cache(self, _: Json) -> Json:
-        self.station.memory.cache.clear()
-        return _status(is_accepted=True)
 
     def _change_availability(self, payload: Json) -> Json:
         is_operative = payload["type"] == "Operative"
@@ -203,40 +192,36 @@ class Dialect16(Dialect):
         setting = self.station.configuration.of_key(payload["key"])
         if setting is None:
             return {"status": "NotSupported"}
-        return _status(is_accepted=self.commands.change_setting(setting, payload["value"]))
+        return verdict(self.commands.change_setting(setting, payload["value"]))
 
     def _remote_start(self, payload: Json) -> Json:
         connector = self.commands.connector_for(payload.get("connectorId"), payload["idTag"])
         if connector is None:
-            return _status(is_accepted=False)
+            return {"status": "Rejected"}
         profile = None
         if (content := payload.get("chargingProfile")) is not None:
             try:
                 profile = self._profile(content, connector.id)
             except ValueError:
-                return _status(is_accepted=False)
+                return {"status": "Rejected"}
             if profile.purpose is not Purpose.TRANSACTION:
-                return _status(is_accepted=False)
+                return {"status": "Rejected"}
         self.commands.remote_start(connector, payload["idTag"], profile)
-        return _status(is_accepted=True)
+        return {"status": "Accepted"}
 
     def _remote_stop(self, payload: Json) -> Json:
         def is_meant(transaction: Transaction) -> bool:
             is_known = transaction.charge.remote_id is not None
             return is_known and self.station.quirks.id_of(transaction) == payload["transactionId"]
 
-        return _status(is_accepted=self.commands.remote_stop(is_meant))
+        return verdict(self.commands.remote_stop(is_meant))
 
     def _trigger(self, payload: Json) -> Json:
         station, number = self.station, payload.get("connectorId")
         if number is not None and number not in (0, *station.connectors):
-            return _status(is_accepted=False)
+            return {"status": "Rejected"}
         connectors = [each for each in station.connectors.values() if number in (None, 0, each.id)]
         match payload["requestedMessage"]:
-            case "BootNotification":
-                station.uplink.register()
-            case "Heartbeat":
-                station.uplink.notify("Heartbeat", {})
             case "StatusNotification":
                 for each in (0, *station.connectors) if number is None else [number]:
                     station.statuses.send(each)
@@ -247,11 +232,9 @@ class Dialect16(Dialect):
                 station.uplink.notify(*self._firmware_status(self._firmware))
             case "DiagnosticsStatusNotification":
                 station.uplink.notify(*self._diagnostics_status(self._diagnostics))
-            case "LogStatusNotification":
-                station.uplink.notify("LogStatusNotification", {"status": self._log})
-            case _:
-                return {"status": "NotImplemented"}
-        return _status(is_accepted=True)
+            case other:
+                return self.commands.trigger(other)
+        return {"status": "Accepted"}
 
     def _profile(self, content: Json, number: int) -> Profile:
         """Read a charging profile. One of a transaction is for that which runs now, or begins next."""
@@ -270,26 +253,18 @@ class Dialect16(Dialect):
         try:
             profile = self._profile(payload["csChargingProfiles"], number)
         except ValueError:
-            return _status(is_accepted=False)
+            return {"status": "Rejected"}
         if profile.purpose is Purpose.TRANSACTION and (connector is None or connector.transaction is None):
-            return _status(is_accepted=False)
-        return _status(is_accepted=self.commands.set_profile(profile))
+            return {"status": "Rejected"}
+        return verdict(self.commands.set_profile(profile))
 
     def _clear_profile(self, payload: Json) -> Json:
-        purpose = payload.get("chargingProfilePurpose")
-        criteria = (
-            payload.get("id"),
-            payload.get("connectorId"),
-            purpose and PURPOSES[purpose],
-            payload.get("stackLevel"),
-        )
-        is_cleared = self.commands.clear_profiles(lambda profile: is_chosen(profile, *criteria))
-        return {"status": "Accepted" if is_cleared else "Unknown"}
+        return self.commands.clear_chosen(payload.get("id"), payload.get("connectorId"), payload)
 
     def _composite_schedule(self, payload: Json) -> Json:
         number, duration_s, unit = payload["connectorId"], payload["duration"], payload.get("chargingRateUnit", "W")
         if number not in (0, *self.station.connectors):
-            return _status(is_accepted=False)
+            return {"status": "Rejected"}
         now = to_text(self.station.clock.now_ms())
         return {
             "status": "Accepted",
@@ -322,17 +297,10 @@ class Dialect16(Dialect):
             return "SignedFirmwareStatusNotification", {"status": word, "requestId": request_id}
 
         self.commands.update_firmware(firmware["location"], to_ms(firmware["retrieveDateTime"]), status)
-        return _status(is_accepted=True)
+        return {"status": "Accepted"}
 
     def _get_diagnostics(self, _: Json) -> Json:
         return {"fileName": self.commands.upload_log(self._diagnostics_status)}
-
-    def _get_log(self, payload: Json) -> Json:
-        def status(word: str) -> Call:
-            self._log = "Idle" if word == "Uploaded" else word
-            return "LogStatusNotification", {"status": word, "requestId": payload["requestId"]}
-
-        return {"status": "Accepted", "filename": self.commands.upload_log(status)}
 
     def _list_version(self, _: Json) -> Json:
         is_on = self.station.configuration.is_on("LocalAuthListEnabled")
@@ -358,14 +326,7 @@ class Dialect16(Dialect):
         )
         return {"status": self.commands.reserve(reservation)}
 
-    def _cancel_reservation(self, payload: Json) -> Json:
-        return _status(is_accepted=self.commands.cancel_reservation(payload["reservationId"]))
-
 
 def _authorization(info: Json) -> Authorization:
     expiry = info.get("expiryDate")
     return Authorization(info["status"], info.get("parentIdTag"), None if expiry is None else to_ms(expiry))
-
-
-def _status(*, is_accepted: bool) -> Json:
-    return {"status": "Accepted" if is_accepted else "Rejected"}

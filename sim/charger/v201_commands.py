@@ -2,8 +2,7 @@
 
 from collections.abc import Callable, Iterable
 
-from nodes.ocpp.schemas import CallFailed, ErrorCode
-from sim.charger.commands import Commands, is_chosen
+from sim.charger.commands import Commands, is_chosen, verdict
 from sim.charger.configuration import Access, Setting
 from sim.charger.dialect import Call
 from sim.charger.limits import PURPOSES, Profile, Purpose, read_profile
@@ -31,11 +30,10 @@ class Answers:
         self._station = station
         self._to_card = to_card
         self._to_authorization = to_authorization
-        self._firmware = self._log = "Idle"
-        self._answers: dict[str, Callable[[Json], Json]] = {
+        self._firmware = "Idle"
+        self.commands.answers |= {
             "Reset": self._reset,
             "UnlockConnector": self._unlock,
-            "ClearCache": self._clear_cache,
             "ChangeAvailability": self._change_availability,
             "GetVariables": self._get_variables,
             "SetVariables": self._set_variables,
@@ -50,21 +48,15 @@ class Answers:
             "GetChargingProfiles": self._get_profiles,
             "GetCompositeSchedule": self._composite_schedule,
             "UpdateFirmware": self._update_firmware,
-            "GetLog": self._get_log,
             "GetLocalListVersion": lambda _: {"versionNumber": station.memory.list_version},
             "SendLocalList": self._send_list,
             "ReserveNow": self._reserve,
-            "CancelReservation": self._cancel_reservation,
             "CostUpdated": self._cost_updated,
-            "DataTransfer": lambda _: {"status": "UnknownVendorId"},
         }
 
     def answer(self, action: str, payload: Json) -> Json:
         """Answer a call. Raises ``CallFailed``."""
-        answer = self._answers.get(action)
-        if answer is None:
-            raise CallFailed(ErrorCode.NOT_SUPPORTED, f"the simulated charger has no {action}")
-        return answer(payload)
+        return self.commands.answer(action, payload)
 
     def show_cost(self, charge: Charge, cost: float) -> None:
         """Show what a charge costs so far, or in the end (I02, I03)."""
@@ -80,21 +72,17 @@ class Answers:
 
     def _reset(self, payload: Json) -> Json:
         if "evseId" in payload:
-            return _status(is_accepted=False)
+            return {"status": "Rejected"}
         if payload["type"] == "OnIdle":
             return {"status": "Accepted" if self.commands.reset_when_idle() else "Scheduled"}
         self.commands.reset(is_hard=False)
-        return _status(is_accepted=True)
+        return {"status": "Accepted"}
 
     def _unlock(self, payload: Json) -> Json:
         connector = self._station.connectors.get(payload["evseId"])
         if connector is None or payload["connectorId"] != 1:
             return {"status": "UnknownConnector"}
         return {"status": "Unlocked" if connector.transaction is None else "OngoingAuthorizedTransaction"}
-
-    def _clear_cache(self, _: Json) -> Json:
-        self._station.memory.cache.clear()
-        return _status(is_accepted=True)
 
     def _change_availability(self, payload: Json) -> Json:
         is_operative, evse = payload["operationalStatus"] == "Operative", payload.get("evse", {"id": 0})
@@ -136,7 +124,7 @@ class Answers:
         if payload["reportBase"] == "SummaryInventory":
             return {"status": "NotSupported"}
         self._send_report(payload["requestId"], self._station.configuration)
-        return _status(is_accepted=True)
+        return {"status": "Accepted"}
 
     def _report(self, payload: Json) -> Json:
         asked = payload.get("componentVariable")
@@ -148,7 +136,7 @@ class Answers:
         if not wanted:
             return {"status": "EmptyResultSet"}
         self._send_report(payload["requestId"], wanted)
-        return _status(is_accepted=True)
+        return {"status": "Accepted"}
 
     def _send_report(self, request_id: int, settings: Iterable[Setting]) -> None:
         variables = [self._describe(each, *each.variable) for each in settings if each.variable is not None]
@@ -181,7 +169,7 @@ class Answers:
         parent = None if group is None else group["idToken"]
         connector = self.commands.connector_for(payload.get("evseId"), card, parent)
         if connector is None:
-            return _status(is_accepted=False)
+            return {"status": "Rejected"}
         profile = None
         if (content := payload.get("chargingProfile")) is not None:
             try:
@@ -189,15 +177,15 @@ class Answers:
                     content, connector.id, None, self._station.model.phases, self._station.model.voltage_v
                 )
             except ValueError:
-                return _status(is_accepted=False)
+                return {"status": "Rejected"}
             if profile.purpose is not Purpose.TRANSACTION:
-                return _status(is_accepted=False)
+                return {"status": "Rejected"}
         self.commands.remote_start(connector, card, profile, parent=parent, remote_start_id=payload["remoteStartId"])
-        return _status(is_accepted=True)
+        return {"status": "Accepted"}
 
     def _stop(self, payload: Json) -> Json:
         meant = payload["transactionId"]
-        return _status(is_accepted=self.commands.remote_stop(lambda each: each.key == meant))
+        return verdict(self.commands.remote_stop(lambda each: each.key == meant))
 
     def _transaction_status(self, payload: Json) -> Json:
         meant, messages = payload.get("transactionId"), self._station.memory.messages
@@ -212,13 +200,9 @@ class Answers:
     def _trigger(self, payload: Json) -> Json:
         station, number = self._station, payload.get("evse", {"id": None})["id"]
         if number is not None and number not in station.connectors:
-            return _status(is_accepted=False)
+            return {"status": "Rejected"}
         connectors = [each for each in station.connectors.values() if number in (None, each.id)]
         match payload["requestedMessage"]:
-            case "BootNotification":
-                station.uplink.register()
-            case "Heartbeat":
-                station.uplink.notify("Heartbeat", {})
             case "StatusNotification":
                 for connector in connectors:
                     station.statuses.send(connector.id)
@@ -230,34 +214,30 @@ class Answers:
                 running = [each for each in connectors if each.transaction is not None]
                 for connector in running:
                     station.charging.send_reading(connector, "Trigger", "Trigger")
-                return _status(is_accepted=bool(running))
+                return verdict(bool(running))
             case "FirmwareStatusNotification":
                 station.uplink.notify("FirmwareStatusNotification", {"status": self._firmware})
-            case "LogStatusNotification":
-                station.uplink.notify("LogStatusNotification", {"status": self._log})
-            case _:
-                return {"status": "NotImplemented"}
-        return _status(is_accepted=True)
+            case other:
+                return self.commands.trigger(other)
+        return {"status": "Accepted"}
 
     def _set_profile(self, payload: Json) -> Json:
         number, content = payload["evseId"], payload["chargingProfile"]
         connector, transaction = self._station.connectors.get(number), content.get("transactionId")
         if content["chargingProfilePurpose"] == "ChargingStationExternalConstraints":  # those of others than the CSMS
-            return _status(is_accepted=False)
+            return {"status": "Rejected"}
         try:
             profile = read_profile(
                 content, number, transaction, self._station.model.phases, self._station.model.voltage_v
             )
             self._check_profile(profile)
         except ValueError as error:
-            return _status(is_accepted=False) | {
-                "statusInfo": {"reasonCode": "InvalidProfile", "additionalInfo": str(error)}
-            }
+            return {"status": "Rejected", "statusInfo": {"reasonCode": "InvalidProfile", "additionalInfo": str(error)}}
         if profile.purpose is Purpose.TRANSACTION:
             running = None if connector is None else connector.transaction
             if running is None or running.key != transaction:
-                return _status(is_accepted=False) | {"statusInfo": {"reasonCode": "TxNotFound"}}
-        return _status(is_accepted=self.commands.set_profile(profile))
+                return {"status": "Rejected", "statusInfo": {"reasonCode": "TxNotFound"}}
+        return verdict(self.commands.set_profile(profile))
 
     def _check_profile(self, profile: Profile) -> None:
         """Raise ``ValueError`` for what 1.6 allows, and 2.0.1 doesn't (K01.FR.06 and 38 to 41)."""
@@ -275,15 +255,7 @@ class Answers:
 
     def _clear_profile(self, payload: Json) -> Json:
         criteria = payload.get("chargingProfileCriteria", {})
-        purpose = criteria.get("chargingProfilePurpose")
-        asked = (
-            payload.get("chargingProfileId"),
-            criteria.get("evseId"),
-            purpose and PURPOSES[purpose],
-            criteria.get("stackLevel"),
-        )
-        is_cleared = self.commands.clear_profiles(lambda profile: is_chosen(profile, *asked))
-        return {"status": "Accepted" if is_cleared else "Unknown"}
+        return self.commands.clear_chosen(payload.get("chargingProfileId"), criteria.get("evseId"), criteria)
 
     def _get_profiles(self, payload: Json) -> Json:
         criteria, evse_id = payload["chargingProfile"], payload.get("evseId")
@@ -309,7 +281,7 @@ class Answers:
     def _composite_schedule(self, payload: Json) -> Json:
         number, duration_s, unit = payload["evseId"], payload["duration"], payload.get("chargingRateUnit", "W")
         if number not in (0, *self._station.connectors):
-            return _status(is_accepted=False)
+            return {"status": "Rejected"}
         schedule = {
             "evseId": number,
             "duration": duration_s,
@@ -326,14 +298,7 @@ class Answers:
 
         firmware = payload["firmware"]
         self.commands.update_firmware(firmware["location"], to_ms(firmware["retrieveDateTime"]), status)
-        return _status(is_accepted=True)
-
-    def _get_log(self, payload: Json) -> Json:
-        def status(word: str) -> Call:
-            self._log = "Idle" if word == "Uploaded" else word
-            return "LogStatusNotification", {"status": word, "requestId": payload["requestId"]}
-
-        return {"status": "Accepted", "filename": self.commands.upload_log(status)}
+        return {"status": "Accepted"}
 
     def _send_list(self, payload: Json) -> Json:
         if not self._station.configuration.is_on("LocalAuthListEnabled"):
@@ -358,16 +323,9 @@ class Answers:
         )
         return {"status": self.commands.reserve(reservation)}
 
-    def _cancel_reservation(self, payload: Json) -> Json:
-        return _status(is_accepted=self.commands.cancel_reservation(payload["reservationId"]))
-
 
 def _is_asked(setting: Setting, asked: Json) -> bool:
     """Whether a report asks for a setting: by its component, or also by its variable."""
     component, variable = setting.variable or ("", "")
     name = asked.get("variable", {"name": variable})["name"]
     return (asked["component"]["name"].lower(), name.lower()) == (component.lower(), variable.lower())
-
-
-def _status(*, is_accepted: bool) -> Json:
-    return {"status": "Accepted" if is_accepted else "Rejected"}

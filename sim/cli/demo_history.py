@@ -159,7 +159,7 @@ async def _charge_by_app(node: Node, charge: _Charge) -> None:
         await _until(node, at_ms)
         answer = await node.handle(Request(charge.point_id, command))
         assert answer.status < 300, answer.body
-        body: Json = orjson.loads(answer.body)
+        body: Json = answer.json()
         return body
 
     if charge.is_reserved:

@@ -19,7 +19,7 @@ from nodes.command_line import say
 from nodes.documents import Document, DocumentError, Problem, read_document
 from nodes.domain.fields import ENERGY_WH_MAX
 from nodes.domain.tariffs import pricing
-from nodes.domain.tariffs.pricing import Priced, Remark, Tariff, money_text
+from nodes.domain.tariffs.pricing import Priced, Tariff, money_text
 from nodes.domain.tariffs.pricing.calendar import instant_text
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, PARTY_PATTERN, party_members
 from nodes.errors import ConfigError
@@ -96,10 +96,10 @@ def check_cdrs(tariff_path: Path | None, path: Path, zone: str | None, is_foreig
         own_zones = (_member(cdr, "time_zone"), _member(cdr, "cdr_location", "time_zone"))
         cdr_zone = zone or next((each for each in own_zones if each and is_time_zone(each)), None)
         check = pricing.price_cdr(cdr, by_id, cdr_zone)
-        problems += _placed(document, place, check.problems)
+        problems += document.problems(place, check.problems)
         if (priced := check.priced) is None:
             continue
-        warnings = tariff_warnings + _warned(_placed(document, place, check.warnings))
+        warnings = tariff_warnings + _warned(document.problems(place, check.warnings))
         members: dict[str, Any] = {"cdr_id": _member(cdr, "id"), "warnings": warnings}
         text = _explained(priced, check.tariffs, cdr_zone, has_times=True)
         if cdr.get("credit") is True:
@@ -151,16 +151,12 @@ def _read_tariffs(
         if reading.tariff is None:
             if not is_foreign and pricing.read_tariff(data, currency, is_foreign=True).tariff is not None:
                 typer.echo("recarga: if this is another company's tariff, --lenient reads it with warnings", err=True)
-            raise DocumentError(_placed(document, place, reading.problems))
-        warnings += _warned(_placed(document, place, reading.warnings))
+            raise DocumentError(document.problems(place, reading.problems))
+        warnings += _warned(document.problems(place, reading.warnings))
         if now_ms and (gap := pricing.gap(reading.tariff, now_ms)):
             warnings += _warned([document.problem(place, gap)])
         tariffs.append(({key: value for key in _IDENTITY if (value := _member(data, key))}, reading.tariff))
     return tariffs, warnings
-
-
-def _placed(document: Document, place: _Place, remarks: Iterable[Remark]) -> list[Problem]:
-    return [document.problem((*place, *each.path), each.message, on_key=each.on_key) for each in remarks]
 
 
 def _warned(warnings: Iterable[object]) -> list[str]:

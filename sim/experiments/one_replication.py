@@ -82,9 +82,8 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
         else:
             ModelRun(loaded, folder, task.command, lambda _: None).play()
     except LaboratoryError as error:
-        if (
-            task.is_local
-        ):  # a process that didn't start says nothing about the setting, and must not be kept as its result
+        # A process that didn't start says nothing about the setting, and must not be kept as its result.
+        if task.is_local:
             raise ExperimentError(str(error)) from None
         nothing = Measured(0.0, settled=True, figures={})
         words = f"{type(error).__name__}: {error}"

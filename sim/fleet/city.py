@@ -221,9 +221,8 @@ def _add_stations(network: Network, randomness: Randomness, files: dict[str, Jso
         for number in range(1, network.stations.per_node + 1):
             slugs = [f"cp{number}-{connector}" for connector in range(1, network.stations.connectors + 1)]
             items = scattered_points(network, randomness, node_id, slugs, [f"{node_id} {slug}" for slug in slugs])
-            if (
-                network.power is not None
-            ):  # a site counts on what each point can give: the station gives its first one's
+            # A site counts on what each point can give: the station gives its first one's.
+            if network.power is not None:
                 items = [item | {key: items[0][key] for key in ("max_power_w", "connector")} for item in items]
             files[node_id] |= {"points": [*files[node_id]["points"], *items]}
             points = tuple(_city_point(node_id, item, network.area) for item in items)

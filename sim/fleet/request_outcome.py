@@ -50,7 +50,7 @@ class RequestOutcome:
 def read_answer(answer: Answer) -> RequestOutcome:
     """Return the outcome that an answer means for the client."""
     try:
-        body = orjson.loads(answer.body) if answer.body else None
+        body = answer.json() if answer.body else None
     except orjson.JSONDecodeError:
         body = None
     retry_after_s = float(answer.retry_after_s or 0)

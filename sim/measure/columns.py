@@ -11,6 +11,11 @@ from typing import Any
 from sim.history import FUNCTIONS
 
 
+def column(typecode: str) -> Any:
+    """Return the field of a dataclass that is an empty ``array`` at first."""
+    return field(default_factory=lambda: array(typecode))
+
+
 class Outcome(IntEnum):
     """The outcome of a request."""
 
@@ -75,8 +80,8 @@ class Stops:
     Every further point that refused the same stop has its own row.
     """
 
-    point: "array[int]" = field(default_factory=lambda: array("I"))
-    fate: "array[int]" = field(default_factory=lambda: array("B"))
+    point: "array[int]" = column("I")
+    fate: "array[int]" = column("B")
     """A number of ``Outcome``, or ``ELSEWHERE``."""
 
     def __len__(self) -> int:
@@ -174,22 +179,22 @@ class Operations:
     points: Names = field(default_factory=Names)
     errors: Names = field(default_factory=Names)
     classes: Names = field(default_factory=Names)
-    function: "array[int]" = field(default_factory=lambda: array("B"))
-    node: "array[int]" = field(default_factory=lambda: array("I"))
-    point: "array[int]" = field(default_factory=lambda: array("I"))
-    error: "array[int]" = field(default_factory=lambda: array("I"))
-    outcome: "array[int]" = field(default_factory=lambda: array("B"))
-    intended_ns: "array[int]" = field(default_factory=lambda: array("q"))
-    sent_ns: "array[int]" = field(default_factory=lambda: array("q"))
-    done_ns: "array[int]" = field(default_factory=lambda: array("q"))
+    function: "array[int]" = column("B")
+    node: "array[int]" = column("I")
+    point: "array[int]" = column("I")
+    error: "array[int]" = column("I")
+    outcome: "array[int]" = column("B")
+    intended_ns: "array[int]" = column("q")
+    sent_ns: "array[int]" = column("q")
+    done_ns: "array[int]" = column("q")
     """Time of the completion; -1: there is none."""
-    vehicle_class: "array[int]" = field(default_factory=lambda: array("H"))
-    retried: "array[int]" = field(default_factory=lambda: array("B"))
+    vehicle_class: "array[int]" = column("H")
+    retried: "array[int]" = column("B")
     """1: a retry under the same key."""
-    queue_us: "array[int]" = field(default_factory=lambda: array("i"))
-    decide_us: "array[int]" = field(default_factory=lambda: array("i"))
-    write_us: "array[int]" = field(default_factory=lambda: array("i"))
-    forward_us: "array[int]" = field(default_factory=lambda: array("i"))
+    queue_us: "array[int]" = column("i")
+    decide_us: "array[int]" = column("i")
+    write_us: "array[int]" = column("i")
+    forward_us: "array[int]" = column("i")
     stops: Stops = field(default_factory=Stops)
     """Stops of the trips."""
     retry_of: dict[int, int] = field(default_factory=dict)

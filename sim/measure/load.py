@@ -36,9 +36,8 @@ def energies_wh(segments: Iterable[Segment], edges: Sequence[float]) -> list[flo
         first, last = bisect_right(edges, from_s), bisect_left(edges, until_s)
         if first >= last:
             energy_wh[first] += whole_wh
-        elif (
-            last_w >= first_w
-        ):  # the intervals between the first and the last are filled below, for all segments at once
+        elif last_w >= first_w:
+            # The intervals between the first and the last are filled below, for all segments at once.
             wh_per_s = whole_wh / (until_s - from_s)
             energy_wh[first] += wh_per_s * (edges[first] - from_s)
             energy_wh[last] += wh_per_s * (until_s - edges[last - 1])

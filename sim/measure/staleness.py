@@ -10,7 +10,7 @@ from bisect import bisect_right
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from sim.measure.columns import Names
+from sim.measure.columns import Names, column
 from sim.measure.databases import NodeDatabase, PointLog
 from sim.statistics.samples import percentile
 
@@ -24,15 +24,15 @@ class Views:
 
     points: Names = field(default_factory=Names)
     nodes: Names = field(default_factory=Names)
-    point: "array[int]" = field(default_factory=lambda: array("I"))
-    node: "array[int]" = field(default_factory=lambda: array("I"))
-    seq: "array[int]" = field(default_factory=lambda: array("q"))
-    at_ms: "array[int]" = field(default_factory=lambda: array("q"))
-    refused_point: "array[int]" = field(default_factory=lambda: array("I"))
-    refused_seen: "array[int]" = field(default_factory=lambda: array("q"))
+    point: "array[int]" = column("I")
+    node: "array[int]" = column("I")
+    seq: "array[int]" = column("q")
+    at_ms: "array[int]" = column("q")
+    refused_point: "array[int]" = column("I")
+    refused_seen: "array[int]" = column("q")
     """Sequence number in the driver's view; -1: the driver had read none."""
-    refused_seen_ms: "array[int]" = field(default_factory=lambda: array("q"))
-    refused_told: "array[int]" = field(default_factory=lambda: array("q"))
+    refused_seen_ms: "array[int]" = column("q")
+    refused_told: "array[int]" = column("q")
     """Sequence number of the state that the owner decided on."""
 
     def shown(self, point: str, node: str, seen: Seen) -> None:
@@ -69,8 +69,8 @@ class RefusedByView:
 class Staleness:
     """The staleness of all views, in columns, in the order of reading."""
 
-    at_ms: "array[int]" = field(default_factory=lambda: array("q"))
-    behind_ms: "array[float]" = field(default_factory=lambda: array("d"))
+    at_ms: "array[int]" = column("q")
+    behind_ms: "array[float]" = column("d")
     """0: the view was current."""
 
 

@@ -143,7 +143,7 @@ def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> I
             f"Replayed vehicles take any charger of {replay.site} with all its power, or wait for one {waits} "
             "(fleet.replay.patience_s). Waiting doesn't postpone their recorded departure."
         )
-        yield Note(key="fleet.replay", text=text, is_warning=False)
+        yield Note.assumption("fleet.replay", text)
         return
     if scenario.fleet.replay is not None:
         rate = "1.25 times their mean power, 1 kW at least"
@@ -151,7 +151,7 @@ def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> I
         text = f"Replayed vehicles are taken to charge at {rate}, and then to stand idle."
         if scenario.network.power is None and uses_done_charging(scenario):
             text += " Those with a time of done charging charge evenly until then."
-        yield Note(key="fleet.replay", text=text, is_warning=False)
+        yield Note.assumption("fleet.replay", text)
         return
     for name, what in _DEFAULTS.items():
         by_class = limited.get(name, Counter())
@@ -173,7 +173,7 @@ def _about_own_fleets(scenario: Scenario) -> Iterator[Note]:
             f"Each return of the {count(vehicles, 'own vehicle')} counts as one vehicle. "
             "What one didn't get, it wants again at its next return, beside that day's energy."
         )
-        yield Note(key="network.sites[].own_vehicles", text=text, is_warning=False)
+        yield Note.assumption("network.sites[].own_vehicles", text)
 
 
 def _sets(kind: VehicleClass, name: str) -> bool:
@@ -207,20 +207,20 @@ def _about_batteries(scenario: Scenario) -> Iterator[Note]:
     if defaults:
         named = " and ".join(f"{key} ({default})" for key, default in defaults.items())
         text = f"The wanted energy follows from the default of {named} in fleet.classes."
-        yield Note(key=f"fleet.classes[].{next(iter(defaults))}", text=text, is_warning=False)
+        yield Note.assumption(f"fleet.classes[].{next(iter(defaults))}", text)
     if any(kind.battery.taper_from is None for kind in scenario.fleet.classes):
         text = (
             "Without battery.taper_from in fleet.classes, charging slows down as in typical cars: "
             "from 38 % with DC, from 95 % with AC."
         )
-        yield Note(key="fleet.classes[].battery.taper_from", text=text, is_warning=False)
+        yield Note.assumption("fleet.classes[].battery.taper_from", text)
 
 
 def _about_start(scenario: Scenario) -> Iterator[Note]:
     start, usual = scenario.time.start, Time(duration_s=1).start
     if start.replace(tzinfo=None) == usual.replace(tzinfo=None) and follows_the_clock(scenario):
         text = f"The run begins on a {start:%A} at {start:%H:%M}, the default of time.start."
-        yield Note(key="time.start", text=text, is_warning=False)
+        yield Note.assumption("time.start", text)
 
 
 def _about_chargers(scenario: Scenario) -> Iterator[Note]:
@@ -234,11 +234,11 @@ def _about_chargers(scenario: Scenario) -> Iterator[Note]:
         kind := next((each for each in kinds.values() if "max_power_w" not in each.model_fields_set), None)
     ) is not None:
         text = f"Chargers without max_power_w have the default of {power(kind.max_power_w)}."
-        yield Note(key="max_power_w", text=text, is_warning=False)
+        yield Note.assumption("max_power_w", text)
     simple = (kind for path, kind in kinds.items() if network.tariff_at(path, kind) is None)
     if (
         kind := next((each for each in simple if "price_per_kwh_minor" not in each.model_fields_set), None)
     ) is not None:
         price = money({network.currency or "BRL": kind.price_per_kwh_minor})
         text = f"Chargers without price_per_kwh_minor have the default of {price} per kWh."
-        yield Note(key="price_per_kwh_minor", text=text, is_warning=False)
+        yield Note.assumption("price_per_kwh_minor", text)

@@ -40,9 +40,9 @@ def economics_notes(files: RunFiles) -> Iterator[Note]:
         yield Note(key=f"{key}.price", text=text)
     if all(sale.net_minor == sale.gross_minor for sale in sales_of(files.databases)):
         text = "No tax was billed, so all that drivers paid counts as revenue. If the prices contain tax, give it in a tariff."
-        yield Note(key=f"{key}.tax", text=text, is_warning=False)
+        yield Note.assumption(f"{key}.tax", text)
     text = "Every year is like this one: no growth, seasons, interest, depreciation or tax on profit."
-    yield Note(key=key, text=text, is_warning=False)
+    yield Note.assumption(key, text)
 
 
 def _of_site(files: RunFiles, site: Site, economics: Economics) -> Iterator[_Text]:

@@ -118,6 +118,11 @@ class Note(BaseModel):
     is_warning: bool = True
     """True: the figures may not answer the question that was asked. False: an assumption that they rest on."""
 
+    @staticmethod
+    def assumption(key: str, text: str, vehicles: int | None = None) -> "Note":
+        """Return a note that is no warning."""
+        return Note(key=key, text=text, vehicles=vehicles, is_warning=False)
+
 
 class Report(BaseModel):
     """A report."""

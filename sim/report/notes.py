@@ -79,10 +79,10 @@ def price_notes(files: RunFiles) -> Iterator[Note]:
         text = (
             f"No revenue is reported for {count(without, 'charger')} without a price. Set price_per_kwh_minor {where}."
         )
-        yield Note(key="price_per_kwh_minor", text=text, is_warning=False)
+        yield Note.assumption("price_per_kwh_minor", text)
     has_prices = any("price_per_kwh_minor" in kind.model_fields_set for _, kind in network.charger_kinds())
     if (has_prices or has_tariffs(files.scenario)) and network.currency is None and "BRL" in currencies:
-        yield Note(key="network.currency", text="Prices are in BRL, the default of network.currency.", is_warning=False)
+        yield Note.assumption("network.currency", "Prices are in BRL, the default of network.currency.")
     if files.scenario.fleet.replay is None:
         yield from _of_prices(files)
         yield from _of_idle_fees(files)
@@ -101,12 +101,12 @@ def _of_prices(files: RunFiles) -> Iterator[Note]:
             f"{count(vehicles, 'vehicle')} stayed away for the price. That rests on the assumption that drivers accept "
             f"{listed(limits)} per kWh, fees and taxes included: accepted_price_per_kwh in fleet.classes."
         )
-        yield Note(key=key, text=text, vehicles=vehicles, is_warning=False)
+        yield Note.assumption(key, text, vehicles)
     elif has_tariffs(scenario):
         text = (
             "Drivers accept any price, so a higher one always earns more. Set accepted_price_per_kwh in fleet.classes."
         )
-        yield Note(key=key, text=text, is_warning=False)
+        yield Note.assumption(key, text)
 
 
 def _of_idle_fees(files: RunFiles) -> Iterator[Note]:
@@ -123,10 +123,10 @@ def _of_idle_fees(files: RunFiles) -> Iterator[Note]:
             f"{count(vehicles, 'vehicle')} left sooner because of an idle fee. That rests on the assumption that "
             f"{listed(shares)} minutes after it begins: avoids_idle_fee_share and idle_fee_delay_s in fleet.classes."
         )
-        yield Note(key=key, text=text, vehicles=vehicles, is_warning=False)
+        yield Note.assumption(key, text, vehicles)
     elif not shares and any("idle" in sale.kinds for database in files.databases for sale in database.bills):
         text = "Nobody leaves sooner because of an idle fee. Set avoids_idle_fee_share in fleet.classes."
-        yield Note(key=key, text=text, is_warning=False)
+        yield Note.assumption(key, text)
 
 
 def _span(ends: tuple[float, float], words: Callable[[float], str]) -> str:
@@ -143,7 +143,7 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
     limited = [power for power in sections if power.has_limit]
     if vehicles := sum(files.recording.vehicle_outcomes.limited_by.get("power", {}).values()):
         text = f"{count(vehicles, 'vehicle')} left without the wanted energy, and would have got more without the limit of power."
-        yield Note(key="power.limit_w", text=text, vehicles=vehicles, is_warning=False)
+        yield Note.assumption("power.limit_w", text, vehicles)
         yield from _about_readings(files, limited)
     yield from _about_departures(limited)
     yield from _about_defaults(limited)
@@ -153,7 +153,7 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
             f"Nodes know {listed(dict.fromkeys(curves))} as one week in quarters of an hour, with the highest load and the "
             "least solar power of the run. --mode model follows the files exactly."
         )
-        yield Note(key="power.load", text=text, is_warning=False)
+        yield Note.assumption("power.load", text)
 
 
 def _about_readings(files: RunFiles, limited: Sequence[Power]) -> Iterator[Note]:
@@ -203,24 +203,22 @@ def _about_departures(limited: Sequence[Power]) -> Iterator[Note]:
             "The scheduler doesn't know when vehicles leave or what they need: power.knows_departures is false by default. "
             "Where that is known, a smaller connection may do."
         )
-        yield Note(key="power.knows_departures", text=text, is_warning=False)
+        yield Note.assumption("power.knows_departures", text)
 
 
 def _about_defaults(limited: Sequence[Power]) -> Iterator[Note]:
     if any("scheduler" not in power.model_fields_set for power in limited):
-        yield Note(
-            key="power.scheduler", text="Power is shared by fair, the default of power.scheduler.", is_warning=False
-        )
+        yield Note.assumption("power.scheduler", "Power is shared by fair, the default of power.scheduler.")
     if power := next((each for each in limited if each.min_power_w is None), None):
         text = (
             f"A vehicle gets at least 6 A or nothing, the default of power.min_power_w: {6 * power.voltage_v:,} W on one "
             f"phase, {18 * power.voltage_v:,} W on three."
         )
-        yield Note(key="power.min_power_w", text=text, is_warning=False)
+        yield Note.assumption("power.min_power_w", text)
     in_amperes = (each for each in limited if any(part.limit_a for part in (each, *each.circuits)))
     if any(power.phases is None for power in in_amperes):
         text = (
             "Chargers of up to 7,400 W load one phase and others three, the default of power.phases. "
             "Vehicles use all phases of their charger."
         )
-        yield Note(key="power.phases", text=text, is_warning=False)
+        yield Note.assumption("power.phases", text)

@@ -10,6 +10,7 @@ from typing import Any, TypeAlias
 import yaml
 
 from nodes.documents import Plain, read_document
+from nodes.documents.validation import with_whole_numbers
 from sim.scenario.distribution import VALUE_MAX, Distribution
 from sim.scenario.json_schema import DATE_PATTERN, properties_of, scenario_json_schema
 from sim.scenario.schema import Scenario
@@ -229,17 +230,10 @@ def yaml_flow(value: Plain) -> str:
     """Return a value as YAML on one line; nothing for None."""
     if value in (None, ""):
         return ""
-    text: str = yaml.safe_dump(_whole(value), default_flow_style=True, sort_keys=False, width=10**6, allow_unicode=True)
+    text: str = yaml.safe_dump(
+        with_whole_numbers(value), default_flow_style=True, sort_keys=False, width=10**6, allow_unicode=True
+    )
     return _QUOTED_TIME.sub(r"\1", text.removesuffix("\n").removesuffix("\n..."))
-
-
-def _whole(value: Plain) -> Plain:
-    """Return the value with whole numbers as such: 60.0 is 60."""
-    if isinstance(value, dict):
-        return {key: _whole(each) for key, each in value.items()}
-    if isinstance(value, list):
-        return [_whole(each) for each in value]
-    return int(value) if isinstance(value, float) and value.is_integer() else value
 
 
 def _examples() -> dict[str, Plain]:

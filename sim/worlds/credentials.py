@@ -5,8 +5,6 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import orjson
-
 from nodes.auth.key_file import signing_key
 from nodes.auth.tokens import Grant, sign
 from nodes.requests.principal import Role
@@ -60,7 +58,7 @@ class Credentials:
         driver = None if self._mint is None or answer.status >= 300 else self._driver_of(request)
         if driver is None:
             return
-        body: Any = orjson.loads(answer.body)
+        body: Any = answer.json()
         given = [body, *(body["stops"] if isinstance(request.action, PlanTrip) else ())]
         for each in given:
             for name in (each.get("id"), each.get("reservation_id")):

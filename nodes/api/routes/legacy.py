@@ -270,7 +270,7 @@ async def _create(node: Node, http: HttpRequest, ponto: PontoBody) -> Answer:
     if answer.status >= 400:
         return answer
     created = {
-        "id": orjson.loads(answer.body)["id"],
+        "id": answer.json()["id"],
         "nome": spec.name,
         "localizacao": located(spec.location),
         "disponivel": True,
@@ -295,7 +295,7 @@ async def _reserve(node: Node, http: HttpRequest, reserva: ReservaBody) -> Answe
     if found.status != 200:
         return found
     answer = problem(NOT_FOUND, "Posto não encontrado")
-    for number, item in enumerate(orjson.loads(found.body)["items"]):
+    for number, item in enumerate(found.json()["items"]):
         key = headers.key if number == 0 or headers.key is None else f"{headers.key}/{number}"
         left_ms = deadline.left_ms()
         answer = await node.handle(Request(item["id"], action, key, headers.if_match, left_ms, caller=caller))
@@ -309,7 +309,7 @@ def _deadline(node: Node, headers: Headers) -> Deadline:
 
 
 def _reserved(answer: Answer, reserva: ReservaBody) -> Answer:
-    reservation = orjson.loads(answer.body)
+    reservation = answer.json()
     dados = {
         "posto": reserva.nome_posto,
         "cliente": reserva.nome_cliente,
@@ -324,7 +324,7 @@ def _in_portuguese(answer: Answer) -> Answer:
     """Replace the detail of refusals by the legacy API's own texts; the rest of the problem stays."""
     for kind, detail in _DETAILS.items():
         if is_refusal(answer, kind):
-            return replace(answer, body=orjson.dumps(orjson.loads(answer.body) | {"detail": detail}))
+            return replace(answer, body=orjson.dumps(answer.json() | {"detail": detail}))
     return answer
 
 

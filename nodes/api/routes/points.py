@@ -99,7 +99,7 @@ def points_router(handler: RequestHandler) -> APIRouter:
     async def get_point(identifier: PointPath, http: HttpRequest, fresh: bool = False) -> Response:
         """Another node's point is returned as last published by its owner; with `fresh`, the owner is asked."""
         if not fresh and (view := node.known_point(identifier)) is not None:
-            is_stale = orjson.loads(view.body)["stale"]
+            is_stale = view.json()["stale"]
             return respond_with_etag(view, ReadPoint(), http.headers.get("if-none-match", ""), is_stale=is_stale)
         return await handler.send(http, identifier, ReadPoint())
 

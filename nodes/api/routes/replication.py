@@ -7,6 +7,7 @@ from fastapi import Request as HttpRequest
 
 from nodes.api.documentation import query_docs
 from nodes.api.operations import NODES, Operations
+from nodes.api.parameters import AskedNode
 from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.fields import NodeId, PointId
 from nodes.api.schemas.responses import AttestedAnswer, JournalAnswer, SnapshotAnswer
@@ -20,9 +21,6 @@ def replication_router(handler: RequestHandler) -> APIRouter:
     api = Operations("network", "/v1")
     node = handler.node
     limits = node.config.limits
-    asked = Annotated[
-        NodeId | None, Query(alias="node", description="the node to ask; default: the one that receives the request")
-    ]
     counted = Annotated[int, Query(ge=1, le=limits.page_size_max)]
 
     @api.get(
@@ -36,7 +34,7 @@ def replication_router(handler: RequestHandler) -> APIRouter:
     )
     async def get_journal(
         http: HttpRequest,
-        node_id: asked = None,
+        node_id: AskedNode = None,
         after: Annotated[int, Query(ge=0, le=_VER_MAX, description="only events after this `ver`")] = 0,
         limit: counted = limits.page_size,
     ) -> Response:
@@ -48,7 +46,7 @@ def replication_router(handler: RequestHandler) -> APIRouter:
     )
     async def get_snapshot(
         http: HttpRequest,
-        node_id: asked = None,
+        node_id: AskedNode = None,
         after: Annotated[PointId | None, Query(description="`next_after` of the previous page")] = None,
         limit: counted = limits.page_size,
     ) -> Response:
@@ -65,7 +63,7 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         AttestedAnswer,
         docs=query_docs(),
     )
-    async def get_attested(http: HttpRequest, of: NodeId, node_id: asked = None) -> Response:
+    async def get_attested(http: HttpRequest, of: NodeId, node_id: AskedNode = None) -> Response:
         """The highest position that the node `of` itself has confirmed; gossip doesn't count. Before a node serves, it asks
         the others for its own position: a higher one than in its database means that the database is an outdated copy.
         """

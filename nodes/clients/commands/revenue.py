@@ -15,7 +15,7 @@ from nodes.clients.output import Localizer, json_line, plain
 from nodes.clients.times import find_zone, local_zone
 
 if TYPE_CHECKING:
-    from nodes.clients.bill_api import Figures
+    from nodes.billing.schemas import FiguresAnswer
 
 _DAYS_AGO = {"today": 0, "hoje": 0, "yesterday": 1, "ontem": 1}
 _MONTH = re.compile(r"\d{4}-\d\d", re.ASCII)
@@ -42,7 +42,7 @@ async def figures(
     )
     localizer = context.localizer
     for each in found.missing:
-        context.warn(localizer("figures.missing", node=plain(each.get("node"))))
+        context.warn(localizer("figures.missing", node=plain(each.node)))
     if context.json:
         context.print_line(json_line(found.raw))
         return
@@ -75,7 +75,7 @@ def _local(at_ms: int, zone: tzinfo, form: str) -> str:
     return datetime.fromtimestamp(at_ms / 1000, zone).strftime(form)
 
 
-def _row(name: str, found: "Figures", localizer: Localizer) -> list[Text]:
+def _row(name: str, found: "FiguresAnswer", localizer: Localizer) -> list[Text]:
     revenue = "\n".join(localizer.money(each.incl_minor, each.currency) for each in found.revenue)
     share = "–" if found.utilisation is None else f"{localizer.number(100 * found.utilisation, 1)} %"
     return [Text(cell) for cell in (name, str(found.charges), localizer.energy(found.energy_wh), revenue or "–", share)]

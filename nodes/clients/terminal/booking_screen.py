@@ -8,12 +8,12 @@ from typing import Generic, TypeVar
 from textual import work
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
-from textual.screen import ModalScreen
 from textual.widgets import Button, Input, Label, Static
 
 from nodes.clients.api import new_key
 from nodes.clients.errors import OUTCOME_UNKNOWN, BadInput, ClientError, Problem
 from nodes.clients.output import Localizer
+from nodes.clients.terminal.widgets import Dialog, show_text, text_place
 from nodes.clients.times import local_time, now_ms, parse_duration_ms, parse_time_ms
 
 T = TypeVar("T")
@@ -28,7 +28,7 @@ class WindowRequest:
     key: str
 
 
-class BookingScreen(ModalScreen[T | None], Generic[T]):
+class BookingScreen(Dialog[T], Generic[T]):
     """Returns the result of ``send``, or None if the user leaves.
 
     ``start`` and ``length`` are the initial texts of the fields, ``label`` is the submit button's. ``start`` None: from now
@@ -69,8 +69,8 @@ class BookingScreen(ModalScreen[T | None], Generic[T]):
                 yield Input(self._start, id="from", compact=True)
             yield Label(localizer("ask.for" if self._start is not None else "ask.length"), markup=False)
             yield Input(self._length, id="for", compact=True)
-            yield Static("", id="preview", markup=False)
-            yield Static("", id="message", markup=False)
+            yield text_place("preview")
+            yield text_place("message")
             with Horizontal(classes="buttons"):
                 yield Button(self._label, id="submit", compact=True, variant="primary")
                 yield Button(localizer("key.take"), id="take", compact=True, variant="success")
@@ -89,7 +89,7 @@ class BookingScreen(ModalScreen[T | None], Generic[T]):
             preview = localizer.window(start_ms, start_ms + request.length_ms, at_ms, self._zone_name)
             if other := localizer.other_time(start_ms):
                 preview += f"\n{other}"
-        self.query_one("#preview", Static).update(preview)
+        show_text(self, "preview", preview)
 
     def on_input_submitted(self) -> None:
         """Submit the form with Enter."""
@@ -105,10 +105,6 @@ class BookingScreen(ModalScreen[T | None], Generic[T]):
             self._submit()
         else:
             self.dismiss(None)
-
-    def action_leave(self) -> None:
-        """Close the dialog."""
-        self.dismiss(None)
 
     @property
     def _typed(self) -> tuple[str, str]:
@@ -145,11 +141,6 @@ class BookingScreen(ModalScreen[T | None], Generic[T]):
         take.display = self._offer is not None
         if self._offer is not None:
             take.focus()
-
-    def _show_message(self, text: str, *, is_error: bool = False) -> None:
-        message = self.query_one("#message", Static)
-        message.set_class(is_error, "error")
-        message.update(text)
 
 
 def _parse_window(start: str, length: str) -> WindowRequest:

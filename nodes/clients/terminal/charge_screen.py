@@ -6,7 +6,6 @@ from contextlib import aclosing
 from textual import work
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
-from textual.screen import ModalScreen
 from textual.widgets import Button, Digits, ProgressBar, Static
 
 from nodes.clients.api import Network, new_key
@@ -17,12 +16,13 @@ from nodes.clients.event_stream import follow
 from nodes.clients.objects import Reservation, Session, is_unfinished
 from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.forms import ConfirmScreen
+from nodes.clients.terminal.widgets import Dialog, show_text, text_place
 from nodes.clients.times import now_ms
 
 _BILL_POLL_S = 3.0
 
 
-class ChargeScreen(ModalScreen[None]):
+class ChargeScreen(Dialog[None]):
     """Shows a session until the user leaves, which does not end the session; ``s`` does.
 
     ``quick``: client with a short deadline, for the polling in the background. ``network``: client for ending the session.
@@ -48,8 +48,8 @@ class ChargeScreen(ModalScreen[None]):
             yield Static(self._heading, markup=False, classes="question")
             yield Digits("", id="energy")
             yield ProgressBar(id="room", show_eta=False)
-            yield Static("", id="charge-facts", markup=False)
-            yield Static("", id="message", markup=False)
+            yield text_place("charge-facts")
+            yield text_place("message")
             with Horizontal(classes="buttons"):
                 yield Button(f"{self._localizer('key.stop')} (s)", id="stop", compact=True, variant="error")
                 yield Button(self._localizer("key.back"), id="leave", compact=True)
@@ -66,10 +66,6 @@ class ChargeScreen(ModalScreen[None]):
             self.action_stop()
         else:
             self.dismiss(None)
-
-    def action_leave(self) -> None:
-        """Close the dialog; the session continues."""
-        self.dismiss(None)
 
     @work(exclusive=True, group="stop")
     async def action_stop(self) -> None:
@@ -144,7 +140,7 @@ class ChargeScreen(ModalScreen[None]):
             lines.append(localizer("measured_by", station=plain(session.station_id)))
         if self._receipt is not None:
             lines = [*lines[1:2], self._receipt]  # how it ended, and its bill
-        self.query_one("#charge-facts", Static).update("\n".join(lines))
+        show_text(self, "charge-facts", "\n".join(lines))
         self.query_one("#energy").display = self._receipt is None
-        self.query_one("#message", Static).update(self._message)
+        show_text(self, "message", self._message)
         self.query_one("#stop", Button).display = session.is_open

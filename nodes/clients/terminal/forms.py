@@ -8,7 +8,6 @@ from rich.text import Text
 from textual import work
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
-from textual.screen import ModalScreen
 from textual.widget import Widget
 from textual.widgets import Button, Input, Label, Select, Static
 
@@ -16,6 +15,7 @@ from nodes.clients.api import new_key
 from nodes.clients.errors import OUTCOME_UNKNOWN, BadInput, ClientError
 from nodes.clients.objects import ApiObject
 from nodes.clients.output import Localizer, plain
+from nodes.clients.terminal.widgets import Dialog, text_place
 from nodes.clients.times import now_ms
 
 T = TypeVar("T", bound=ApiObject)
@@ -23,7 +23,7 @@ Values = dict[str, str]
 """Text in each field of a form."""
 
 
-class ConfirmScreen(ModalScreen[str | None]):
+class ConfirmScreen(Dialog[str]):
     """A question with a button for each answer. Returns the chosen answer's value, or None if the user leaves."""
 
     BINDINGS = [("escape", "leave", "")]
@@ -47,10 +47,6 @@ class ConfirmScreen(ModalScreen[str | None]):
         """Return the answer."""
         self.dismiss((event.button.id or "").removeprefix("answer-"))
 
-    def action_leave(self) -> None:
-        """Close the dialog without an answer."""
-        self.dismiss(None)
-
 
 @dataclass(frozen=True, slots=True)
 class Field:
@@ -70,7 +66,7 @@ class InvalidField(BadInput):
         self.field = field
 
 
-class FormScreen(ModalScreen[T | None]):
+class FormScreen(Dialog[T]):
     """A form that creates or changes an object, such as a point. Returns the result of ``send``, or None if the user leaves.
 
     ``values`` holds the initial texts and is updated as the user types, so that a caller can show the same input again.
@@ -104,7 +100,7 @@ class FormScreen(ModalScreen[T | None]):
             yield Static(self._heading, markup=False, classes="question")
             for field in self._fields:
                 yield Horizontal(Label(field.label, markup=False), self._create_input(field), classes="line")
-            yield Static("", id="message", markup=False)
+            yield text_place("message")
             with Horizontal(classes="buttons"):
                 yield Button(self._label, id="submit", compact=True, variant="primary")
                 yield Button(self._localizer("key.back"), id="leave", compact=True)
@@ -135,10 +131,6 @@ class FormScreen(ModalScreen[T | None]):
         else:
             self.dismiss(None)
 
-    def action_leave(self) -> None:
-        """Close the form."""
-        self.dismiss(None)
-
     @work(exclusive=True)
     async def _submit(self) -> None:
         values = dict(self._values)
@@ -154,12 +146,6 @@ class FormScreen(ModalScreen[T | None]):
             is_unknown = error.outcome == OUTCOME_UNKNOWN
             self._last = (values, key) if is_unknown else None
             self._show_message(self._localizer.explain(error, now_ms()), is_error=True)
-
-    def _show_message(self, text: str, *, is_error: bool = False) -> None:
-        message = self.query_one("#message", Static)
-        message.display = True
-        message.set_class(is_error, "error")
-        message.update(text)
 
 
 def _field_name(widget: Widget) -> str:

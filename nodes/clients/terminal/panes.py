@@ -2,8 +2,8 @@
 
 from rich.text import Text
 from textual.app import ComposeResult
-from textual.containers import Horizontal, Vertical, VerticalScroll
-from textual.widgets import Input, Static
+from textual.containers import Horizontal, VerticalScroll
+from textual.widgets import Input
 
 from nodes.clients.api import StopRequest
 from nodes.clients.descriptions import cost_so_far, point_sheet, price_of, session_status, shown_status, style_of
@@ -13,6 +13,7 @@ from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.keyed_table import Cells, KeyedTable
 from nodes.clients.terminal.live import LiveUpdates
 from nodes.clients.terminal.state import AppState, parse_filter
+from nodes.clients.terminal.widgets import Pane, show_text, text_place
 from nodes.clients.times import now_ms, time_zone_name
 
 
@@ -25,13 +26,13 @@ class StatusBar(Horizontal):
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
-        yield Static("", id="who", markup=False)
-        yield Static("", id="link", markup=False)
+        yield text_place("who")
+        yield text_place("link")
 
     def show(self, live: LiveUpdates, state: AppState) -> None:
         """Show the present state; called every second for the clock."""
         localizer, at_ms = self._localizer, now_ms()
-        self.query_one("#who", Static).update(Text.assemble((" Recarga ", "bold"), f" {plain(state.user)}"))
+        show_text(self, "who", Text.assemble((" Recarga ", "bold"), f" {plain(state.user)}"))
         if isinstance(live.error, NotAllowed):
             link = Text(localizer.explain(live.error, at_ms), "red")
         elif live.error is not None:
@@ -41,33 +42,30 @@ class StatusBar(Horizontal):
         else:
             link = Text(f"○ {localizer('connecting')}", "yellow")
         clock = f"{localizer.clock(at_ms)} {time_zone_name(at_ms)}".rstrip()
-        self.query_one("#link", Static).update(link.append(f"  {clock} ", "default"))
+        show_text(self, "link", link.append(f"  {clock} ", "default"))
 
 
-class MinePane(Vertical):
+class MinePane(Pane):
     """The driver's charging sessions and reservations. ``past``: whether past ones are shown."""
 
-    def __init__(self, state: AppState, localizer: Localizer) -> None:
-        super().__init__(id="mine-pane")
-        self._state = state
-        self._localizer = localizer
-        self.past = False
+    ID = "mine-pane"
+    past = False
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
-        yield Static("", id="mine-head", markup=False)
+        yield text_place("mine-head")
         yield KeyedTable("mine")
-        yield Static("", id="mine-sheet", markup=False)
+        yield text_place("mine-sheet")
 
     @property
     def selected(self) -> Reservation | Session | None:
         """The reservation or session under the cursor."""
-        key = self.query_one(KeyedTable).selected or ""
+        key = self.table.selected or ""
         return self._state.sessions.get(key) or self._state.reservations.get(key)
 
     def show(self, now_ms: int) -> None:
         """Show the present state: what is running, then what is ahead, then what is over."""
-        localizer, state, table = self._localizer, self._state, self.query_one(KeyedTable)
+        localizer, state = self._localizer, self._state
         headers = (
             localizer("point"),
             localizer("window"),
@@ -85,14 +83,10 @@ class MinePane(Vertical):
         wanted = (each for each in bookings if is_unfinished(each) or self.past or each.id in withdrawn)
         shown = sorted(wanted, key=order_in_lists)
         rows = {each.id: self._row(each, now_ms) for each in shown}
-        table.fill(headers, rows, needed=4)
+        self.table.fill(headers, rows, needed=4)
         driver = localizer("driver") + ": " + plain(state.driver_id or "?")
-        self.query_one("#mine-head", Static).update(driver if rows else f"{driver} · {localizer('no_mine')}")
+        show_text(self, "mine-head", driver if rows else f"{driver} · {localizer('no_mine')}")
         self.show_sheet(now_ms)
-
-    def on_data_table_row_highlighted(self) -> None:
-        """Show the details of the row that the cursor has moved to."""
-        self.show_sheet(now_ms())
 
     def show_sheet(self, at_ms: int) -> None:
         """Show the selected row in full: the columns may have no room for it."""
@@ -114,7 +108,7 @@ class MinePane(Vertical):
                 lines += ["; ".join(shown)] * bool(shown)
             trip = "" if reservation is None or reservation.trip_id is None else plain(reservation.trip_id)
             lines.append(plain(selected.id) + (f" · {localizer('trip').lower()} {trip}" if trip else ""))
-        self.query_one("#mine-sheet", Static).update("\n".join(lines))
+        show_text(self, "mine-sheet", "\n".join(lines))
 
     def _row(self, booking: Reservation | Session, now_ms: int) -> Cells:
         if isinstance(booking, Session):
@@ -160,25 +154,22 @@ class MinePane(Vertical):
         return Text("" if reservation is None or reservation.trip_id is None else plain(reservation.trip_id))
 
 
-class TripPane(Vertical):
+class TripPane(Pane):
     """The trip's draft, and a message about the last attempt to reserve it."""
 
-    def __init__(self, state: AppState, localizer: Localizer) -> None:
-        super().__init__(id="trip-pane")
-        self._state = state
-        self._localizer = localizer
-        self._message = Text("")
+    ID = "trip-pane"
+    _message = Text("")
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
-        yield Static("", id="trip-head", markup=False)
+        yield text_place("trip-head")
         yield KeyedTable("stops")
-        yield Static("", id="trip-message", markup=False)
+        yield text_place("trip-message")
 
     @property
     def selected(self) -> int | None:
         """The index of the stop under the cursor."""
-        key = self.query_one(KeyedTable).selected
+        key = self.table.selected
         return None if key is None else int(key)
 
     def set_message(self, text: str, style: str = "") -> None:
@@ -187,12 +178,12 @@ class TripPane(Vertical):
 
     def show(self, now_ms: int) -> None:
         """Show the present draft and message."""
-        localizer, draft, table = self._localizer, self._state.draft, self.query_one(KeyedTable)
-        self.query_one("#trip-head", Static).update(localizer("draft" if draft.stops else "draft_empty"))
+        localizer, draft = self._localizer, self._state.draft
+        show_text(self, "trip-head", localizer("draft" if draft.stops else "draft_empty"))
         headers = ("#", localizer("point"), localizer("window"), "")
         rows = {str(index): self._row(index, stop, now_ms) for index, stop in enumerate(draft.stops)}
-        table.fill(headers, rows, flexible=1)
-        self.query_one("#trip-message", Static).update(self._message)
+        self.table.fill(headers, rows, flexible=1)
+        show_text(self, "trip-message", self._message)
 
     def _row(self, index: int, stop: StopRequest, now_ms: int) -> Cells:
         draft, localizer, point_id = self._state.draft, self._localizer, stop.points[0]
@@ -206,35 +197,29 @@ class TripPane(Vertical):
         return Text(str(index + 1)), Text(name), Text(window), note
 
 
-class NodesPane(Horizontal):
+class NodesPane(Pane):
     """The nodes, as seen by the node that answers, with the details of the selected one."""
 
-    def __init__(self, state: AppState, localizer: Localizer) -> None:
-        super().__init__(id="nodes-pane", classes="split")
-        self._state = state
-        self._localizer = localizer
+    ID = "nodes-pane"
+    DEFAULT_CLASSES = "split"
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
         yield KeyedTable("nodes")
-        yield VerticalScroll(Static("", id="node-sheet", markup=False), classes="beside")
+        yield VerticalScroll(text_place("node-sheet"), classes="beside")
 
     def show(self, at_ms: int) -> None:
         """Show the present state."""
         headers = ("node", "state", "owned", "lag", "since", "reason")
         rows = {node.id: self._row(node, at_ms) for node in self._state.nodes}
-        self.query_one(KeyedTable).fill([*map(self._localizer, headers)], rows)
+        self.table.fill([*map(self._localizer, headers)], rows)
         self.show_sheet(at_ms)
-
-    def on_data_table_row_highlighted(self) -> None:
-        """Show the details of the node that the cursor has moved to."""
-        self.show_sheet(now_ms())
 
     def show_sheet(self, at_ms: int) -> None:
         """Show the selected node's details; called every second for the age of its last contact."""
-        selected = self.query_one(KeyedTable).selected
+        selected = self.table.selected
         node = next((node for node in self._state.nodes if node.id == selected), None)
-        self.query_one("#node-sheet", Static).update("" if node is None else self._sheet(node, at_ms))
+        show_text(self, "node-sheet", "" if node is None else self._sheet(node, at_ms))
 
     def _row(self, node: KnownNode, at_ms: int) -> Cells:
         localizer = self._localizer
@@ -271,34 +256,30 @@ class NodesPane(Horizontal):
         return listed_ms - node.heard_ms + at_ms - self._state.nodes_ms
 
 
-class OperatorPane(Vertical):
+class OperatorPane(Pane):
     """The points with what operators change, and the full description of the selected one."""
 
-    def __init__(self, state: AppState, localizer: Localizer) -> None:
-        super().__init__(id="operator-pane")
-        self._state = state
-        self._localizer = localizer
-        self.is_faulty = False
-        """Whether the selected point has a fault; the key that clears it is shown only then."""
+    ID = "operator-pane"
+    is_faulty = False
+    """Whether the selected point has a fault; the key that clears it is shown only then."""
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
         yield Horizontal(
             Input(placeholder=self._localizer("filter"), compact=True, id="operator-filter"),
-            Static("", id="operator-count", markup=False),
+            text_place("operator-count"),
             classes="filter-line",
         )
         yield Horizontal(
             KeyedTable("operator"),
-            VerticalScroll(Static("", id="sheet", markup=False), classes="beside"),
+            VerticalScroll(text_place("sheet"), classes="beside"),
             classes="split",
         )
 
     @property
     def selected(self) -> Point | None:
         """The point under the cursor."""
-        key = self.query_one(KeyedTable).selected
-        return None if key is None else self._state.points.get(key)
+        return self._state.points.get(self.table.selected or "")
 
     def show(self, at_ms: int) -> None:
         """Show the present state."""
@@ -306,14 +287,10 @@ class OperatorPane(Vertical):
         points = self._state.matching(parse_filter(self.query_one("#operator-filter", Input).value))
         keys = ("name", "status", "kwh_price", "power", "id")
         rows = {point.id: self._row(point) for point in points}
-        self.query_one(KeyedTable).fill([*map(localizer, keys)], rows, needed=3)
+        self.table.fill([*map(localizer, keys)], rows, needed=3)
         count = localizer("count_points", shown=len(points), all=len(self._state.points))
-        self.query_one("#operator-count", Static).update(count)
+        show_text(self, "operator-count", count)
         self.show_sheet(at_ms)
-
-    def on_data_table_row_highlighted(self) -> None:
-        """Show the description of the point that the cursor has moved to."""
-        self.show_sheet(now_ms())
 
     def show_sheet(self, at_ms: int) -> None:
         """Show the selected point's description, and update the keys in the footer."""
@@ -323,7 +300,7 @@ class OperatorPane(Vertical):
             self.is_faulty = is_faulty
             self.app.refresh_bindings()
         sheet = point_sheet(point, self._localizer, at_ms) if point is not None else self._localizer("no_points")
-        self.query_one("#sheet", Static).update(sheet)
+        show_text(self, "sheet", sheet)
 
     def _row(self, point: Point) -> Cells:
         localizer = self._localizer

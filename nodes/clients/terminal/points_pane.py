@@ -4,14 +4,15 @@ from collections.abc import Sequence
 
 from rich.text import Text
 from textual.app import ComposeResult
-from textual.containers import Horizontal, Vertical, VerticalScroll
+from textual.containers import Horizontal, VerticalScroll
 from textual.widgets import Input, Static
 
 from nodes.clients.descriptions import point_notes, point_status, price_of
 from nodes.clients.objects import Point
-from nodes.clients.output import Localizer, plain
+from nodes.clients.output import plain
 from nodes.clients.terminal.keyed_table import KeyedTable
-from nodes.clients.terminal.state import AppState, parse_filter
+from nodes.clients.terminal.state import parse_filter
+from nodes.clients.terminal.widgets import Pane, show_text, text_place
 from nodes.clients.times import local_time, midnight_ms
 
 WIDE_COLUMNS = 136
@@ -66,28 +67,25 @@ def _overlaps(windows: Windows, start_ms: int) -> bool:
     return any(start < start_ms + CELL_MS and end > start_ms for start, end in windows)
 
 
-class PointsPane(Vertical):
+class PointsPane(Pane):
     """``day``: the day that the calendar shows, counted from today. ``free_only``: an additional filter, set by a key."""
 
-    def __init__(self, state: AppState, localizer: Localizer) -> None:
-        super().__init__(id="points-pane")
-        self._state = state
-        self._localizer = localizer
-        self.day = 0
-        self.free_only = False
+    ID = "points-pane"
+    day = 0
+    free_only = False
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
         yield Horizontal(
             Input(placeholder=self._localizer("filter"), compact=True, id="filter"),
-            Static("", id="count", markup=False),
+            text_place("count"),
             classes="filter-line",
         )
         yield Horizontal(
             KeyedTable("points"),
             VerticalScroll(
-                Static("", id="facts", markup=False),
-                Static("", id="day", markup=False),
+                text_place("facts"),
+                text_place("day"),
                 id="detail",
                 classes="beside",
             ),
@@ -97,8 +95,7 @@ class PointsPane(Vertical):
     @property
     def selected(self) -> Point | None:
         """The point under the cursor."""
-        key = self.query_one(KeyedTable).selected
-        return None if key is None else self._state.points.get(key)
+        return self._state.points.get(self.table.selected or "")
 
     def show(self, now_ms: int) -> None:
         """Show the present state."""
@@ -106,9 +103,9 @@ class PointsPane(Vertical):
         wanted = parse_filter(self.query_one("#filter", Input).value, free_only=self.free_only)
         points = self._state.matching(wanted)
         headers = [*map(localizer, ("name", "status", "kwh_price", "power", "connector"))]
-        self.query_one(KeyedTable).fill(headers, {point.id: self._row(point, now_ms) for point in points}, needed=3)
+        self.table.fill(headers, {point.id: self._row(point, now_ms) for point in points}, needed=3)
         count = localizer("count_points", shown=len(points), all=len(self._state.points))
-        self.query_one("#count", Static).update(f"{localizer('key.free')} · {count}" if self.free_only else count)
+        show_text(self, "count", f"{localizer('key.free')} · {count}" if self.free_only else count)
         self.show_detail(now_ms)
 
     def show_detail(self, now_ms: int) -> None:

@@ -2,51 +2,43 @@
 
 from rich.text import Text
 from textual.app import ComposeResult
-from textual.containers import Horizontal, VerticalScroll
-from textual.widgets import Static
+from textual.containers import VerticalScroll
 
 from nodes.clients.descriptions import station_sheet, station_status
 from nodes.clients.objects import Station
-from nodes.clients.output import Localizer, plain
+from nodes.clients.output import plain
 from nodes.clients.terminal.keyed_table import Cells, KeyedTable
-from nodes.clients.terminal.state import AppState
-from nodes.clients.times import now_ms
+from nodes.clients.terminal.widgets import Pane, show_text, text_place
 
 
-class StationsPane(Horizontal):
+class StationsPane(Pane):
     """The stations of all nodes, those that wait to be accepted first, with the details of the selected one."""
 
-    def __init__(self, state: AppState, localizer: Localizer) -> None:
-        super().__init__(id="stations-pane", classes="split")
-        self._state = state
-        self._localizer = localizer
+    ID = "stations-pane"
+    DEFAULT_CLASSES = "split"
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
         yield KeyedTable("stations")
-        yield VerticalScroll(Static("", id="station-sheet", markup=False), classes="beside")
+        yield VerticalScroll(text_place("station-sheet"), classes="beside")
 
     @property
     def selected(self) -> Station | None:
         """The station under the cursor."""
-        return self._state.stations.get(self.query_one(KeyedTable).selected or "")
+        return self._state.stations.get(self.table.selected or "")
 
     def show(self, at_ms: int) -> None:
         """Show the present state."""
         headers = [*map(self._localizer, ("station", "status", "connectors", "node"))]
         rows = {key: self._row(station) for key, station in self._state.stations.items()}
-        self.query_one(KeyedTable).fill(headers, rows, needed=2)
+        self.table.fill(headers, rows, needed=2)
         self.show_sheet(at_ms)
-
-    def on_data_table_row_highlighted(self) -> None:
-        """Show the details of the station that the cursor has moved to."""
-        self.show_sheet(now_ms())
 
     def show_sheet(self, at_ms: int) -> None:
         """Show the selected station's details."""
         station, localizer = self.selected, self._localizer
         sheet = localizer("no_stations") if station is None else station_sheet(station, localizer, at_ms)
-        self.query_one("#station-sheet", Static).update(sheet)
+        show_text(self, "station-sheet", sheet)
 
     def _row(self, station: Station) -> Cells:
         states = (self._localizer.named("connector", each.status) for each in station.connectors.values())

@@ -53,7 +53,7 @@ class AntiEntropy:
 
     def start(self) -> None:
         """Create the task. Nodes that the operator configured are asked if they are silent for a round."""
-        self._task = asyncio.get_running_loop().create_task(self._run())
+        self._task = asyncio.create_task(self._run())
         for node_id in sorted(self._view.nodes):
             self.sign(node_id, is_born=False)
 

@@ -93,7 +93,7 @@ class MqttBus:
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         """See ``Bus.start``."""
         self._refusals.on_started(subscriptions)
-        self._task = asyncio.get_running_loop().create_task(self._run(listener, subscriptions))
+        self._task = asyncio.create_task(self._run(listener, subscriptions))
 
     async def publish(self, *messages: Message) -> None:
         """See ``Bus.publish``. If the broker is silent instead of confirming, the connection is replaced."""
@@ -111,8 +111,7 @@ class MqttBus:
 
     async def stop(self) -> None:
         """See ``Bus.stop``."""
-        if self._task is not None:
-            await end(self._task)
+        await end(self._task)
 
     async def _run(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         first_ms, longest_ms = self._limits.broker_retry_ms

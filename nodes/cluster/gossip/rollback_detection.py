@@ -95,13 +95,12 @@ class RollbackDetector:
         """End the task."""
         if self._timer is not None:
             self._timer.cancel()
-        if self._task is not None:
-            await end(self._task)
+        await end(self._task)
 
     def _begin(self) -> None:
         self._timer = None
         if self._task is None or self._task.done():
-            self._task = asyncio.get_running_loop().create_task(self.check())
+            self._task = asyncio.create_task(self.check())
 
     async def _ask(self, node: NodeView) -> ConfirmedPosition | None:
         assert node.url is not None

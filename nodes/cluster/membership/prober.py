@@ -117,7 +117,7 @@ class Prober:
         is_full = len(self._verifying) >= self._limits.probes_at_once
         if self._is_running and claim.url is not None and claim.node not in self._verifying and not is_full:
             verifying = self._verify(claim.node, claim.url)
-            self._verifying[claim.node] = asyncio.get_running_loop().create_task(verifying)
+            self._verifying[claim.node] = asyncio.create_task(verifying)
 
     async def send_farewell(self) -> None:
         """Send a farewell to nodes that are up. They pass it on to the others."""
@@ -157,7 +157,7 @@ class Prober:
         return [node.node_id for node in self._nodes.values() if node.url is not None and node.state in _PINGED_STATES]
 
     def _begin(self, node_id: str) -> None:
-        self._in_flight[node_id] = asyncio.get_running_loop().create_task(self._probe(node_id))
+        self._in_flight[node_id] = asyncio.create_task(self._probe(node_id))
 
     async def _probe(self, node_id: str) -> None:
         try:

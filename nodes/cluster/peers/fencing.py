@@ -4,8 +4,6 @@ import logging
 from collections.abc import Callable
 from typing import Protocol
 
-import orjson
-
 from nodes.cluster.lease import Lease
 from nodes.domain.frozen import replaced
 from nodes.errors import NotServing, PeerTimeout
@@ -76,7 +74,7 @@ class FencedPeers:
         fenced = replaced(request, from_epoch=epoch, met_epoch=fence.met(node_id) or None)
         answer = await self._peers.ask(node_id, url, fenced, timeout_ms)
         if is_problem(answer, STALE_EPOCH):
-            refusal = orjson.loads(answer.body)
+            refusal = answer.json()
             met = refusal.get("epoch")
             if type(met) is int and met > epoch:
                 raise fence.supersede(node_id, url, met, refusal.get("vouched") is True)

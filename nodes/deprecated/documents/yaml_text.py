@@ -34,9 +34,8 @@ def read_yaml(text: str, file: str) -> tuple[Plain, Positions]:
     except YAMLError as error:
         reader.tree.fail(*_explained(error, text), path=())
     except (ValueError, OverflowError, LookupError, TypeError, AttributeError, AssertionError) as error:
-        reader.tree.fail(
-            reader.mark, f"not YAML: {error}", path=()
-        )  # escapes and directives that ruamel.yaml trips over
+        # Escapes and directives that ruamel.yaml trips over.
+        reader.tree.fail(reader.mark, f"not YAML: {error}", path=())
     if reader.documents == 0:
         fail(file, "the document is empty")
     return reader.tree.finish()

@@ -16,6 +16,7 @@ from nodes.domain.point import Point
 from nodes.domain.session import OF_BAY, OF_CLOCK, OF_LINK, OF_SITE, OF_VEHICLE, ChargeState, Session, SessionStatus
 from nodes.domain.stations.transaction_rules import BY_DRIVER, NOT_RESERVED
 from nodes.domain.tariffs.pricing import Priced, Tariff, Usage, idle_fee_from_ms, price_usage, reservation_usage
+from nodes.domain.tariffs.pricing.periods import united
 
 _Span = tuple[int, int]
 """From and until before, in milliseconds."""
@@ -237,13 +238,7 @@ def _long(spans: Iterable[_Span]) -> list[_Span]:
 
 def _merged(spans: Iterable[_Span]) -> list[_Span]:
     """Return the spans in order, without empty ones, and as one where they touch."""
-    merged: list[_Span] = []
-    for since_ms, until_ms in sorted(each for each in spans if each[0] < each[1]):
-        if merged and since_ms <= merged[-1][1]:
-            merged[-1] = merged[-1][0], max(merged[-1][1], until_ms)
-        else:
-            merged.append((since_ms, until_ms))
-    return merged
+    return united(span for span in spans if span[0] < span[1])
 
 
 def _without(spans: Iterable[_Span], others: Sequence[_Span]) -> list[_Span]:

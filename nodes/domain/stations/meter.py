@@ -47,9 +47,8 @@ def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
         at_ms = last_ms
     step_wh, rise_wh = _step_limit_wh(session, at_ms - last_ms), register_wh - last_wh
     energy_wh, peak_wh = session.energy_wh, session.meter_peak_wh
-    if (
-        last_wh == 0 and peak_wh is None
-    ):  # after a start at 0, a large value is more likely the total register than energy
+    # After a start at 0, a large value is more likely the total register than energy.
+    if last_wh == 0 and peak_wh is None:
         step_wh = min(step_wh, max(_STEP_WH, _deliverable_wh(session, at_ms - last_ms)))
     is_jump = last_wh == 0 or rise_wh > _deliverable_wh(session, at_ms - last_ms)
     if peak_wh is not None and is_jump and 0 <= register_wh - peak_wh <= step_wh:

@@ -12,17 +12,14 @@ from typing import Annotated, Any, Literal
 import orjson
 from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
-from pydantic import Field
 
 from nodes.api.middleware.caller import check_token_for, identity_of
 from nodes.api.operations import ANY_TOKEN, OPERATORS, Operations
 from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid_body
 from nodes.api.request_handler import RequestHandler, ok
-from nodes.api.schemas.fields import Body, NodeId, Text, TimeZone
-from nodes.api.schemas.responses import AnswerModel
+from nodes.api.schemas.fields import TimeZone
 from nodes.documents import Finding
 from nodes.documents.problems import suggestion
-from nodes.domain.fields import MAX_NAME_CHARS
 from nodes.domain.ids import NODE_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.tariffs.catalog import TariffVersion, name_in
 from nodes.domain.tariffs.pricing import write_tariff
@@ -37,6 +34,8 @@ from nodes.tariffs import queries
 from nodes.tariffs.entries import TariffEntry, read_entry, untaxed_groups
 from nodes.tariffs.routes.quotes import described, typical_charges
 from nodes.tariffs.schemas import (
+    CompanyAnswer,
+    CompanyBody,
     PreviewAnswer,
     TariffAnswer,
     TariffBody,
@@ -296,19 +295,6 @@ def operator(http: HttpRequest) -> str | None:
     """Return the caller's name."""
     identity = identity_of(http)
     return None if identity is None else identity.principal.sub
-
-
-class CompanyBody(Body):
-    """A company's name."""
-
-    name: Annotated[Text, Field(max_length=MAX_NAME_CHARS, description="empty: none", examples=["Recarga Sul"])]
-
-
-class CompanyAnswer(AnswerModel):
-    """The company that runs a node."""
-
-    node: NodeId
-    name: str | None = Field(description="null: clients show the node's id")
 
 
 def company_router(handler: RequestHandler) -> APIRouter:

@@ -60,9 +60,8 @@ class ModelPoint:
             return decision
         subject, due_ms = self._apply(decision, now_ms), self.due_ms
         self._set_due()
-        if (
-            self.due_ms < due_ms or type(command) is MoveReservation
-        ):  # the cache knows the later time, or the old window
+        # The cache knows the later time, or the old window.
+        if self.due_ms < due_ms or type(command) is MoveReservation:
             self._taken.forget(self.state.id)
         return subject
 

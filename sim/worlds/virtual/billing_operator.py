@@ -174,7 +174,7 @@ class BillingOperator:
                 await asyncio.wait([task], timeout=_ANSWER_S)
                 answer = task.result() if task.done() and not task.cancelled() else None
                 if answer is not None and answer.status < 429:
-                    return orjson.loads(answer.body) if answer.status < 300 else None
+                    return answer.json() if answer.status < 300 else None
             await asyncio.sleep(_ANSWER_S)
         return None
 

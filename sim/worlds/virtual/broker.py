@@ -276,7 +276,7 @@ class VirtualBus:
 
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         """See ``Bus.start``."""
-        self._task = asyncio.get_running_loop().create_task(self._run(listener, subscriptions))
+        self._task = asyncio.create_task(self._run(listener, subscriptions))
 
     async def publish(self, *messages: Message) -> None:
         """See ``Bus.publish``. If the broker does not confirm in time, the connection is closed."""

@@ -87,7 +87,7 @@ class FaultInjector:
         {"kill": Host.kill, "stop": Host.terminate, "freeze": Host.pause}[fault.after](old)
         if fault.after == "freeze":
             self.on_freeze(old.machine)
-        standby = asyncio.get_running_loop().create_task(self._machines.take_over(old))
+        standby = asyncio.create_task(self._machines.take_over(old))
         standby.add_done_callback(lambda _: setattr(old, "is_being_replaced", False))
 
         async def mend() -> None:
@@ -206,9 +206,8 @@ class FaultInjector:
 
         async def mend() -> None:
             host = self._hosts[fault.node]
-            if (
-                host.disk.database.path != backed_up.disk.database.path
-            ):  # a standby has the same database, a moved node not
+            # A standby has the same database, a moved node not.
+            if host.disk.database.path != backed_up.disk.database.path:
                 host = backed_up
             for swap_database in (host.disk.install_backup, host.disk.restore_current):
                 host.is_kept_down = True
@@ -279,7 +278,7 @@ class FaultInjector:
 
     @begin.register
     def _gossip_forge(self, fault: GossipForge) -> Mend:
-        forging = asyncio.get_running_loop().create_task(self._forger.forge(fault.per_s))
+        forging = asyncio.create_task(self._forger.forge(fault.per_s))
 
         async def mend() -> None:
             forging.cancel()

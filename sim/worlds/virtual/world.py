@@ -8,8 +8,6 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
-import orjson
-
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.faults.plan import plan_faults
@@ -139,7 +137,7 @@ class VirtualWorld:
     async def members(self) -> list[tuple[str, list[dict[str, Any]]]]:
         """Return the membership list of every running node."""
         running = [host for host in self.hosts.values() if host.is_listening]
-        return [(host.id, orjson.loads((await host.adapter.nodes()).body)["items"]) for host in running]
+        return [(host.id, (await host.adapter.nodes()).json()["items"]) for host in running]
 
     async def visit_as_stranger(self, log: ReceivedLog) -> None:
         """Try to learn of other drivers at every running node."""

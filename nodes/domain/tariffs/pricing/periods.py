@@ -95,7 +95,7 @@ def moments_of(tariff: Tariff, periods: Iterable[Period], zone: str | None) -> I
 
 def idle_fee_from_ms(tariff: Tariff, usage: Usage, zone: str | None) -> int | None:
     """Return when the idle time that lasts until the usage's end began or will begin to cost, if within a day."""
-    since_ms = min((start for start, end in _united(usage.idle) if start <= usage.end_ms <= end), default=None)
+    since_ms = min((start for start, end in united(usage.idle) if start <= usage.end_ms <= end), default=None)
     if since_ms is None or not tariff.has_idle_fee:
         return None
     end_ms = usage.end_ms + (tariff.idle_grace_s + DAY_S) * 1000
@@ -171,20 +171,20 @@ def _states(usage: Usage, grace_s: int) -> list[tuple[int, State]]:
     return states or [(start_s, "charging")]
 
 
-def _united(intervals: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
+def united(intervals: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
     """Return intervals in order, with those that touch or overlap as one."""
-    united: list[tuple[int, int]] = []
+    joined: list[tuple[int, int]] = []
     for start, end in sorted(intervals):
-        if united and start <= united[-1][1]:
-            united[-1] = (united[-1][0], max(end, united[-1][1]))
+        if joined and start <= joined[-1][1]:
+            joined[-1] = (joined[-1][0], max(end, joined[-1][1]))
         elif start <= end:
-            united.append((start, end))
-    return united
+            joined.append((start, end))
+    return joined
 
 
 def _edges(intervals: Iterable[tuple[int, int]]) -> list[int]:
     """Return starts and ends in turn: a time is within an interval if an odd number of them is at or before it."""
-    return [edge for interval in _united(intervals) for edge in interval]
+    return [edge for interval in united(intervals) for edge in interval]
 
 
 class _Meter:
@@ -199,7 +199,7 @@ class _Meter:
         falling_wh = accumulate((max(0, energy_wh) for _, energy_wh in reversed(usage.curve)), min)
         self._energies_wh = [0, *reversed(list(falling_wh))]
         self.total_wh = self._energies_wh[-1]
-        self._stops = _united([*usage.idle, *usage.paused])
+        self._stops = united([*usage.idle, *usage.paused])
         self._stopped_ms = list(accumulate((end - start for start, end in self._stops), initial=0))
 
     def energy_wh(self, at_s: int) -> int:

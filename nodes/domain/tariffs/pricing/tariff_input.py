@@ -234,9 +234,8 @@ def _component_taxes(field: Field) -> tuple[Tax, ...]:
         return ()
     if field["taxes"] and (isinstance(field["taxes"].value, dict) or not field.remarks.is_foreign):
         taxes = tuple(tax for tax, _ in _named_taxes(field["taxes"]))
-        if (
-            vat is not None and abs(vat - Component("FLAT", vat, taxes).tax_percent) > 1e-6
-        ):  # it may have endless decimals
+        # It may have endless decimals.
+        if vat is not None and abs(vat - Component("FLAT", vat, taxes).tax_percent) > 1e-6:
             field["vat"].refuse("is not the sum of the component's taxes")
         return taxes
     return () if vat is None else (Tax(VAT, vat),)

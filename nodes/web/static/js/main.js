@@ -21,10 +21,10 @@ const VIEW_REPORTS_MS = 3_000; // time for the request's own view to show the re
 
 /** Views that a first visit doesn't load: the link that is marked for each, and its module. */
 const LAZY_VIEWS = {
-  receipt: { link: "mine", load: async () => (await import("./driver/billing/receipt_view.js")).receiptView },
-  charges: { link: "mine", load: async () => (await import("./driver/billing/my_charges_page.js")).view },
-  invite: { link: "", load: async () => (await import("./driver/invite_page.js")).view },
-  operator: { link: "operator", load: async () => (await import("./operator/frame.js")).view },
+  receipt: { link: "mine", load: () => import("./driver/billing/receipt_view.js") },
+  charges: { link: "mine", load: () => import("./driver/billing/my_charges_page.js") },
+  invite: { link: "", load: () => import("./driver/invite_page.js") },
+  operator: { link: "operator", load: () => import("./operator/frame.js") },
 };
 
 const app = document.getElementById("app");

@@ -6,7 +6,7 @@ import { loadTexts, t } from "./i18n.js";
 const views = new Map(); // by the function that has loaded them
 
 /**
- * Show the view that `load()` resolves to, at once if it has been loaded before. Returns a function that ends it, also
+ * Show the `view` of the module that `load()` imports, at once if it has been loaded before. Returns a function that ends it, also
  * before it has arrived.
  */
 export function lazyView(place, load, ...values) {
@@ -19,7 +19,7 @@ export function lazyView(place, load, ...values) {
     h("p", { class: "empty loading-view", role: "status" }, h("span", { class: "spinner" }), t("loading")),
   );
   Promise.all([load(), loadTexts("later")]).then(
-    ([view]) => {
+    ([{ view }]) => {
       views.set(load, view);
       if (isOver) return;
       end = view(setChildren(place), ...values);

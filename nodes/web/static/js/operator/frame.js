@@ -12,14 +12,14 @@ await addStyles("operator.css");
 
 /** The pages in the order of the navigation, by their part of the address. A module exports `view(root, {id, query})`. */
 const PAGES = new Map([
-  ["", { symbol: "chart", load: async () => (await import("./today_page.js")).view }],
-  ["charges", { symbol: "list", load: async () => (await import("./billing/charges_page.js")).view }],
-  ["points", { symbol: "pin", load: async () => (await import("./points/points_page.js")).view }],
-  ["stations", { symbol: "plug", load: async () => (await import("./stations/stations_page.js")).view }],
-  ["drivers", { symbol: "person", load: async () => (await import("./drivers/drivers_page.js")).view }],
-  ["cards", { symbol: "card", load: async () => (await import("./drivers/cards_page.js")).view }],
-  ["tariffs", { symbol: "tag", load: async () => (await import("./tariffs/tariffs_page.js")).view }],
-  ["servers", { symbol: "server", load: async () => (await import("./servers_page.js")).view }],
+  ["", { symbol: "chart", load: () => import("./today_page.js") }],
+  ["charges", { symbol: "list", load: () => import("./billing/charges_page.js") }],
+  ["points", { symbol: "pin", load: () => import("./points/points_page.js") }],
+  ["stations", { symbol: "plug", load: () => import("./stations/stations_page.js") }],
+  ["drivers", { symbol: "person", load: () => import("./drivers/drivers_page.js") }],
+  ["cards", { symbol: "card", load: () => import("./drivers/cards_page.js") }],
+  ["tariffs", { symbol: "tag", load: () => import("./tariffs/tariffs_page.js") }],
+  ["servers", { symbol: "server", load: () => import("./servers_page.js") }],
 ]);
 
 let openAlerts = 0; // as last read, so that the count stays while pages change

@@ -16,7 +16,7 @@ const BILL_ID = /^[a-z0-9-]+\.b\d+$/;
 const kwh = (wh) => `${quantity(wh / 1000)} kWh`;
 
 /** Show the bill with this id, or the present one of the session with this id. Returns a function that ends the view. */
-export function receiptView(place, id) {
+export function view(place, id) {
   let isOver = false;
   const title = h("h1", { tabindex: -1 }, t("receipt.title"));
   const content = stack(h("p", { class: "skeleton" }));

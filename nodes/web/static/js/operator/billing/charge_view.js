@@ -19,7 +19,7 @@ const SESSION_ID = /^[a-z0-9-]+\.[a-z0-9-]+\.s\d+-\d+$/;
 const BILL_ID = /^[a-z0-9-]+\.b[1-9]\d*$/;
 
 /** Show the charge of a session's id, or of a bill's if it has no session. Returns a function that ends the view. */
-export function chargeView(root, id, listAddress) {
+export function view(root, id, listAddress) {
   let zone;
   let isFinal = false;
   const status = statusNote();

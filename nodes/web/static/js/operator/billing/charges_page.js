@@ -49,7 +49,7 @@ import { readSites } from "../sites/sites.js";
 const REFRESH_MS = 20_000;
 const PERIODS = ["today", "month", "last_month", "all", "range"];
 const DATE = /^(19[7-9]|2\d\d)\d-\d\d-\d\d$/; // a year that is still being typed is no date
-const loadCharge = async () => (await import("./charge_view.js")).chargeView;
+const loadCharge = () => import("./charge_view.js");
 
 let listAddress = address("charges", null); // where a charge's page leads back to
 

@@ -1,0 +1,64 @@
+"""What the panes and dialogs of the terminal application have in common."""
+
+from typing import ClassVar, TypeVar
+
+from rich.text import Text
+from textual.containers import Vertical
+from textual.screen import ModalScreen
+from textual.widget import Widget
+from textual.widgets import Static
+
+from nodes.clients.output import Localizer
+from nodes.clients.terminal.keyed_table import KeyedTable
+from nodes.clients.terminal.state import AppState
+from nodes.clients.times import now_ms
+
+T = TypeVar("T")
+
+
+def text_place(name: str) -> Static:
+    """Return a widget for ``show_text``. Users' texts are no markup."""
+    return Static("", id=name, markup=False)
+
+
+def show_text(parent: Widget, name: str, text: str | Text) -> Static:
+    """Show a text in the place of that name, and return the place."""
+    place = parent.query_one(f"#{name}", Static)
+    place.update(text)
+    return place
+
+
+class Pane(Vertical):
+    """The content of a tab: a table, and details of the row under the cursor."""
+
+    ID: ClassVar[str]
+
+    def __init__(self, state: AppState, localizer: Localizer) -> None:
+        super().__init__(id=self.ID)
+        self._state = state
+        self._localizer = localizer
+
+    @property
+    def table(self) -> KeyedTable:
+        """Its table."""
+        return self.query_one(KeyedTable)
+
+    def on_data_table_row_highlighted(self) -> None:
+        """Show the details of the row that the cursor has moved to."""
+        self.show_sheet(now_ms())
+
+    def show_sheet(self, at_ms: int) -> None:
+        """Show the details of the selected row, if the pane has any."""
+
+
+class Dialog(ModalScreen[T | None]):
+    """A screen above the panes. It returns None if the user leaves."""
+
+    def action_leave(self) -> None:
+        """Close the dialog."""
+        self.dismiss(None)
+
+    def _show_message(self, text: str, *, is_error: bool = False) -> None:
+        message = show_text(self, "message", text)
+        message.display = True
+        message.set_class(is_error, "error")
