@@ -1,4 +1,4 @@
-"""Lists of bills: pages of one node or of several, and all pages of a filter for an export."""
+"""Lists of bills and of charges: pages of one node or of several, and all pages of a filter for an export."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable, Sequence
@@ -10,21 +10,22 @@ import orjson
 from nodes.actors.node_actor import NodeActor
 from nodes.billing import queries
 from nodes.cluster.fan_out import FanOut, Gathered, Question, api_get
-from nodes.domain.billing.bill import Bill, BillQuery, BillTotals
-from nodes.domain.billing.charges import ChargeTotals
-from nodes.domain.ids import owner_of
+from nodes.domain.billing.bill import Bill, BillQuery, BillTotals, number_of
+from nodes.domain.billing.charges import RUNNING_MS, ChargeQuery, ChargeTotals
+from nodes.domain.ids import is_session_id, owner_of
 from nodes.ports import Store
 from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import Json, record_json
+from nodes.sites.registry import SiteRegistry
 
 Position = tuple[int, str, int]
 """A bill's place in a list: its time, node and number."""
 _EXPORT_PAGE = 200
 _EXPORT_PART = 20
 """Bills that are converted without a pause for other requests: a few milliseconds."""
-ANY_NUMBER = 2**62
-FILTERS = (
+_ANY_NUMBER = 2**62
+_FILTERS = (
     "from_ms",
     "until_ms",
     "driver_id",
@@ -35,6 +36,10 @@ FILTERS = (
     "session_id",
     "limit",
 )
+_ChargePosition = tuple[int, str, int, str]
+"""A charge's place in a list: its time and node, then its bill's number, or 0 and its session's id."""
+_ANY_SESSION = "~"
+"""Sorts after every id."""
 
 
 def bill_json(bill: Bill, replaced_by: str | None = None) -> Json:
@@ -91,7 +96,7 @@ class BillLists:
     ) -> Answer:
         """Return a page of these nodes' bills. It names those that are missing; if that is the only one, its problem."""
         gathered = await self._fan_out.gather(node_ids, self._question(query, caller, after, has_totals))
-        return merged(gathered, query, partial(_cursor, query), position_of, has_totals=has_totals)
+        return _merged(gathered, query, partial(_cursor, query), position_of, has_totals=has_totals)
 
     async def all(self, query: BillQuery, node_ids: Sequence[str], caller: Caller | None) -> AsyncIterator[list[Json]]:
         """Yield all bills of a filter, node by node, oldest first. Raises ``NodeMissing``: for a node that is away, before
@@ -119,14 +124,14 @@ class BillLists:
     def _question(self, query: BillQuery, caller: Caller | None, after: str | None, has_totals: bool) -> Question[Page]:
         call = api_get(
             "/v1/bills",
-            **{name: getattr(query, name) for name in FILTERS},
+            **{name: getattr(query, name) for name in _FILTERS},
             time="ended" if query.is_by_end else "issued",
             order="oldest" if query.is_oldest_first else "newest",
             current=query.is_current,
             totals=has_totals,
             cursor=after,
         )
-        read = partial(page_from, BillTotals, lambda item: position_of(_cursor(query, item))[1], query.driver_id)
+        read = partial(_page_from, BillTotals, lambda item: position_of(_cursor(query, item))[1], query.driver_id)
         # A driver's list shall not wait long for a node that is away; the totals of a whole node may take seconds.
         return Question(caller, partial(self._own, query, after, has_totals), call, read, query.driver_id is None)
 
@@ -134,7 +139,7 @@ class BillLists:
         if after is not None:
             at_ms, of_node, number = position_of(after)
             query = replace(
-                query, after=(at_ms, number if of_node == self._node_id else ANY_NUMBER * (self._node_id < of_node))
+                query, after=(at_ms, number if of_node == self._node_id else _ANY_NUMBER * (self._node_id < of_node))
             )
         with self._node_actor.count_request():
             is_lookup = query.number is not None or query.session_id is not None
@@ -156,7 +161,7 @@ def _cursor(query: BillQuery, item: Json) -> str:
     return f"{at_ms:d}_{owner_of(item['id'])}.b{item['number']:d}"
 
 
-def page_from(
+def _page_from(
     totals: type[BillTotals | ChargeTotals],
     node_of: Callable[[Json], str],
     driver_id: str | None,
@@ -170,7 +175,7 @@ def page_from(
     return Page(body["items"], sums, body["next_cursor"] is not None)
 
 
-def merged(
+def _merged(
     gathered: Gathered[Page],
     query: BillQuery,
     cursor_of: Callable[[Json], str],
@@ -202,3 +207,57 @@ def added(totals: Sequence[BillTotals | ChargeTotals]) -> list[Json]:
         record_json(type(totals[0])(currency, *map(sum, zip(*rows, strict=True))))
         for currency, rows in sorted(by_currency.items())
     ]
+
+
+class ChargeLists:
+    """Reads durable charges. Only a node knows its own, so others are asked."""
+
+    def __init__(self, node_actor: NodeActor, store: Store, sites: SiteRegistry, fan_out: FanOut) -> None:
+        self._node_actor = node_actor
+        self._node_id = node_actor.config.node_id
+        self._store = store
+        self._sites = sites
+        self._fan_out = fan_out
+
+    async def page(
+        self, query: ChargeQuery, node_ids: Sequence[str], caller: Caller | None, cursor: str | None = None
+    ) -> Answer:
+        """Return a page of these nodes' charges. It names those that are missing; if that is the only one, its problem."""
+        bills = query.bills
+        filters = {name: getattr(bills, name) for name in _FILTERS}
+        call = api_get("/v1/charges", **filters, running=query.is_running, totals=query.has_totals, cursor=cursor)
+        read = partial(
+            _page_from, ChargeTotals, lambda item: _charge_position(_charge_cursor(item))[1], bills.driver_id
+        )
+        question = Question(caller, partial(self._own, query, cursor), call, read, is_slow=bills.driver_id is None)
+        gathered = await self._fan_out.gather(node_ids, question)
+        return _merged(gathered, bills, _charge_cursor, _charge_position, has_totals=query.has_totals)
+
+    async def _own(self, query: ChargeQuery, cursor: str | None) -> Page:
+        bills, after_session = replace(query.bills, limit=query.bills.limit + 1), None
+        if cursor is not None:
+            at_ms, node_id, number, session_id = _charge_position(cursor)
+            if node_id != self._node_id:  # of this millisecond, all of ours follow or none
+                number, session_id = (_ANY_NUMBER if self._node_id < node_id else 0), ""
+            bills, after_session = (
+                replace(bills, after=(at_ms, number)),
+                (at_ms, _ANY_SESSION if number else session_id),
+            )
+        site = None if bills.site_id is None else self._sites.get(bills.site_id)
+        site_points = () if site is None else tuple(each.point_id for each in site.points)
+        with self._node_actor.count_request():
+            charges, totals = await self._store.read_long(
+                queries.list_charges, replace(query, bills=bills, site_points=site_points, after_session=after_session)
+            )
+        return Page(orjson.loads(orjson.dumps(charges)), totals)
+
+
+def _charge_cursor(item: Json) -> str:
+    at_ms = RUNNING_MS + item["started_ms"] if item["ended_ms"] is None else item["ended_ms"]
+    return f"{at_ms}_{item['bill_id'] or item['id']}"
+
+
+def _charge_position(cursor: str) -> _ChargePosition:
+    at_ms, _, name = cursor.partition("_")
+    number, session_id = (0, name) if is_session_id(name) else (number_of(name), "")
+    return int(at_ms), owner_of(name), number, session_id

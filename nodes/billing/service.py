@@ -8,12 +8,11 @@ import orjson
 from nodes.actors.node_actor import NodeActor
 from nodes.billing import queries
 from nodes.billing.cdr_export import CdrFormat
-from nodes.billing.charges import ChargeLists
 from nodes.billing.corrections import UNKNOWN_BILL, BillOperator
 from nodes.billing.csv_export import CsvFormat
 from nodes.billing.figures import NetworkFigures
 from nodes.billing.issuer import BillIssuer, FindTariff
-from nodes.billing.lists import BillLists, NodeMissing, bill_json
+from nodes.billing.lists import BillLists, ChargeLists, NodeMissing, bill_json
 from nodes.cluster.fan_out import FanOut
 from nodes.domain.billing.bill import BillQuery, number_of
 from nodes.domain.ids import owner_of

@@ -6,7 +6,7 @@ from urllib.parse import quote
 import aiohttp
 from pydantic import BaseModel
 
-from nodes.billing.schemas import BillAnswer, ComparisonAnswer, TotalsAnswer
+from nodes.billing.schemas import BillAnswer, ComparisonAnswer
 from nodes.clients.api import Network
 from nodes.clients.errors import InvalidResponse, NotFound, Unreachable
 from nodes.clients.http_client import Query, query_text
@@ -14,7 +14,6 @@ from nodes.clients.objects import ApiObject, Identified, Json, Station
 from nodes.clients.output import Localizer, plain
 from nodes.clients.times import local_time
 from nodes.domain.billing.bill import Bill as BillRecord
-from nodes.domain.billing.bill import BillTotals
 from nodes.responses.record_models import ClientModelOf, TypedAs
 
 _SILENCE_S = 60.0
@@ -69,8 +68,13 @@ class Bill(
     place: _Place  # type: ignore[assignment] # the client's model
 
 
-class Totals(ClientModelOf[TotalsAnswer, "bills", "credits"], TypedAs[BillTotals, None]):
+class Totals(BaseModel):
     """Bills minus credits, in one currency."""
+
+    currency: str
+    energy_wh: int
+    excl_minor: int
+    incl_minor: int
 
 
 class BillPage(ApiObject):

@@ -11,6 +11,7 @@ from nodes.domain.stations import station
 from nodes.domain.trips import trip
 from nodes.responses.record_models import ClientModelOf, TypedAs
 from nodes.stations import schemas as stations
+from nodes.trips.schemas import TripAnswer
 
 Json = dict[str, Any]
 RESERVATION_OPEN = frozenset({"PENDING", "RESERVED", "ACTIVE"})
@@ -74,7 +75,7 @@ class Taken(ClientModelOf[responses.Taken, None]):
     """Until when a point is taken; ``open_ended``: or later, as long as nobody reserves the time after that."""
 
 
-class Point(Identified, ClientModelOf[responses.PointAnswer, "updated_ms", "witness"], TypedAs[point.PointSpec, None]):  # type: ignore[misc]
+class Point(Identified, ClientModelOf[responses.PointAnswer, "updated_ms", "witness"], TypedAs[point.PointSpec, None]):  # type: ignore[misc] # as above
     """A charging point."""
 
     location: Location
@@ -133,7 +134,7 @@ class Session(Identified, ClientModelOf[responses.SessionAnswer, "power", "witne
         return self.status == "ACTIVE"
 
 
-class Trip(Identified, ClientModelOf[responses.TripAnswer, None], TypedAs[trip.Trip, None]):
+class Trip(Identified, ClientModelOf[TripAnswer, None], TypedAs[trip.Trip, None]):
     """A trip; its ``stops`` are listed once it is confirmed."""
 
     stops: list[Reservation]  # type: ignore[assignment] # clients treat stops as reservations

@@ -52,6 +52,13 @@ NAMES: dict[str, dict[str, str]] = {
         "WhoseQuery": "nodes.api.parameters:",
         "invalid": "nodes.api.parameters:",
     },
+    "nodes.api.schemas.requests": dict.fromkeys(
+        ("STOPS_MAX", "NearBody", "StopWishBody", "TripBody", "PrepareBody", "CommitBody", "AbortBody"),
+        "nodes.trips.schemas:",
+    ),
+    "nodes.api.schemas.responses": dict.fromkeys(
+        ("StopAnswer", "TripAnswer", "TripPage", "DecisionAnswer", "KnownAnswer"), "nodes.trips.schemas:"
+    ),
     "nodes.auth.rates": {"Rate": "RateLimit", "Rates": "RateLimiter"},
     "nodes.buggify": {"PLACES": "nodes.util.fault_points:FAULT_POINTS"},
     "nodes.catalogue": {"Catalogue": "PointIndex"},

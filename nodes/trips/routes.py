@@ -12,12 +12,21 @@ from nodes.api.parameters import ReservationPath, TripPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler, respond
 from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver
 from nodes.api.schemas.fields import PointId, ReservationId, TripId
-from nodes.api.schemas.requests import AbortBody, CommitBody, PrepareBody, TripBody
-from nodes.api.schemas.responses import DecisionAnswer, KnownAnswer, ReservationAnswer, TripAnswer, TripPage
+from nodes.api.schemas.responses import ReservationAnswer
 from nodes.domain.commands import AbortStop, CommitStop
 from nodes.domain.ids import TRIP_ID_PATTERN, owner_of, point_of
 from nodes.requests.request import BookingKind, CancelTrip, ReadDecision, ReadStop, ReadTrip
 from nodes.responses.problems import COORDINATOR_MISSING, problem
+from nodes.trips.schemas import (
+    AbortBody,
+    CommitBody,
+    DecisionAnswer,
+    KnownAnswer,
+    PrepareBody,
+    TripAnswer,
+    TripBody,
+    TripPage,
+)
 
 _STOP_PROBLEMS = (
     "unknown-point",

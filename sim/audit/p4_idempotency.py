@@ -7,7 +7,7 @@ one.
 """
 
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import orjson
@@ -59,13 +59,7 @@ def check_trip_keys(audit_input: AuditInput, findings: Findings) -> None:
     for trip in audit_input.trips.values():
         if trip.status in CONFIRMED and _is_of_the_run(audit_input, trip.idempotency_key):
             by_key[trip.idempotency_key].append(trip)
-    for key, trips in by_key.items():
-        findings.checked += 1
-        if len(trips) > 1:
-            request = audit_input.callers.by_key.get(key)
-            message = f"key {key} made {len(trips)} trips: {', '.join(trip.id for trip in trips)}"
-            asked = [] if request is None else request.attempts
-            findings.violated("two-effects", None, message, operations=asked, rows=trips)
+    _check_keys(audit_input, by_key, "trips", findings)
     by_stop_key: dict[str, list[ReservationRow]] = defaultdict(list)
     for row in audit_input.reservations.values():
         if row.trip_id is not None and row.idempotency_key is not None:
@@ -210,7 +204,7 @@ def check_idempotency(audit_input: AuditInput, findings: Findings) -> None:
         findings.checked += 1
         _check_answers(request, findings)
         _check_made(audit_input, request, made.get(request.key or "", []), findings)
-    _check_keys(audit_input, made, findings)
+    _check_keys(audit_input, made, "reservations", findings)
     _check_repeated_effects(audit_input, findings)
     check_kept_answers(audit_input, made, findings)
     check_reused_keys(audit_input, findings)
@@ -287,15 +281,19 @@ def _not_as_asked(audit_input: AuditInput, request: Request, row: ReservationRow
     return None if end_ms in (None, made_end_ms) else f"its end_ms is {made_end_ms}, requested was {end_ms}"
 
 
-def _check_keys(audit_input: AuditInput, made: dict[str, list[ReservationRow]], findings: Findings) -> None:
-    """Check that no key made two reservations, acknowledged or not."""
+def _check_keys(
+    audit_input: AuditInput, made: Mapping[str, Sequence[ReservationRow | TripRow]], what: str, findings: Findings
+) -> None:
+    """Check that no key made two reservations or trips, acknowledged or not."""
     for key, rows in made.items():
         findings.checked += 1
         if len(rows) > 1:
             request = audit_input.callers.by_key.get(key)
-            message = f"key {key} made {len(rows)} reservations: {', '.join(row.id for row in rows)}"
+            message = f"key {key} made {len(rows)} {what}: {', '.join(row.id for row in rows)}"
             attempts = [] if request is None else request.attempts
-            findings.violated("two-effects", rows[0].point_id, message, operations=attempts, rows=rows)
+            findings.violated(
+                "two-effects", getattr(rows[0], "point_id", None), message, operations=attempts, rows=rows
+            )
 
 
 def _check_repeated_effects(audit_input: AuditInput, findings: Findings) -> None:

@@ -10,7 +10,7 @@ from sim.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
     from nodes.cluster.event_stream import StreamItem
-    from nodes.cluster.gossip.publisher import PendingPointChanges
+    from nodes.cluster.gossip.pending_changes import PendingPointChanges
     from nodes.domain.point import Point
     from nodes.domain.reservation import Reservation
     from nodes.domain.session import Session
@@ -53,7 +53,7 @@ def stop_names_the_other_stops(
     return _with_members(original(node_id, journal_event), journal_event, shown)
 
 
-@planted_bug("nodes.cluster.gossip.publisher:PendingPointChanges.add", "P12", budget_seeds=5)
+@planted_bug("nodes.cluster.gossip.pending_changes:PendingPointChanges.add", "P12", budget_seeds=5)
 def driver_in_public_feed(
     original: Callable[..., None], changes: PendingPointChanges, stamped: JournalEvent, limit: int
 ) -> None:

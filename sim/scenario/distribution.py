@@ -20,7 +20,7 @@ VALUE_MAX = 1e9
 bits."""
 
 TRIP_STOPS_MAX = 20
-"""The nodes' limit (``nodes/api/schemas/requests.py``)."""
+"""The nodes' limit (``nodes/trips/schemas.py``)."""
 
 Positive = Annotated[float, Field(gt=0, le=VALUE_MAX, allow_inf_nan=False)]
 Sigma = Annotated[float, Field(ge=0, le=10, allow_inf_nan=False)]

@@ -22,7 +22,6 @@ from nodes.api.schemas.fields import (
     PriceMinor,
     Text,
     TimeZone,
-    TripId,
     request_field,
     to_ms,
 )
@@ -31,7 +30,6 @@ from nodes.domain.commands import (
     ClearFault,
     MoveReservation,
     PlugIn,
-    PrepareStop,
     ReportFault,
     Reserve,
     ReserveNow,
@@ -40,7 +38,7 @@ from nodes.domain.fields import MAX_NAME_CHARS, Member
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.point import SET_BY_NODE, Connector, Location, PointSpec, Terms
 from nodes.domain.tariffs.rules import NO_OWN_PRICE, NO_TARIFF
-from nodes.requests.request import Nearby, PingPayload, PlanTrip, StopWish, coordinator_of
+from nodes.requests.request import PingPayload
 from nodes.responses.record_models import ModelOf, field
 
 _DurationS = Annotated[
@@ -55,7 +53,8 @@ _DurationS = Annotated[
 ]
 
 
-def _ms(ms: int | None, moment: datetime | None) -> int:
+def time_ms(ms: int | None, moment: datetime | None) -> int:
+    """Return a time that was given in one of its two forms."""
     if ms is not None:
         return ms
     assert moment is not None
@@ -226,7 +225,7 @@ class ReservationBody(_WithNeeds):
         """Return the command for that driver. Raises ``ValueError``, which validation rules out."""
         if self.duration_s is not None:
             return ReserveNow(driver_id, self.duration_s, *self.needs())
-        return Reserve(driver_id, _ms(self.start_ms, self.start), _ms(self.end_ms, self.end), *self.needs())
+        return Reserve(driver_id, time_ms(self.start_ms, self.start), time_ms(self.end_ms, self.end), *self.needs())
 
 
 class MoveBody(Body):
@@ -310,105 +309,4 @@ class PingBody(Body):
     tidings: PingPayload
     reach: NodeId | None = Field(
         default=None, description="a node to ping first; `reached` in the response says whether it responded"
-    )
-
-
-STOPS_MAX = 20
-"""Most stops of one trip."""
-_ANY_OF_MAX = 10
-_RADIUS_M_MAX = 200_000
-
-_StopNumber = Annotated[
-    int, Field(ge=0, lt=STOPS_MAX, strict=True, description="index of the stop in the trip, from 0")
-]
-
-
-class NearBody(Body):
-    """Any point near a place."""
-
-    lat: Annotated[float, Field(ge=-90, le=90, strict=True, description="WGS 84 degrees", examples=[-8.063])]
-    lon: Annotated[float, Field(ge=-180, le=180, strict=True, description="WGS 84 degrees", examples=[-34.871])]
-    radius_m: Annotated[float, Field(gt=0, le=_RADIUS_M_MAX, strict=True, description="metres", examples=[2_000])]
-    min_power_w: PowerW = 1
-
-
-class StopWishBody(Body):
-    """One stop: a window on `point_id`, on the first available point of `any_of`, or `near` a place."""
-
-    point_id: PointId | None = None
-    any_of: Annotated[list[PointId], Field(min_length=1, max_length=_ANY_OF_MAX)] | None = None
-    near: NearBody | None = None
-    start_ms: Millis | None = None
-    start: DateTime | None = None
-    end_ms: Millis | None = None
-    end: DateTime | None = None
-
-    @model_validator(mode="after")
-    def _has_one_place_and_window(self) -> "StopWishBody":
-        if sum(place is not None for place in (self.point_id, self.any_of, self.near)) != 1:
-            raise ValueError("expected one of point_id, any_of, near")
-        if self.any_of is not None and len(dict.fromkeys(self.any_of)) < len(self.any_of):
-            raise ValueError("any_of names a point twice")
-        if (self.start_ms is None) == (self.start is None) or (self.end_ms is None) == (self.end is None):
-            raise ValueError("expected start_ms or start, and end_ms or end")
-        return self
-
-    def wish(self) -> StopWish:
-        """Return the requested stop."""
-        start_ms = to_ms(self.start) if self.start is not None else self.start_ms
-        end_ms = to_ms(self.end) if self.end is not None else self.end_ms
-        assert start_ms is not None and end_ms is not None
-        points = (self.point_id,) if self.point_id is not None else tuple(self.any_of or ())
-        near = None if self.near is None else Nearby(**self.near.model_dump())
-        return StopWish(start_ms, end_ms, points, near)
-
-
-class TripBody(Body):
-    """A trip: its stops in order of time, without overlaps."""
-
-    driver_id: DriverId | None = Field(default=None, description=WHO_DRIVES)
-    stops: Annotated[list[StopWishBody], Field(min_length=1, max_length=STOPS_MAX)]
-    coordinator: NodeId | None = Field(
-        default=None,
-        description="the node that coordinates the trip; default: the owner of the first named point. Required if no stop names one",
-    )
-
-    def plan(self, driver_id: str) -> tuple[str | None, PlanTrip]:
-        """Return the coordinator (None if the request doesn't determine it) and the command."""
-        wishes = tuple(stop.wish() for stop in self.stops)
-        return self.coordinator or coordinator_of(wishes), PlanTrip(driver_id, wishes)
-
-
-class PrepareBody(Body):
-    """A stop of a trip that the owner of its point shall prepare."""
-
-    point_id: PointId
-    trip_id: TripId
-    stop: _StopNumber
-    driver_id: DriverId
-    start_ms: Millis
-    end_ms: Millis
-    points: Annotated[
-        list[PointId], Field(max_length=STOPS_MAX, description="the points of the trip's other stops")
-    ] = []
-
-    def action(self) -> PrepareStop:
-        """Return the command."""
-        return PrepareStop(self.trip_id, self.stop, self.driver_id, self.start_ms, self.end_ms, tuple(self.points))
-
-
-class CommitBody(Body):
-    """The trip of a prepared stop that is confirmed."""
-
-    trip_id: TripId
-
-
-class AbortBody(Body):
-    """A prepared stop of a trip that is released."""
-
-    point_id: PointId
-    trip_id: TripId
-    stop: _StopNumber
-    is_replaced: StrictBool = Field(
-        default=False, description="whether the trip goes on with another point for this stop"
     )

@@ -2,7 +2,7 @@
 ``nodes.responses.record_json``.
 """
 
-from typing import Annotated, Any
+from typing import Annotated
 
 from pydantic import BaseModel, ConfigDict, Field
 
@@ -11,19 +11,16 @@ from nodes.api.schemas.fields import (
     NodeId,
     PointId,
     SessionId,
-    TripId,
     Witness,
     response_field,
     response_field_without_range,
 )
 from nodes.cluster.membership.reason import ReasonCode
 from nodes.domain.cluster import NodeState, Refused
-from nodes.domain.fields import Member
 from nodes.domain.point import Location, PointSpec, PointStatus, StationState, Terms
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.sites.allotment import Reason
-from nodes.domain.trips.trip import STOP_MEMBERS, Known, Trip, TripStatus
 from nodes.responses.record_models import ModelOf
 
 
@@ -337,48 +334,3 @@ class NodeList(AnswerModel):
     """All known nodes, the responding one first."""
 
     items: list[NodeAnswer]
-
-
-def _stop_field(member: Member) -> tuple[Any, Any] | None:
-    return response_field(member) if member.name in STOP_MEMBERS else None
-
-
-class StopAnswer(ModelOf[AnswerModel, Reservation, _stop_field]):
-    """A stop of a trip: its reservation at the time of the trip's decision."""
-
-    trip_id: TripId
-    witness: Witness
-
-
-class _OfTrip(AnswerModel):
-    id: TripId
-    status: TripStatus
-    driver_id: str
-    coordinator: NodeId
-
-
-class TripAnswer(ModelOf[_OfTrip, Trip, response_field]):
-    """A trip. It has stops once it is confirmed."""
-
-    stops: list[StopAnswer]
-    reason: str | None = Field(description="why it was aborted")
-    failed_stop: int | None = Field(description="index of the stop that could not be reserved, from 0")
-
-
-class TripPage(HeldPageAnswer):
-    """Trips."""
-
-    items: list[TripAnswer]
-
-
-class DecisionAnswer(AnswerModel):
-    """The decision about a trip."""
-
-    status: TripStatus
-    belongs: bool = Field(description="whether the reservation is one of the trip's stops")
-
-
-class KnownAnswer(AnswerModel):
-    """What the owner of a stop knows about its trip."""
-
-    known: Known

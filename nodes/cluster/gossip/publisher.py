@@ -11,100 +11,16 @@ from itertools import islice
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.messages import encode_event
+from nodes.cluster.gossip.pending_changes import PendingPointChanges
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.topics import NODE_KINDS, Kind, node_topic, point_topic, validity_topic
 from nodes.config import Limits
-from nodes.domain.events import (
-    ReservationConfirmed,
-    ReservationExtended,
-    ReservationMoved,
-    ReservationPrepared,
-    ReservationReleased,
-    ReservationReserved,
-    SessionMetered,
-    SessionRecorded,
-    SessionSettled,
-    SessionStarted,
-    SessionStopped,
-)
 from nodes.domain.point import Point, PointStatus
-from nodes.domain.reservation import ReservationStatus
-from nodes.domain.session import SessionStatus
 from nodes.domain.trips.trip import TRIP_EVENTS
 from nodes.errors import BusError, StoreError
 from nodes.ports import Buggify, Bus, Clock, JournalEvent, Message, Timer
 from nodes.responses.record_json import Json, availability_json
 from nodes.util.tasks import end
-
-
-class PendingPointChanges:
-    """Unsent changes of one point, coalesced: the latest of each reservation and session, the newest ``limit`` of
-    them.
-    """
-
-    __slots__ = ("reservations", "reservations_truncated", "sessions", "sessions_truncated")
-
-    def __init__(self) -> None:
-        self.reservations: dict[str, Json] = {}
-        self.sessions: dict[str, Json] = {}
-        self.reservations_truncated = False
-        self.sessions_truncated = False
-
-    def add(self, stamped: JournalEvent, limit: int) -> None:
-        """Add an event."""
-        event, seq = stamped.event, stamped.point_seq
-        match event:
-            case ReservationReserved():
-                status, start_ms, end_ms = ReservationStatus.RESERVED, event.start_ms, event.end_ms
-                self._reservation(event.reservation_id, status, seq, start_ms=start_ms, end_ms=end_ms)
-            case ReservationPrepared():
-                status, start_ms, end_ms = ReservationStatus.PENDING, event.start_ms, event.end_ms
-                self._reservation(event.reservation_id, status, seq, start_ms=start_ms, end_ms=end_ms)
-            case ReservationConfirmed():
-                self._reservation(event.reservation_id, ReservationStatus.RESERVED, seq)
-            case ReservationReleased():
-                self._reservation(event.reservation_id, event.status, seq, released_ms=event.released_ms)
-            case ReservationExtended():
-                self._reservation(event.reservation_id, ReservationStatus.ACTIVE, seq, end_ms=event.end_ms)
-            case ReservationMoved():
-                self._reservation(event.reservation_id, event.status, seq, start_ms=event.start_ms, end_ms=event.end_ms)
-            case SessionStarted():
-                self._reservation(event.reservation_id, ReservationStatus.ACTIVE, seq)
-                self._session(event.session_id, SessionStatus.ACTIVE, seq, 0)
-            case SessionRecorded():
-                self._session(event.session_id, SessionStatus.COMPLETED, seq, 0)
-            case SessionMetered():
-                self._session(event.session_id, SessionStatus.ACTIVE, seq, event.energy_wh)
-            case SessionStopped():
-                self._reservation(event.reservation_id, event.reservation_status, seq, released_ms=event.end_ms)
-                self._session(event.session_id, event.status, seq, event.energy_wh)
-            case SessionSettled():
-                self._session(event.session_id, event.status, seq, event.energy_wh)
-        self._trim(limit)
-
-    def follow(self, later: "PendingPointChanges", limit: int) -> None:
-        """Add later changes."""
-        self.reservations |= later.reservations
-        self.sessions |= later.sessions
-        self.reservations_truncated |= later.reservations_truncated
-        self.sessions_truncated |= later.sessions_truncated
-        self._trim(limit)
-
-    def _reservation(self, identifier: str, status: ReservationStatus, seq: int, **times_ms: int) -> None:
-        changes = {"id": identifier, "status": status, "pointseq": seq, **times_ms}
-        known = self.reservations.get(identifier)
-        self.reservations[identifier] = changes if known is None else known | changes
-
-    def _session(self, identifier: str, status: SessionStatus, seq: int, energy_wh: int) -> None:
-        self.sessions[identifier] = {"id": identifier, "status": status, "pointseq": seq, "energy_wh": energy_wh}
-
-    def _trim(self, limit: int) -> None:
-        while len(self.reservations) > limit:
-            del self.reservations[next(iter(self.reservations))]
-            self.reservations_truncated = True
-        while len(self.sessions) > limit:
-            del self.sessions[next(iter(self.sessions))]
-            self.sessions_truncated = True
 
 
 class Clearing:

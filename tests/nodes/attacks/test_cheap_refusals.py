@@ -14,7 +14,7 @@ from aiohttp import web
 from pydantic import BaseModel, ValidationError
 
 from nodes.api.middleware import caller
-from nodes.api.schemas.requests import PingBody, ReservationBody, TripBody
+from nodes.api.schemas.requests import PingBody, ReservationBody
 from nodes.cluster.gossip.messages import read_message
 from nodes.cluster.gossip.replication_responses import read_journal_page, read_snapshot_page
 from nodes.cluster.peers.http_peers import HttpPeers
@@ -23,6 +23,7 @@ from nodes.errors import InvalidReplicationResponse, PeerTimeout
 from nodes.requests.principal import Role
 from nodes.requests.request import ReadSnapshot, Request
 from nodes.stations.schemas import StationBody
+from nodes.trips.schemas import TripBody
 from sim.scenario import keys
 from sim.scenario.load import load_scenario
 from sim.worlds.process import free_port

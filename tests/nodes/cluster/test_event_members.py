@@ -9,7 +9,7 @@ import pytest
 from nodes.cluster.event_members import PUBLIC, RESTRICTED
 from nodes.cluster.event_stream import own_event_item, restricted_event_item
 from nodes.cluster.gossip.messages import encode_event, relayed_payload
-from nodes.cluster.gossip.publisher import PendingPointChanges
+from nodes.cluster.gossip.pending_changes import PendingPointChanges
 from nodes.domain import refusals
 from nodes.domain.events import EVENT_TYPES, PointChanged
 from nodes.domain.point import Location, Point, PointSpec
