@@ -15,7 +15,7 @@ TRIO_PROJECT ?= recarga-trio
 export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 
-.PHONY: run network explore nightly test test-all test-long test-containers test-lowest mutants check check-web bench soak rough schemas docs lock clean help \
+.PHONY: run network explore nightly test test-all test-slow test-long test-containers test-lowest mutants check check-web bench soak rough schemas docs lock clean help \
 	build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build down
 
 help: ## list the targets
@@ -28,12 +28,16 @@ run: $(VENV)/.run ## run scenarios/city_evening.yaml (or SCENARIO=...), audit it
 network: $(VENV)/.run ## run three nodes and a broker on this machine, without Docker, until Ctrl-C
 	$(BIN)/recarga up
 
-test: $(VENV)/.dev check ## run 'make check', then all tests but the long ones
-	$(BIN)/python -m pytest -m 'not long' $(PARALLEL) $(PYTEST_ARGS)
+test: $(VENV)/.dev check ## run 'make check', then the quick tests
+	$(BIN)/python -m pytest -m 'not (long or slow or system)' $(PARALLEL) $(PYTEST_ARGS)
 
-test-all: $(VENV)/.dev ## run the long tests that 'make test' leaves out: 'make test-long', then 'make test-containers'
+test-all: $(VENV)/.dev ## run the tests that 'make test' leaves out: 'make test-slow', 'make test-long', 'make test-containers'
+	$(MAKE) test-slow
 	$(MAKE) test-long
 	$(MAKE) test-containers
+
+test-slow: $(VENV)/.dev ## run the tests that take a second or more, or start real processes, but are not long
+	$(BIN)/python -m pytest -m '(slow or system) and not long' $(PARALLEL) $(PYTEST_ARGS)
 
 test-long: $(VENV)/.dev ## run the long tests without containers: cycles of kill -9, long runs, the web client
 	$(BIN)/python -m pytest -m '$(LONG)' --ignore=tests/deploy $(PARALLEL) $(PYTEST_ARGS)

@@ -114,6 +114,7 @@ def use(heading: str, model: str, tmp_path: Path) -> dict:
     return found
 
 
+@pytest.mark.slow
 def test_adding_a_field_to_a_session(tmp_path: Path) -> None:
     found = use(FIELD, "SessionRow", tmp_path)
     for (response, rows), old_sessions in zip(found["nodes"], (0, 1, 2), strict=True):

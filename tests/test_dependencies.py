@@ -5,6 +5,8 @@ import tomllib
 from importlib.metadata import packages_distributions
 from pathlib import Path
 
+import pytest
+
 ROOT = Path(__file__).parent.parent
 _PACKAGES = {"nodes", "sim", "recarga"}
 _OURS = ("test", "dev", "docs")
@@ -23,6 +25,7 @@ def imported(package: str) -> set[str]:
     return found
 
 
+@pytest.mark.slow
 def test_whatever_is_imported_is_a_declared_dependency():
     """What another package happens to bring in here may be missing on a user's machine."""
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]

@@ -37,11 +37,13 @@ def _imported(program: str, *libraries: str) -> set[str]:
     return set(last.removeprefix("imported:").split())
 
 
+@pytest.mark.slow
 def test_help_imports_nothing_that_only_the_commands_work_needs():
     needless = "aiohttp", "aiomqtt", "fastapi", "jwt", "pydantic", "ruamel.yaml", "sqlalchemy", "uvicorn"
     assert _imported(_HELP_OF_ALL, *needless) == set()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mode", "needless"),
     [

@@ -33,6 +33,7 @@ def test_only_what_is_known_fails_a_check(
     assert ("bad 2.0 here: PYSEC-1, mended in 2.1" in told.err) == (code == 1)
 
 
+@pytest.mark.slow
 def test_what_is_installed_and_what_is_deployed_is_asked_about_and_a_machine_without_a_network_goes_on() -> None:
     """They are not the same packages. Nobody answers at that proxy."""
     pytest.importorskip("pip_audit", reason="pip-audit is not installed")

@@ -22,6 +22,7 @@ def turns() -> dict[str, Figures]:
     return {model: measure(model, loaded) for model in ("full", "model")}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("what", ["reserve ok", "reserve fail", "start ok", "stop ok", "fate served"])
 def test_both_worlds_do_the_same_work(turns: dict[str, Figures], what: str) -> None:
     """A ratio between runs in which different things happen would mean nothing."""

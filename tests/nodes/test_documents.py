@@ -173,6 +173,7 @@ def test_deep_nesting_ends_in_an_error_not_in_the_interpreters_stack(name: str) 
     assert parse_document("[" * 64 + "]" * 64, name).data
 
 
+@pytest.mark.slow
 def test_a_bomb_of_anchors_is_refused_before_it_goes_off() -> None:
     """Nine lines that stand for 10^9 values fill all memory, unless counted before they are copied."""
     lines = ["a: &a [x, x, x, x, x, x, x, x, x, x]"]
@@ -356,6 +357,7 @@ LEAVES = st.one_of(st.none(), st.booleans(), st.integers(-(2**70), 2**70), st.te
 ANYTHING = st.recursive(LEAVES, lambda inner: st.lists(inner, max_size=3) | st.dictionaries(KEYS, inner, max_size=4))
 
 
+@pytest.mark.slow
 @settings(max_examples=300)
 @given(st.dictionaries(KEYS, ANYTHING, max_size=5))
 def test_no_data_raises_anything_else_and_every_problem_is_at_a_path_of_the_document(data: dict[str, Any]) -> None:

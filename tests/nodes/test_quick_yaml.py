@@ -82,6 +82,7 @@ def _without_empty_places(kind: str, line: int, column: int, word: str, anchor: 
     )
 
 
+@pytest.mark.slow
 @settings(max_examples=500)
 @given(
     first=st.integers(0, len(LINES) - 1),

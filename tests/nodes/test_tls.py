@@ -66,6 +66,7 @@ async def serving(tls: Path, name: str, *arguments: str) -> AsyncIterator[None]:
         await process.communicate()
 
 
+@pytest.mark.slow
 async def test_a_charging_station_connects_over_tls(certificates: Path, tmp_path: Path) -> None:
     """Security profile 2 of OCPP, without its password."""
     port = free_port()
@@ -101,6 +102,7 @@ async def test_nodes_ask_each_other_over_https(tmp_path: Path, certificates: Pat
             await http.get(f"http://localhost:{ports[0]}/healthz")
 
 
+@pytest.mark.slow
 async def test_the_web_client_is_served_over_https(tmp_path: Path, certificates: Path) -> None:
     """So that no token of whoever signs in there goes in the clear, nor their cookie later."""
     keys, ports = tmp_path / "keys.json", (free_port(), free_port())
@@ -127,6 +129,7 @@ async def test_the_web_client_is_served_over_https(tmp_path: Path, certificates:
             await http.get(f"http://localhost:{ports[1]}/")
 
 
+@pytest.mark.slow
 async def test_silent_connections_count_before_their_handshake_and_lose_their_place(
     tmp_path: Path, certificates: Path
 ) -> None:
@@ -160,6 +163,7 @@ async def test_silent_connections_count_before_their_handshake_and_lose_their_pl
         writer.close()
 
 
+@pytest.mark.slow
 async def test_nodes_gossip_over_tls(tmp_path: Path, certificates: Path) -> None:
     """With the broker's password in a file, as deployed."""
     from nodes.broker_acl.files import AccessFolder

@@ -34,6 +34,7 @@ def _hide(monkeypatch: pytest.MonkeyPatch, *names: str) -> None:
     monkeypatch.setattr(_frames, "find_spec", lambda name: None if name in names else importlib.util.find_spec(name))
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("_arrow")
 def test_pandas_has_types_and_keeps_whole_numbers(path: Path) -> None:
     frame = _frames.read_frame(path, "pandas")

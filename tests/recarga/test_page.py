@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+import pytest
+
 from recarga._page import Page
 from tests.sim.report.chromium import browser
 
@@ -10,6 +12,7 @@ REPORT = """<!doctype html><html><head><title>Report</title></head><body>
 <p style="height: 3000px"></p><p id="end">The end</p><script>document.title += " &amp; script"</script></body></html>"""
 
 
+@pytest.mark.slow
 def test_links_in_a_shown_report_stay_in_its_frame(tmp_path: Path) -> None:
     """They would load the notebook into its own output, or a file that isn't there."""
     (tmp_path / "report.html").write_text(REPORT)

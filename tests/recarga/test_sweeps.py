@@ -11,6 +11,7 @@ import recarga
 HOUR = {"name": "hour", "time": {"duration_s": 3600}, "network": {"nodes": 1}, "fleet": {"vehicles": 30}}
 
 
+@pytest.mark.slow
 def test_a_script_without_a_guard_sweeps(tmp_path: Path) -> None:
     """Its workers must not run it again, and other processes of the program live on."""
     (tmp_path / "script.py").write_text(
@@ -50,6 +51,7 @@ def test_bad_settings_are_refused_before_the_first_run(arguments: dict[str, obje
         recarga.sweep(HOUR, **arguments)
 
 
+@pytest.mark.slow
 def test_two_runs_are_compared_figure_by_figure() -> None:
     few, many = (recarga.run(HOUR, mode="model", set={"network.points_per_node": points}) for points in (2, 8))
     compared = recarga.compare(few, many)

@@ -111,6 +111,7 @@ def points_file(folder: Path, company: str, price_minor: int) -> Path:
     return path
 
 
+@pytest.mark.slow
 async def test_changes_last_until_the_file_is_edited_and_retirement_beyond(tmp_path: Path) -> None:
     async def state(client: Client) -> tuple[str, int, bool]:
         point = await ok(client, "GET", CENTRO)

@@ -3,6 +3,8 @@
 import re
 from typing import Any
 
+import pytest
+
 from tests.nodes.running import Client
 
 IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s2-18", "trip": "server1.trip.t2-5"}
@@ -38,6 +40,7 @@ REFUSED = {
 The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""
 
 
+@pytest.mark.slow
 async def test_every_example_works_as_it_is(client: Client) -> None:
     document = (await client.get("/openapi.json")).body
     documented = {

@@ -32,6 +32,7 @@ async def text_of(client: Client, table: str) -> str:
         return await answer.text()
 
 
+@pytest.mark.slow
 async def test_all_tables_are_exported_with_their_rows(tmp_path: Path, database: URL | None) -> None:
     """On every kind of database."""
     async with running_node(tmp_path, database=database) as client:
@@ -73,6 +74,7 @@ async def test_one_table_can_be_exported_and_an_unknown_one_is_not_found(client:
         assert (await client.get(f"/v1/export/{unknown}")).status in (404, 422)
 
 
+@pytest.mark.slow
 async def test_an_export_is_consistent_while_the_node_continues(tmp_path: Path, database: URL | None) -> None:
     """Journal and tables end at the same event, over all pages."""
     async with running_node(tmp_path, database=database) as client:

@@ -54,6 +54,7 @@ def ids(reply: Reply) -> list[str]:
     return [item["id"] for item in reply.body["items"]]
 
 
+@pytest.mark.slow
 async def test_a_reservation_is_listed_at_every_node(nodes: list[Client]) -> None:
     """Whichever node it was made at, and whichever owns the point."""
     made = []
@@ -74,6 +75,7 @@ async def test_a_reservation_is_listed_at_every_node(nodes: list[Client]) -> Non
     assert len(await listed(nodes[0], "/v1/reservations?point_id=server2.centro-01&limit=2")) == 6
 
 
+@pytest.mark.slow
 async def test_open_and_ended_items_are_listed_separately(nodes: list[Client]) -> None:
     kept = (await nodes[1].reserve(60)).body
     over = (await nodes[2].reserve(60)).body
@@ -89,6 +91,7 @@ async def test_open_and_ended_items_are_listed_separately(nodes: list[Client]) -
     assert ids(await nodes[1].get("/v1/sessions?driver_id=ana&active=false")) == [charge["id"]]
 
 
+@pytest.mark.slow
 async def test_trips_and_their_stops_are_listed_at_every_node(nodes: list[Client]) -> None:
     """Trips by their coordinator, stops by their owners."""
     at_ms = nodes[0].node.clock.now_ms() + 60 * MINUTE
@@ -115,6 +118,7 @@ async def test_trips_and_their_stops_are_listed_at_every_node(nodes: list[Client
         assert {stop["trip_id"] for stop in held} == {trip["id"] for trip in trips}
 
 
+@pytest.mark.slow
 async def test_a_node_that_is_down_is_named_and_the_others_items_are_listed(tmp_path: Path) -> None:
     async with AsyncExitStack() as stack:
         nodes = await three(tmp_path, stack)
@@ -170,6 +174,7 @@ async def test_a_page_with_items_of_others_counts_as_missing(tmp_path: Path, ite
             assert [each["node"] for each in reply.body["missing"]] == ["server2"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("page", [b"[]", b"{}", b'{"items": 5}', b'{"items": {}}', b'{"items": [', b"\xff"])
 @pytest.mark.parametrize("status", ["200 OK", "404 Not Found", "503 Service Unavailable"])
 async def test_an_invalid_list_counts_as_missing(tmp_path: Path, page: bytes, status: str) -> None:
@@ -183,6 +188,7 @@ async def test_an_invalid_list_counts_as_missing(tmp_path: Path, page: bytes, st
             assert missing["type"] == "urn:recarga:problem:owner-timeout"
 
 
+@pytest.mark.slow
 async def test_too_many_simultaneous_lists_are_refused(tmp_path: Path) -> None:
     """Each of them asks every node."""
     async with strange_owner(hang) as owner:

@@ -65,6 +65,7 @@ def tidings(node_id: str, url: str, *, epoch: int = 1, met: int = 0) -> dict[str
     return payload
 
 
+@pytest.mark.slow
 async def test_a_node_joins_through_one_peer(network: Network) -> None:
     """It learns of the others from that one, and they of it."""
     one = await network.node("server1")
@@ -79,6 +80,7 @@ async def test_a_node_joins_through_one_peer(network: Network) -> None:
     assert (await three.reserve(point_id="server1.a")).status == 201
 
 
+@pytest.mark.slow
 async def test_a_node_that_has_left_can_be_removed_and_comes_back(network: Network) -> None:
     """Its points are ``UNKNOWN`` until then."""
     one = await network.node("server1")
@@ -134,6 +136,7 @@ async def _never(*_: object, **__: object) -> Any:
     await asyncio.Event().wait()
 
 
+@pytest.mark.slow
 async def test_the_old_process_of_a_moved_node_stops_serving_when_two_peers_say_so(
     network: Network, caplog: pytest.LogCaptureFixture
 ) -> None:

@@ -28,6 +28,7 @@ CHECKS = (
 )
 
 
+@pytest.mark.slow
 def test_the_committed_document_is_up_to_date() -> None:
     """``make schemas`` writes it."""
     assert openapi_document() == COMMITTED.read_bytes()

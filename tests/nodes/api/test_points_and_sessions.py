@@ -85,6 +85,7 @@ async def test_lists_are_filtered_and_paged(client: Client) -> None:
     assert order == ["p6", "p5", "p4", "p3", "p2", "p1", "p0"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "query",
     [
@@ -112,6 +113,7 @@ async def test_an_invalid_query_gets_a_problem_with_the_field(client: Client, qu
     assert refused.body["errors"][0]["field"][:4] in query
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
     [
@@ -203,6 +205,7 @@ async def test_a_fault_ends_the_session_unbilled(client: Client) -> None:
     assert mended.body["status"] == "AVAILABLE"
 
 
+@pytest.mark.slow
 async def test_taking_a_point_out_of_service_shows_whom_it_affects(client: Client) -> None:
     """The operator sees them in the response, each driver in their bookings; a driver who couldn't charge is no no-show."""
     await client.create(terms={"no_show_s": 0, "min_window_s": 1})
@@ -242,6 +245,7 @@ async def test_others_see_until_when_a_point_is_taken(client: Client) -> None:
     assert (refused.body["open_ended"], refused.body["next_free_start_ms"]) == (True, until_ms)
 
 
+@pytest.mark.slow
 async def test_a_calendar_is_cut_at_its_limit_and_says_until_when_it_is_complete(client: Client) -> None:
     await client.create()
     for hour in range(1, 6):

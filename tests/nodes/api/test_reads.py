@@ -9,6 +9,7 @@ import pytest
 from tests.nodes.running import Client
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "path",
     [

@@ -46,6 +46,7 @@ def logged(lines: list[dict[str, Any]]) -> Iterator[None]:
         logger.removeHandler(handler)
 
 
+@pytest.mark.slow
 async def test_a_trip_has_one_request_id_and_its_trip_id_at_every_node(
     network: list[Client], caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -72,6 +73,7 @@ async def test_a_trip_has_one_request_id_and_its_trip_id_at_every_node(
     assert [line["forwarded_by"] for line in of_trip if line["path"] == "/v1/stops"] == ["server1", "server1"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("given", [None, "", "with space", "x" * 129, 'quo"te'])
 async def test_a_missing_or_invalid_id_is_replaced(network: list[Client], given: str | None) -> None:
     """Callers cannot write arbitrary text into the log, and no two requests share an id."""
@@ -83,6 +85,7 @@ async def test_a_missing_or_invalid_id_is_replaced(network: list[Client], given:
     assert all(len(each) == 32 and each.isalnum() for each in made)
 
 
+@pytest.mark.slow
 async def test_the_log_does_not_contain_queries(network: list[Client], caplog: pytest.LogCaptureFixture) -> None:
     """They may name a driver."""
     caplog.set_level(logging.INFO, "nodes.requests")
@@ -98,6 +101,7 @@ async def test_requests_have_no_ids_by_default(tmp_path: Path) -> None:
         assert "X-Request-Id" not in reply.headers
 
 
+@pytest.mark.slow
 async def test_the_log_does_not_name_a_card(network: list[Client], caplog: pytest.LogCaptureFixture) -> None:
     """Whoever knows its id can charge with it."""
     caplog.set_level(logging.INFO, "nodes.requests")

@@ -112,6 +112,7 @@ HOSTILE: list[tuple[dict[str, Any], int, str]] = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("change", "status", "problem"), HOSTILE, ids=lambda value: str(value)[:40])
 async def test_invalid_reservations_get_their_problem(
     client: Client, change: dict[str, Any], status: int, problem: str
@@ -189,6 +190,7 @@ async def test_a_body_that_is_too_large_is_refused(client: Client) -> None:
             assert (await response.json(content_type=None))["type"].endswith("body-too-large")
 
 
+@pytest.mark.slow
 async def test_the_clients_timeout_is_observed(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
     """With a hanging disk, the outcome is unknown when it ends."""
     await client.create()

@@ -107,6 +107,7 @@ async def test_a_reader_that_stalls_holds_no_snapshot(client: Client) -> None:
     assert [list(orjson.loads(some)) async for some in lines] == [["next_cursor"]]
 
 
+@pytest.mark.slow
 async def test_a_remote_run_resumes_and_refuses_a_mixture_of_moments(tmp_path: Path) -> None:
     async with running_node(tmp_path, limits=ONE_PAGE) as client:
         await book(client, 1, 2, 3)

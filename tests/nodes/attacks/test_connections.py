@@ -71,6 +71,7 @@ async def test_one_header_of_a_megabyte_is_refused(net: Network) -> None:
     writer.close()
 
 
+@pytest.mark.slow
 async def test_what_comes_behind_a_body_is_bounded_and_nobodys(net: Network) -> None:
     """Trailers are headers that come when it was decided who asks: none may say what only a node's head says."""
     reader, writer = await connect(net)
@@ -115,6 +116,7 @@ async def test_a_refusal_is_not_taken_for_the_answer_to_the_request_before(net: 
         writer.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "begin",
     [b"", b"GET ", b"GET /healthz HTTP/1.1\r\nHost: x\r\n", b"POST / HTTP/1.1\r\nContent-Length: 50\r\n\r\n{"],
@@ -142,6 +144,7 @@ async def test_a_slow_client_loses_its_connection(net: Network, begin: bytes) ->
     writer.close()
 
 
+@pytest.mark.slow
 async def test_who_waits_for_an_answer_or_watches_is_not_slow(net: Network) -> None:
     """Times are for sending: a stream stays open, and so does a connection between two requests."""
     reader, writer = await connect(net)
@@ -159,6 +162,7 @@ async def test_who_waits_for_an_answer_or_watches_is_not_slow(net: Network) -> N
     writer.close()
 
 
+@pytest.mark.slow
 async def test_an_answer_that_nobody_reads_is_not_kept(net: Network) -> None:
     """What waits for a client is this node's memory."""
     _, writer = await connect(net)
@@ -196,6 +200,7 @@ async def test_one_address_does_not_take_all_connections(patient: Network) -> No
             await asyncio.sleep(0.05)
 
 
+@pytest.mark.slow
 async def test_every_answer_says_how_a_browser_is_to_take_it(net: Network) -> None:
     """Errors too."""
     for path in ("/healthz", "/v1/points", "/nowhere", "/docs", "/openapi.json"):

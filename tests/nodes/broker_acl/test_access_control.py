@@ -88,6 +88,7 @@ async def test_a_wrong_password_is_rejected(broker: Mosquitto, user: str, passwo
                 pass
 
 
+@pytest.mark.slow
 async def test_a_new_point_is_published_once_the_list_contains_it(broker: Mosquitto, tmp_path: Path) -> None:
     """``AclSync`` adds the point, and the node then publishes it again."""
     async with running_node(
@@ -135,6 +136,7 @@ async def test_a_node_cannot_add_topics_of_another(
     assert "server1" not in folder.known_points()
 
 
+@pytest.mark.slow
 async def test_a_removal_says_whether_retained_messages_were_deleted(broker: Mosquitto, tmp_path: Path) -> None:
     """The broker confirms a forbidden deletion, and ignores it."""
 

@@ -28,6 +28,7 @@ async def access(folder: Path, *more: str) -> tuple[int, str]:
     return process.returncode, errors.decode()
 
 
+@pytest.mark.slow
 async def test_a_second_run_keeps_keys_passwords_and_points(tmp_path: Path) -> None:
     (tmp_path / "points.yaml").write_text(POINTS)
     nodes = ["--node", "server1=http://server1:9000", "--node", "server2=http://server2:9000"]
@@ -58,6 +59,7 @@ async def test_a_second_run_keeps_keys_passwords_and_points(tmp_path: Path) -> N
     assert (code, "server1 has keys of this network: restore it" in errors, kept[0].exists()) == (2, True, False)
 
 
+@pytest.mark.slow
 async def test_each_node_gets_a_key_that_signs_for_that_node_only(tmp_path: Path) -> None:
     """A stolen key can impersonate its own node only. The network's private keys are in none of the nodes' files."""
     keys, folder = tmp_path / "keys.json", tmp_path / "access"
@@ -94,6 +96,7 @@ async def test_each_node_gets_a_key_that_signs_for_that_node_only(tmp_path: Path
     assert signing_key(files["server1"], (Role.NODE, "server1")).kid != stolen["kid"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("more", "words"),
     [

@@ -86,6 +86,7 @@ def test_a_new_member_of_a_response_is_not_required_of_older_nodes(model: type[B
     assert {name for name, field in model.model_fields.items() if field.is_required()} == set(REQUIRED[model].split())
 
 
+@pytest.mark.slow
 def test_clients_load_neither_the_web_framework_nor_the_database() -> None:
     modules = ", ".join(module.__name__ for module in (alert_api, bill_api, driver_api, station_api))
     code = f"import sys, {modules}; assert not {{'fastapi', 'sqlalchemy', 'nodes.ports'}} & sys.modules.keys()"

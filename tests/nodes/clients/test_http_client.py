@@ -87,6 +87,7 @@ async def silent(_: web.Request) -> web.Response:
     return web.Response()
 
 
+@pytest.mark.slow
 async def test_all_attempts_of_a_request_carry_the_same_key() -> None:
     """After a broken connection, a timeout, and temporary failures."""
     async with server(
@@ -109,6 +110,7 @@ async def test_the_client_fails_over_at_once_and_stays_with_that_node() -> None:
         assert (len(first.requests), len(second.requests)) == (1, 3)
 
 
+@pytest.mark.slow
 async def test_retry_after_is_respected() -> None:
     """If it lies behind the deadline, the failure is raised at once."""
     loop = asyncio.get_running_loop()
@@ -124,6 +126,7 @@ async def test_retry_after_is_respected() -> None:
         assert (caught.value.kind, caught.value.outcome, len(node.requests)) == ("superseded", "none", 1)
 
 
+@pytest.mark.slow
 async def test_the_outcome_is_unknown_if_any_attempt_may_have_taken_effect() -> None:
     """A later failure without an effect does not change that."""
     async with server(cut, problem(503, "draining")) as node:
@@ -267,6 +270,7 @@ def test_invalid_addresses_are_rejected(url: str) -> None:
         HttpClient([url])
 
 
+@pytest.mark.slow
 async def test_a_pending_trip_is_polled_until_it_is_decided() -> None:
     trip = {
         "id": "server1.trip.t1-1",

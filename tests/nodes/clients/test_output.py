@@ -214,6 +214,7 @@ def test_printable_text_is_not_changed() -> None:
     assert plain("a\u202eb\x9b31m\u2028") == "a�b�31m�"
 
 
+@pytest.mark.slow
 @given(
     st.recursive(
         st.text() | st.integers(-(2**53), 2**53) | st.none(),

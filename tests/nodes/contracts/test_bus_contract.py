@@ -220,6 +220,7 @@ async def test_a_connection_that_breaks_publishes_the_will(world: BusWorld) -> N
     assert late.heard[0] == Message("recarga/c/server1/death", b"life 1", retain=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("world", ["mosquitto", "virtual"], indirect=True)  # amqtt never ends a silent connection
 @played
 async def test_a_client_that_falls_silent_is_taken_for_dead(world: BusWorld, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -249,6 +250,7 @@ async def test_a_broker_that_hangs_is_left(world: BusWorld) -> None:
     await until(lambda: not listener.connected, 5)  # long before its pings tell
 
 
+@pytest.mark.slow
 @played
 async def test_a_broker_that_hangs_is_noticed_by_who_says_nothing(
     world: BusWorld, monkeypatch: pytest.MonkeyPatch

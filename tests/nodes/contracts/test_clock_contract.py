@@ -57,6 +57,7 @@ async def test_civil_time_passes_as_process_time_does(world: ClockWorld) -> None
     assert isinstance(clock.now_ms(), int)
 
 
+@pytest.mark.slow
 @played
 async def test_a_call_at_a_civil_time_comes_when_it_is_that_time(world: ClockWorld) -> None:
     """Neither late nor for ever early: windows open and no-shows end at their milliseconds."""
@@ -170,6 +171,7 @@ async def test_a_jump_forward_is_noticed(world: ClockWorld) -> None:
     assert waiter.reached_s - begun_s <= world.noticed_s + world.grain_s
 
 
+@pytest.mark.slow
 @played
 async def test_a_jump_back_makes_who_waits_wait_on(world: ClockWorld) -> None:
     """The time waited for comes later then; nobody may act as if it had come."""

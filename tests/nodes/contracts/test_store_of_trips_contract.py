@@ -130,6 +130,7 @@ async def test_the_stops_of_a_trip_are_found_on_all_points_and_no_others(world: 
     await store.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("together", [True, False], ids=["one batch", "several"])
 @pytest.mark.parametrize("life", LIVES.values(), ids=LIVES)
 @pytest.mark.long_for("postgres")
@@ -148,6 +149,7 @@ async def test_a_trip_is_found_as_it_is(world: StoreWorld, life: tuple[TripEvent
     await store.close()
 
 
+@pytest.mark.slow
 @played
 async def test_exactly_what_is_under_way_is_recovered(world: StoreWorld) -> None:
     """One too few is a driver with half a trip; one too many is work for ever, and memory."""

@@ -53,6 +53,7 @@ async def test_whatever_it_is_given_comes_back_to_the_last_bit(world: StoreWorld
     await again.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("world", ["sqlite", "postgres", "virtual"], indirect=True)  # memory lists nothing
 @played
 async def test_ids_are_in_order_of_their_characters(world: StoreWorld) -> None:

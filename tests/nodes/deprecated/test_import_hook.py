@@ -23,6 +23,7 @@ def test_a_module_is_reached_through_its_packages():
     assert nodes.gossip.ledger.Ledger is import_module("nodes.cluster.gossip.replication").ReplicationEndpoint
 
 
+@pytest.mark.slow
 def test_a_module_is_reached_that_only_another_import_had_loaded():
     program = "import nodes.actors; print(nodes.actors.alarms.Alarms.__name__, nodes.tidings.Tidings.__name__)"
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)

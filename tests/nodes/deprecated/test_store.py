@@ -21,6 +21,7 @@ def world(request, tmp_path):
     return store_world(request.param, request, tmp_path)
 
 
+@pytest.mark.slow
 @played
 async def test_events_without_their_records_change_the_tables(world):
     store = world.new()

@@ -47,6 +47,7 @@ def test_conflict_is_the_earliest_entry_that_shares_an_instant(wishes: list[tupl
             assert calendar.conflict(start_ms, end_ms) == naive.conflict(start_ms, end_ms)
 
 
+@pytest.mark.slow
 @given(st.lists(WISHES, max_size=40))
 def test_next_free_is_the_earliest_window_that_is_long_enough(wishes: list[tuple[int, int, bool]]) -> None:
     """A refused driver is told this window, and takes it: too late a one wastes the point, a taken one wastes the driver."""

@@ -150,6 +150,7 @@ def database(request: pytest.FixtureRequest) -> Any:
     return make_url(new()).set(drivername="postgresql+psycopg")
 
 
+@pytest.mark.slow
 @pytest.mark.long_for("postgres")
 async def test_all_is_exported_and_then_nothing_is_left_but_the_amounts(tmp_path: Path, database: Any) -> None:
     stored: Place = database or tmp_path
@@ -237,6 +238,7 @@ async def test_all_is_exported_and_then_nothing_is_left_but_the_amounts(tmp_path
         assert len((await place._client.get("/v1/reservations", params={"driver_id": NAME})).body["items"]) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["ana", "1"])
 @pytest.mark.long_for("1")
 async def test_a_short_name_damages_nothing_else(tmp_path: Path, name: str) -> None:

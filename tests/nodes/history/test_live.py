@@ -82,6 +82,7 @@ async def test_old_days_move_to_the_archive_and_every_reader_is_told(place: Path
         assert 'recarga_archived_rows_total{table="reading"} 60.0' in (await client.get("/metrics")).body
 
 
+@pytest.mark.slow
 async def test_a_restored_backup_makes_the_same_files_again(tmp_path: Path) -> None:
     await write_history(tmp_path, [50, 5])
     database, archive = tmp_path / "server1.db", tmp_path / "archive"

@@ -74,6 +74,7 @@ ENDINGS: dict[str, Callable[[Any], None]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", ENDINGS)
 @pytest.mark.parametrize("before", [0, 250])
 async def test_a_stop_is_recorded_before_what_the_next_connection_sends(place: Site, ending: str, before: int) -> None:
@@ -103,6 +104,7 @@ async def test_what_the_node_has_not_read_when_a_write_fails_is_recorded(
     assert await bills(place) == [(3_000, "COMPLETED")]
 
 
+@pytest.mark.slow
 async def test_only_an_accepted_station_may_send_large_messages(place: Site) -> None:
     """The limit follows the registration on the same connection."""
     async with raw(place, "NEW") as station:
@@ -128,6 +130,7 @@ async def test_a_rejected_station_may_end_its_charge_with_a_large_message(place:
     assert await bills(place) == [(3_000, "COMPLETED")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "flood"),
     [

@@ -14,6 +14,7 @@ LATS = st.floats(-90, 90) | st.sampled_from([-90.0, -8.0, 0.0, 89.999, 90.0])
 LONS = st.floats(-180, 180) | st.sampled_from([-180.0, -34.9, 0.0, 179.999, 180.0])
 
 
+@pytest.mark.slow
 @settings(max_examples=300)
 @given(
     located=st.dictionaries(st.text("abc", min_size=1, max_size=4), st.tuples(LATS, LONS), max_size=40),

@@ -267,6 +267,7 @@ ODD = st.one_of(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=400)
 @given(st.data())
 def test_a_file_with_anything_in_the_place_of_anything_raises_nothing_else(data: st.DataObject) -> None:
@@ -286,6 +287,7 @@ def test_a_file_with_anything_in_the_place_of_anything_raises_nothing_else(data:
     )
 
 
+@pytest.mark.slow
 @settings(max_examples=200)
 @given(st.one_of(st.text(), st.binary(), st.text("points: -{}[],id\n\"'")))
 def test_arbitrary_text_raises_nothing_else(content: str | bytes) -> None:

@@ -51,6 +51,7 @@ def test_a_file_that_names_a_table_adds_sites_and_their_prices(tmp_path: Path) -
     assert entry.at_node("server7").points[0].point_id == "server7.a"
 
 
+@pytest.mark.slow
 async def test_the_file_changes_a_site_only_when_its_entry_is_edited(tmp_path: Path) -> None:
     async def start(*sites: str) -> dict[str, tuple[int | None, int]]:
         async with running_node(tmp_path, points=write(tmp_path, *sites)) as client:

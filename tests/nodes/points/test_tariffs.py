@@ -46,6 +46,7 @@ async def prices(client: Client) -> dict[str, Any]:
     return {each["id"][8:]: ((each["tariff_id"] or "")[8:], each["price_per_kwh_minor"]) for each in points}
 
 
+@pytest.mark.slow
 async def test_a_file_makes_versions_only_when_its_entries_change(tmp_path: Path) -> None:
     path = written(tmp_path, FILE)
     expected = {"a": ("standard.v1", 29), "b": ("", 70), "c": ("point-c.v1", 50)}
@@ -125,6 +126,7 @@ async def test_an_ocpi_tariff_is_billed_whole(tmp_path: Path) -> None:
         assert (await client.get(f"/v1/points/server1.{slug}/quote?energy_wh=20000")).body["cost_minor"] == 610
 
 
+@pytest.mark.slow
 async def test_an_upgrade_changes_no_price(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     path = ocpi_file(tmp_path, {"type": "ENERGY", "price": 0.289, "vat": 10, "step_size": 1})
     (entry,) = read_points_file(path).entries

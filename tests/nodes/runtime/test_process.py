@@ -46,6 +46,7 @@ def forked_node(folder: Path, *more: str) -> Iterator[tuple[Forked, str]]:
         process.stop()
 
 
+@pytest.mark.slow
 async def test_it_says_where_it_is_and_stops_in_order(tmp_path: Path) -> None:
     """SIGTERM: finish, flush, leave, with exit code 0 and nothing to recover."""
     async with node_process(tmp_path) as (process, url):
@@ -61,6 +62,7 @@ async def test_it_says_where_it_is_and_stops_in_order(tmp_path: Path) -> None:
     assert not (tmp_path / "server1.db-wal").exists()
 
 
+@pytest.mark.slow
 async def test_requests_under_way_are_finished_before_it_stops(tmp_path: Path) -> None:
     """Nobody who was let in is thrown out."""
     async with node_process(tmp_path) as (process, url):
@@ -83,6 +85,7 @@ async def test_requests_under_way_are_finished_before_it_stops(tmp_path: Path) -
         assert await asyncio.wait_for(process.wait(), 60) == 0
 
 
+@pytest.mark.slow
 async def test_a_second_process_on_the_same_database_is_refused(tmp_path: Path) -> None:
     """And is told which process holds it."""
     with forked_node(tmp_path) as (process, _):
@@ -132,6 +135,7 @@ def test_a_wrong_points_file_names_line_and_field(tmp_path: Path) -> None:
     assert "points[1].max_power_w" in refused.stderr
 
 
+@pytest.mark.slow
 def test_a_damaged_database_is_said(tmp_path: Path) -> None:
     """Clear message, exit code 1."""
     (tmp_path / "server1.db").write_bytes(b"not a database, but something else" * 200)
@@ -141,6 +145,7 @@ def test_a_damaged_database_is_said(tmp_path: Path) -> None:
     assert "Traceback" not in refused.stderr
 
 
+@pytest.mark.slow
 async def test_a_port_that_is_taken_is_said(tmp_path: Path) -> None:
     """Not a traceback of the HTTP server."""
     with forked_node(tmp_path) as (_, url):
@@ -152,6 +157,7 @@ async def test_a_port_that_is_taken_is_said(tmp_path: Path) -> None:
         assert f"cannot listen on 127.0.0.1:{port}" in refused.stderr
 
 
+@pytest.mark.slow
 async def test_it_is_configured_by_the_environment(tmp_path: Path) -> None:
     """As containers are."""
     points = tmp_path / "points.yaml"
@@ -173,6 +179,7 @@ async def test_it_is_configured_by_the_environment(tmp_path: Path) -> None:
     assert line == f"env-1 is ready: http://127.0.0.1:{port}/docs (epoch 1, 1 point)\n"
 
 
+@pytest.mark.slow
 async def test_loading_a_points_file_twice_changes_nothing(tmp_path: Path) -> None:
     """And an edited entry changes its point; what the API changed stays while the entry does."""
     points = tmp_path / "points.yaml"
@@ -192,6 +199,7 @@ async def test_loading_a_points_file_twice_changes_nothing(tmp_path: Path) -> No
             assert (told["price_per_kwh_minor"], told["witness"]) == (5, [3, 3])
 
 
+@pytest.mark.slow
 async def test_it_stops_when_whoever_started_it_is_gone(tmp_path: Path) -> None:
     """A laboratory that is killed leaves no nodes behind."""
     process = await asyncio.create_subprocess_exec(

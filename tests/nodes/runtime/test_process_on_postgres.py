@@ -63,6 +63,7 @@ async def test_what_it_acknowledged_the_next_process_knows(new_database: Callabl
             assert b"Traceback" not in errors
 
 
+@pytest.mark.slow
 async def test_it_stops_when_its_session_is_ended_though_nobody_asks_anything(
     postgres_server: Postgres, new_database: Callable[[], str]
 ) -> None:

@@ -105,6 +105,7 @@ async def place(tmp_path: Path, tls: Path) -> AsyncIterator[SecureSite]:
         yield running
 
 
+@pytest.mark.slow
 @both_versions
 async def test_a_certificate_replaces_the_password_until_the_operator_undoes_it(
     tmp_path: Path, tls: Path, kind: Any
@@ -130,6 +131,7 @@ async def test_a_demanded_certificate_ends_other_connections(place: SecureSite, 
     assert [await place.boot(kind, each) for each in (None, "CP1", "SN-1")] == [403, 403, "Accepted"]
 
 
+@pytest.mark.slow
 @both_versions
 async def test_a_new_station_is_accepted_with_the_name_that_it_presents(place: SecureSite, kind: Any) -> None:
     assert [await place.boot(kind, "SN-1", each) for each in ("CP1", "CP2")] == ["Pending", "Pending"]
@@ -138,6 +140,7 @@ async def test_a_new_station_is_accepted_with_the_name_that_it_presents(place: S
     await place.ask("PUT", "/v1/stations/CP2", 422, registration="ACCEPTED")
 
 
+@pytest.mark.slow
 @both_versions
 async def test_the_certificate_of_another_station_is_refused(place: SecureSite, kind: Any) -> None:
     await place.accept(password=PASSWORD)
@@ -150,6 +153,7 @@ async def test_the_certificate_of_another_station_is_refused(place: SecureSite, 
     await place.ask("PUT", "/v1/stations/CP3", 422, certificate_name="CP1")
 
 
+@pytest.mark.slow
 @both_versions
 @pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
 async def test_only_a_valid_certificate_passes_the_handshake(
@@ -214,6 +218,7 @@ async def charger(url: str, tls: Path, certificate: str | None, *options: str) -
     return process.returncode, " ".join(errors.decode().split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", ["ocpp1.6", "ocpp2.0.1"])
 async def test_the_simulated_charger_presents_a_certificate(place: SecureSite, tls: Path, protocol: str) -> None:
     await place.accept(certificate_name="SN-1")
@@ -223,6 +228,7 @@ async def test_the_simulated_charger_presents_a_certificate(place: SecureSite, t
     assert session["energy_wh"] >= 5
 
 
+@pytest.mark.slow
 async def test_the_simulated_charger_says_what_is_wrong_with_its_certificate(place: SecureSite, tls: Path) -> None:
     await place.accept()
     for certificate, words in (

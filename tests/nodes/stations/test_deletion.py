@@ -94,6 +94,7 @@ async def until_offline(place: Site) -> None:
             pass
 
 
+@pytest.mark.slow
 async def test_a_station_is_deleted_when_it_has_reported_everything(place: Site, kind: Any) -> None:
     async with connected(place.url, kind=kind) as station:
         station.answers["TriggerMessage"] = None
@@ -118,6 +119,7 @@ async def test_a_station_is_deleted_when_it_has_reported_everything(place: Site,
     assert await billed(place, "ana") == [1_000, 3_000]
 
 
+@pytest.mark.slow
 async def test_a_station_that_may_have_more_to_report_stays(
     place: Site, kind: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -137,6 +139,7 @@ async def test_a_station_that_may_have_more_to_report_stays(
     assert "reports-outstanding CP1 is not connected" in await refusal(place, STATION)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_stopped", [False, True])
 async def test_force_keeps_the_last_reading_and_a_station_that_returns_completes_it(
     place: Site, kind: Any, is_stopped: bool
@@ -163,6 +166,7 @@ async def test_force_keeps_the_last_reading_and_a_station_that_returns_completes
     assert (await place.ask("GET", f"/v1/points/{POINTS[0]}"))["fault"] is None
 
 
+@pytest.mark.slow
 async def test_deleting_a_rejected_station_leaves_its_successor_alone(place: Site, kind: Any) -> None:
     await place.accept(registration="REJECTED")
     await place.accept("CP2")
@@ -174,6 +178,7 @@ async def test_deleting_a_rejected_station_leaves_its_successor_alone(place: Sit
         assert (await place.ask("GET", f"/v1/points/{POINTS[1]}"))["fault"]
 
 
+@pytest.mark.slow
 async def test_a_start_during_the_deletion_prevents_it(place: Site, kind: Any) -> None:
     async with connected(place.url, kind=kind) as station:
         await station.boot()
@@ -205,6 +210,7 @@ async def test_a_card_stays_from_a_start_by_app_to_the_end_of_the_charge(place: 
     assert (await billed(place, "ana"), await billed(place, "card:TAG1")) == ([3_000], [1_000])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("database", ["sqlite", "postgresql"])
 @pytest.mark.long_for("postgresql")
 async def test_late_charges_are_billed_to_who_had_the_card_also_after_restarts(
@@ -240,6 +246,7 @@ async def test_a_clock_that_is_behind_does_not_bill_the_former_driver(
     assert await billed(place, "rui") == [1_000]
 
 
+@pytest.mark.slow
 async def test_a_reservation_moves_to_another_card_of_its_driver(place: Site, kind: Any) -> None:
     await place.ask("PUT", "/v1/cards/SPARE", driver_id="ana")
     async with connected(place.url, kind=kind) as station:

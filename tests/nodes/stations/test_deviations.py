@@ -44,6 +44,7 @@ async def warning(place: Site, name: str = "CP1") -> str:
     return (await place.ask("GET", f"/v1/stations/{name}"))["warning"]
 
 
+@pytest.mark.slow
 async def test_a_station_that_cannot_boot_is_listed_with_the_reason_and_boots_when_lenient(tmp_path: Path) -> None:
     async with site(tmp_path) as place, raw(place) as station:
         assert await send(station, "BootNotification", BOOT | {"chargePointVendor": "V"}) == "TypeConstraintViolation"
@@ -138,6 +139,7 @@ def test_of_too_many_readings_the_first_and_last_are_repaired() -> None:
     assert {len(each["sampledValue"]) for each in kept} == {2}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lenient", [False, True])
 @pytest.mark.parametrize(
     "deviation",

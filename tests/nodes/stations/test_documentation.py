@@ -76,6 +76,7 @@ async def test_the_register_is_read_in_each_documented_form(tmp_path: Path, samp
         assert (await place.sessions("ana"))[0]["energy_wh"] == 500
 
 
+@pytest.mark.slow
 async def test_a_station_of_2_1_charges_with_the_messages_of_2_0_1(tmp_path: Path) -> None:
     async with site_with_cards(tmp_path) as place:
         async with websockets.connect(f"{place.url}/CP1", subprotocols=["ocpp2.1"]) as connection:

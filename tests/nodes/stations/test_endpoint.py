@@ -27,6 +27,7 @@ def basic(user: str, password: str) -> dict[str, dict[str, str]]:
     return {"additional_headers": {"Authorization": websockets.headers.build_authorization_basic(user, password)}}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("path", "options", "status"),
     [
@@ -69,6 +70,7 @@ async def status_of(place: Site, name: str, password: str | None) -> int:
         return refusal.response.status_code
 
 
+@pytest.mark.slow
 async def test_a_password_is_changed_by_ocpp(place: Site) -> None:
     """The old one is valid until the station has used the new one."""
     await place.accept(password=PASSWORD)
@@ -128,6 +130,7 @@ async def test_many_wrong_passwords_are_not_checked(place: Site) -> None:
     assert (statuses[0], statuses[-1]) == (401, 429)
 
 
+@pytest.mark.slow
 async def test_wrong_passwords_of_many_stations_at_one_address_are_not_checked(place: Site) -> None:
     names = [f"CP{number}" for number in range(20)]
     for name in names:
@@ -160,6 +163,7 @@ async def test_the_log_says_why_a_station_is_refused_but_not_each_time(
     assert len(lines) < 30
 
 
+@pytest.mark.slow
 async def test_many_stations_behind_one_address_connect_at_once(place: Site) -> None:
     names = [f"CP{number}" for number in range(30)]
     for name in names:

@@ -59,6 +59,7 @@ def short_silence(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(websocket_protocol, "SILENT_S", 1.0)
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_silence")
 async def test_a_station_that_sends_nothing_at_all_is_disconnected(station: Socket) -> None:
     assert await next_kind(station) in (aiohttp.WSMsgType.CLOSED, aiohttp.WSMsgType.ERROR)

@@ -530,6 +530,7 @@ async def test_a_charge_at_a_connector_without_a_point_is_one_entry(garage):
     assert (entry.cause, entry.connector, entry.id_tag, entry.energy_wh) == ("no-point", 3, "ANA1", 3_000)
 
 
+@pytest.mark.slow
 @story
 async def test_of_too_many_entries_those_with_the_most_energy_stay(garage, caplog):
     for number in range(205):

@@ -39,6 +39,7 @@ async def until_a_later_station_is_asked(place: Site, kind: Any) -> None:
         await later.heard("TriggerMessage")
 
 
+@pytest.mark.slow
 async def test_a_silent_station_is_asked_for_each_connector(place: Site, kind: Any) -> None:
     async with strict(place, kind) as station:
         for number, status in ((1, "Available"), (2, "Faulted")):
@@ -49,6 +50,7 @@ async def test_a_silent_station_is_asked_for_each_connector(place: Site, kind: A
         assert (await place.ask("GET", f"/v1/points/{POINTS[1]}"))["fault"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("answer", ["Accepted", "Rejected", None])
 @pytest.mark.long_except("Accepted-Station16", "Rejected-Station201", "None-Station16")
 async def test_only_what_is_missing_is_asked_for_and_only_once(place: Site, kind: Any, answer: str | None) -> None:
@@ -59,12 +61,14 @@ async def test_only_what_is_missing_is_asked_for_and_only_once(place: Site, kind
         await until_a_later_station_is_asked(place, kind)
 
 
+@pytest.mark.slow
 async def test_a_station_that_boots_or_is_new_is_not_asked(place: Site, kind: Any) -> None:
     async with strict(place, kind) as station, strict(place, kind, station_id="NEW"):
         await station.boot()
         await until_a_later_station_is_asked(place, kind)
 
 
+@pytest.mark.slow
 async def test_a_station_that_reports_by_itself_is_not_asked(place: Site, kind: Any) -> None:
     async with strict(place, kind) as station:
         await asyncio.gather(station.shows("Available", 1), station.shows("Available", 2))

@@ -64,6 +64,7 @@ def test_commits_during_a_copy_do_not_restart_it(tmp_path: Path) -> None:
         assert target.execute("SELECT ver FROM journal").fetchall() == [(1,)]
 
 
+@pytest.mark.slow
 async def test_a_node_on_an_old_copy_does_not_serve(tmp_path: Path) -> None:
     """Else there would be two histories: a backup is for a node that has told nobody more, or for a look into the past."""
     data, copy, broker = tmp_path / "data", tmp_path / "server1.db", new_broker("embedded", tmp_path)

@@ -28,6 +28,7 @@ from tests.nodes.stations.virtual_site import VirtualSite, play
 _READS = ("/v1/bills", "/v1/charges", "/v1/journal?after_ver=0", "/v1/export/journal")
 
 
+@pytest.mark.slow
 async def test_a_node_without_a_free_connection_or_with_a_cancelled_query_goes_on(
     tmp_path: Path, postgres_server: Postgres, new_database: Callable[[], str], caplog: pytest.LogCaptureFixture
 ) -> None:

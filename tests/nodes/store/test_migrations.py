@@ -68,6 +68,7 @@ async def start(place: Place) -> None:
     await store.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", DUMPS)
 async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, new, version: int) -> None:
     write_older(place, version)
@@ -135,6 +136,7 @@ for place in sys.argv[1:]:
 """
 
 
+@pytest.mark.slow
 async def test_a_kill_during_an_upgrade_leaves_the_old_database_and_the_next_start_upgrades_it(place) -> None:
     write_older(place, 1)
     before = definitions(place), all_rows(place)
@@ -146,6 +148,7 @@ async def test_a_kill_during_an_upgrade_leaves_the_old_database_and_the_next_sta
     assert [session["start_key"] for session in after["session"]] == [None, None]
 
 
+@pytest.mark.slow
 def test_alembic_is_imported_only_for_an_older_database(tmp_path: Path) -> None:
     new, old = tmp_path / "new", tmp_path / "old"
     write_older(old, 6)
@@ -170,6 +173,7 @@ def add_migration(monkeypatch: pytest.MonkeyPatch, upgrade: Callable[[Operations
     monkeypatch.setattr(database, "SCHEMA_VERSION", SCHEMA_VERSION + 1)
 
 
+@pytest.mark.slow
 async def test_a_migration_adds_a_table_and_fills_it_once(place, monkeypatch: pytest.MonkeyPatch) -> None:
     write_older(place, 1)
     add_migration(monkeypatch, add_totals)

@@ -47,6 +47,7 @@ def sql(server: Postgres, url: URL, statements: str) -> str:
     return server.sql(f"set search_path to recarga_server1; {statements}", url.database or "")
 
 
+@pytest.mark.slow
 async def test_a_second_opening_is_refused_and_says_who_holds_it(url: URL) -> None:
     """Two processes on one database would both be right and both be wrong."""
     first = store_at(url, holder="pid 4711, node server1 at http://127.0.0.1:9000")
@@ -60,6 +61,7 @@ async def test_a_second_opening_is_refused_and_says_who_holds_it(url: URL) -> No
     await again.close()
 
 
+@pytest.mark.slow
 async def test_nodes_share_a_database_and_nothing_else(postgres_server: Postgres, url: URL) -> None:
     """Each has a schema of its own, and a lock of its own."""
     first, second = store_at(url), store_at(url, "server2")
@@ -74,6 +76,7 @@ async def test_nodes_share_a_database_and_nothing_else(postgres_server: Postgres
     ) == ("recarga_server1\nrecarga_server2")
 
 
+@pytest.mark.slow
 async def test_who_loses_its_session_hears_of_it_at_once_and_writes_nothing_more(
     postgres_server: Postgres, url: URL
 ) -> None:
@@ -96,6 +99,7 @@ async def test_who_loses_its_session_hears_of_it_at_once_and_writes_nothing_more
     assert len(lost) == 1
 
 
+@pytest.mark.slow
 async def test_an_older_life_gets_nothing_in_though_the_lock_failed(url: URL, monkeypatch: pytest.MonkeyPatch) -> None:
     """As behind a pooler that gives every transaction another session: the epoch is a fence of its own."""
     first, second, lost = store_at(url), store_at(url), []
@@ -118,6 +122,7 @@ async def test_an_older_life_gets_nothing_in_though_the_lock_failed(url: URL, mo
     await second.close()
 
 
+@pytest.mark.slow
 async def test_a_read_finds_the_server_again_after_its_session_ended(postgres_server: Postgres, url: URL) -> None:
     """Reads have a session of their own, which may be replaced: it holds no lock."""
     store = store_at(url)
@@ -130,6 +135,7 @@ async def test_a_read_finds_the_server_again_after_its_session_ended(postgres_se
     await store.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("setting", "kind", "words"),
     [
@@ -151,6 +157,7 @@ async def test_a_database_that_would_not_keep_what_it_is_given_is_refused(
     await store.close()
 
 
+@pytest.mark.slow
 async def test_what_was_found_at_the_start_stays(url: URL) -> None:
     """Who turns durability off under a node that runs would make a liar of it."""
     store = store_at(url)
@@ -162,6 +169,7 @@ async def test_what_was_found_at_the_start_stays(url: URL) -> None:
     await store.close()
 
 
+@pytest.mark.slow
 async def test_time_limits_for_peoples_queries_do_not_apply(postgres_server: Postgres, url: URL) -> None:
     """A statement that is cancelled would stop the node, also one that only reads."""
     for name in ("statement_timeout", "lock_timeout"):
@@ -185,6 +193,7 @@ async def test_a_database_of_another_encoding_is_refused(postgres_server: Postgr
     postgres_server.sql("drop database latin with (force)")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "statement",
     [
@@ -204,6 +213,7 @@ async def test_a_database_whose_rows_make_no_sense_is_refused(
         store_at(url).open(NOW, LOADERS)
 
 
+@pytest.mark.slow
 async def test_other_tables_in_its_schema_are_refused_and_elsewhere_ignored(
     postgres_server: Postgres, url: URL
 ) -> None:
@@ -218,6 +228,7 @@ async def test_other_tables_in_its_schema_are_refused_and_elsewhere_ignored(
         store_at(url, "server2").open(NOW, LOADERS)
 
 
+@pytest.mark.slow
 async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: URL) -> None:
     """Two nodes with one history would be a fork."""
     await filled(url)
@@ -278,6 +289,7 @@ AS_SCHEMA_4 = f"""{AS_SCHEMA_5}
     update node set schema_version = 4;"""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "as_older",
     [AS_SCHEMA_4, AS_SCHEMA_5, AS_SCHEMA_6, AS_SCHEMA_7, AS_SCHEMA_8, AS_SCHEMA_9, AS_SCHEMA_10],
@@ -298,6 +310,7 @@ async def test_stations_and_cards_of_older_schemas_stay_as_they_are(
     assert recovered.loaded[load_stations].cards == [Card(id_tag="TAG", driver_id="ana", created_ms=1)]
 
 
+@pytest.mark.slow
 async def test_a_newer_schema_is_refused_and_left_alone(postgres_server: Postgres, url: URL) -> None:
     """A downgrade must not destroy what the newer version wrote."""
     await filled(url)
@@ -307,6 +320,7 @@ async def test_a_newer_schema_is_refused_and_left_alone(postgres_server: Postgre
     assert sql(postgres_server, url, "select epoch, schema_version from node") == "1|99"
 
 
+@pytest.mark.slow
 async def test_a_role_needs_no_more_than_a_schema_of_its_own(postgres_server: Postgres, url: URL) -> None:
     """Without one it must be allowed to make it, and says so if it is not."""
     database = url.database or ""
@@ -346,6 +360,7 @@ async def test_what_cannot_be_reached_is_said_without_the_password(
     assert "postgresql://bench@" in refused.value.path
 
 
+@pytest.mark.slow
 async def test_a_text_that_postgresql_cannot_hold_is_kept_all_the_same(url: URL) -> None:
     """The API takes none; if one got here nevertheless, it must not be what stops the node."""
     strange = "\x00a\x1a0\x1a1\\u0000"
@@ -360,6 +375,7 @@ async def test_a_text_that_postgresql_cannot_hold_is_kept_all_the_same(url: URL)
     await again.close()
 
 
+@pytest.mark.slow
 async def test_a_backup_is_restored_with_the_servers_own_tools(postgres_server: Postgres, url: URL) -> None:
     """As docs/guides/use_postgresql.md says: a dump of the schema, and the epoch rises."""
     await filled(url)

@@ -78,6 +78,7 @@ async def test_a_second_opening_is_refused_and_says_who_holds_it(tmp_path: Path)
     await again.close()
 
 
+@pytest.mark.slow
 async def test_another_process_is_named_and_its_death_frees_the_database(tmp_path: Path) -> None:
     """After a kill -9 nobody should have to remove a stale lock by hand."""
     code = (
@@ -265,6 +266,7 @@ async def test_keys_are_recovered_only_while_they_stand(tmp_path: Path) -> None:
     await again.close()
 
 
+@pytest.mark.slow
 async def test_the_writer_keeps_the_log_short(tmp_path: Path) -> None:
     """Although commits never pause, so that no checkpoint beside them reaches the log's end. They write 37 MB."""
     store = store_in(tmp_path)

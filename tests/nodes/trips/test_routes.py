@@ -178,6 +178,7 @@ CASES: dict[str, tuple[list[tuple[float, float, dict[str, Any]]], int, str, int 
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("wishes", "status", "slug", "stop"), CASES.values(), ids=CASES)
 async def test_a_refused_trip_names_the_stop_and_leaves_nothing_reserved(
     network: Network, wishes: list[tuple[float, float, dict[str, Any]]], status: int, slug: str, stop: int | None
@@ -202,6 +203,7 @@ MALFORMED: dict[str, Any] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stops", MALFORMED.values(), ids=MALFORMED)
 async def test_an_invalid_trip_is_refused_with_the_name_of_its_field(network: Network, stops: list[Wish]) -> None:
     """Before any owner is asked."""
@@ -211,6 +213,7 @@ async def test_an_invalid_trip_is_refused_with_the_name_of_its_field(network: Ne
     assert await network.busy() == []
 
 
+@pytest.mark.slow
 async def test_a_trip_may_have_twenty_stops(network: Network) -> None:
     """The limit itself is allowed."""
     stops = [network.wish(1 + at, point_id=(FIRST, SECOND)[at % 2]) for at in range(20)]
@@ -225,6 +228,7 @@ async def test_a_trip_without_a_key_is_refused(network: Network) -> None:
     assert await network.busy() == []
 
 
+@pytest.mark.slow
 async def test_an_unknown_trip_is_not_found(network: Network) -> None:
     """At this node, at the coordinator, and for another driver."""
     for name in ("server1.trip.t1-99", "server2.trip.t1-99"):

@@ -2,6 +2,8 @@
 
 import asyncio
 
+import pytest
+
 from nodes.domain.reservation import ReservationStatus
 from sim.scenario.faults import Crash, Partition
 from tests.nodes.trips.trip_world import HOUR_MS, TripWorld, body, kind, played
@@ -175,6 +177,7 @@ async def test_an_owner_that_dies_with_a_prepared_stop_keeps_it(world: TripWorld
     await world.eventually(lambda: world.statuses() == expected)
 
 
+@pytest.mark.slow
 @played()
 async def test_a_prepared_stop_outlives_its_window_while_nobody_can_be_asked(world: TripWorld) -> None:
     """To let it expire would be to decide alone."""

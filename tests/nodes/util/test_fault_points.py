@@ -71,6 +71,7 @@ class Bench:
         return self.actor.handle(Request(POINT, Reserve("ana", start_ms, start_ms + 30 * MINUTE), key))
 
 
+@pytest.mark.slow
 def test_the_places_in_the_list_are_those_in_the_code() -> None:
     """A place that nobody asks for would look explored and is not; one that is not listed cannot be switched on."""
     marked = [

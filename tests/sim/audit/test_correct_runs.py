@@ -3,6 +3,7 @@
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
@@ -16,6 +17,7 @@ def said_against(result: AuditResult) -> list[str]:
     return [line for promise in result.to_json().values() for each in promise["violations"] for line in each["story"]]
 
 
+@pytest.mark.slow
 @settings(max_examples=60, suppress_health_check=[HealthCheck.too_slow])
 @given(seed=st.integers(0, 2**32), vehicles=st.integers(1, 12), points=st.integers(1, 3), faults=st.booleans())
 def test_a_correct_run_passes_whatever_happens(seed: int, vehicles: int, points: int, faults: bool):
@@ -26,6 +28,7 @@ def test_a_correct_run_passes_whatever_happens(seed: int, vehicles: int, points:
     assert said_against(result) == []
 
 
+@pytest.mark.slow
 def test_a_long_correct_run_passes_every_check(tmp_path: Path):
     """Every promise that can be checked was checked often, so that none passes for lack of data."""
     result = RandomRun(7, vehicles=20).play(20_000).audit_in(tmp_path)
@@ -35,6 +38,7 @@ def test_a_long_correct_run_passes_every_check(tmp_path: Path):
     assert result.verdict is Verdict.PASS
 
 
+@pytest.mark.slow
 @settings(max_examples=30, suppress_health_check=[HealthCheck.too_slow])
 @given(seed=st.integers(0, 2**32), faults=st.booleans())
 def test_a_crowd_on_one_point_passes_the_search_for_an_order(seed: int, faults: bool):

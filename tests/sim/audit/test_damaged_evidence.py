@@ -7,6 +7,7 @@ from random import Random
 from tempfile import TemporaryDirectory
 from typing import Any
 
+import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
@@ -41,6 +42,7 @@ def replace_one(row: Row, value: Any, rng: Random) -> None:
     container[key] = deepcopy(value)  # a list put into itself is no JSON
 
 
+@pytest.mark.slow
 @settings(max_examples=50)
 @given(value=anything, choice=st.integers(0, 2**32), count=st.integers(1, 3))
 def test_any_value_in_the_history_is_survived(value: Any, choice: int, count: int):
@@ -52,6 +54,7 @@ def test_any_value_in_the_history_is_survived(value: Any, choice: int, count: in
         run.audit_in(Path(folder)).to_json()
 
 
+@pytest.mark.slow
 @settings(max_examples=50)
 @given(value=anything, choice=st.integers(0, 2**32))
 @example(value=":", choice=55_000)  # text in ``implausible_wh``

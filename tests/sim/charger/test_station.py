@@ -335,6 +335,7 @@ def test_whatever_happens_every_watt_hour_is_reported_once(seed, dialect):
     play(story, dialect=dialect, seed=seed)
 
 
+@pytest.mark.slow
 def test_a_seed_plays_the_same_again():
     """Explorations repeat failing runs, callback by callback."""
 

@@ -34,6 +34,7 @@ def hot(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
+@pytest.mark.slow
 def test_json_ends_with_the_capacity_and_its_audited_steps(hot: Path) -> None:
     *events, result = json.loads((hot / "said.json").read_text())
     best = max((step for step in result["steps"] if step["held"]), key=lambda step: step["vehicles_per_s"])
@@ -56,6 +57,7 @@ def test_the_page_fits_a_phone(hot: Path) -> None:
         assert "offered" in seen.tip
 
 
+@pytest.mark.slow
 def test_a_broken_promise_is_no_capacity(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def too_much(energy_wh: int, price_per_kwh_minor: int) -> int:
         return amounts.cost_minor(energy_wh, price_per_kwh_minor) + 1

@@ -58,6 +58,7 @@ def test_a_sweep_shows_revenue_as_money() -> None:
     assert [(row["measure"], row["currency"]) for row in rows if row["currency"]] == [(REVENUE, "EUR")] * 2
 
 
+@pytest.mark.slow
 def test_a_lower_price_is_a_difference_and_no_regression() -> None:
     dear, cheap = run("dear", "--set", f"{PRICE}=100"), run("cheap")
     said = recarga("compare", dear, cheap, "--fail-on-regression", "--out", "page.html")
@@ -70,6 +71,7 @@ def test_a_lower_price_is_a_difference_and_no_regression() -> None:
     assert (row.currency, row.after) == ("EUR", pytest.approx(row.before / 2, rel=0.002))
 
 
+@pytest.mark.slow
 def test_currencies_are_not_compared() -> None:
     said = recarga("compare", run("euro"), run("yen", "--set", "network.currency=JPY"), "--json")
     assert REVENUE not in [event.get("measure") for event in said.events]
@@ -103,6 +105,7 @@ def _without_revenue(data: Any) -> Any:
     return [_without_revenue(each) for each in data] if isinstance(data, list) else data
 
 
+@pytest.mark.slow
 def test_a_folder_without_revenue_is_compared_and_resumed() -> None:
     sweep("old")
     for file in Path("old").rglob("*.json"):
@@ -133,6 +136,7 @@ def table(name: str) -> dict[str, str]:
     return row
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("network", ["{nodes: 1}", "{nodes: 1, currency: EUR, kinds: [{max_power_w: 50000}]}"])
 def test_a_replay_without_prices_has_no_revenue(network: str) -> None:
     write_replay(network)

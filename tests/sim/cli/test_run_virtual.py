@@ -30,6 +30,7 @@ def _report(folder: str) -> dict[str, dict[str, object]]:
     return report
 
 
+@pytest.mark.slow
 def test_the_same_command_comes_to_the_same_hash(quick: Path) -> None:
     """That is what a trace hash is for; another seed comes to another."""
     hashes = []

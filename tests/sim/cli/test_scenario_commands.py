@@ -162,6 +162,7 @@ def test_version() -> None:
     assert recarga("version", "--json").events[0]["recarga"] == VERSION
 
 
+@pytest.mark.slow
 def test_the_command_as_a_process(good: Path, broken: Path, tmp_path: Path) -> None:
     """The exit code and the two outputs are what a shell sees; no colours where there is no terminal."""
     words = [sys.executable, "-m", "sim", "validate"]

@@ -53,6 +53,7 @@ def test_sessions_are_shown_with_the_rows_that_are_none(sessions: Path) -> None:
     assert "energy_kwh: column kWh" in text
 
 
+@pytest.mark.slow
 def test_the_scenario_that_show_prints_repeats_the_sessions(
     sessions: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -63,6 +63,7 @@ def test_a_sweep_names_the_limits_and_measures_that_it_cannot_check() -> None:
     assert "these limits are not checked" in Path("out/sweep.html").read_text()
 
 
+@pytest.mark.slow
 def test_a_sweep_warns_if_most_energy_is_delivered_after_the_time_it_measures() -> None:
     for _ in range(2):  # the second time from the results of the first
         (warning,) = sweep("depot.yaml", "short")[1]["warnings"]

@@ -12,6 +12,7 @@ from tests.sim.report.sample_runs import made
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated. .*:DeprecationWarning")
 
 
+@pytest.mark.slow
 def test_parts_of_captions(tmp_path: Path):
     from sim.report.figures.demand_figure import Strip
 

@@ -72,6 +72,7 @@ def test_warm_up_is_left_out_where_there_can_be_a_steady_state(members: dict[str
     assert usual_warm_up(spec) == warm_up
 
 
+@pytest.mark.slow
 def test_what_is_played_twice_comes_to_the_same_and_its_key_tells_settings_apart(tmp_path: Path) -> None:
     """In virtual time a result can be kept for good."""
     (cell,) = cells(tmp_path, 60.0)

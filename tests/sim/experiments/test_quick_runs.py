@@ -160,6 +160,7 @@ def test_random_scenarios_with_tariffs_have_the_same_result_without_files(seed: 
     assert_same_as_with_files(task, tmp_path / "run")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["supermarket", "depot", pytest.param("schedulers", marks=pytest.mark.long)])
 def test_the_sweeps_that_come_with_the_package_are_quick(name: str, tmp_path: Path) -> None:
     task = task_of(load_scenario(SCENARIOS / f"{name}.yaml").resolved)

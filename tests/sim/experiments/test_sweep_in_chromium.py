@@ -10,6 +10,7 @@ from tests.sim.experiments.test_summary import rising, summed
 from tests.sim.report.chromium import Window, open_sections, opened, visit
 
 
+@pytest.mark.slow
 def test_a_sweeps_page_opens_anywhere(tmp_path: Path) -> None:
     """No errors, no network, nothing wider than the window, on a desk and on a phone, with and without JavaScript."""
     write_sweep(summed(tmp_path, rising), tmp_path)
@@ -20,6 +21,7 @@ def test_a_sweeps_page_opens_anywhere(tmp_path: Path) -> None:
         assert "From one setting to the next" in seen.text
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("sweeps_in_process")
 def test_a_planner_sees_the_whole_table_on_a_desktop(tmp_path: Path) -> None:
     """Energy and revenue are its last columns."""

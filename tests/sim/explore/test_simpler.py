@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -74,6 +75,7 @@ def test_the_vehicles_of_sites_take_part_too() -> None:
     assert simplify.can_end_earlier(TINY)
 
 
+@pytest.mark.slow
 @given(
     st.integers(0, 50),
     st.lists(st.floats(2, 580), min_size=1, max_size=2),

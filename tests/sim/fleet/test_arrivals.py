@@ -66,6 +66,7 @@ def counted(rate_per_h: float, seed: int, duration_s: float = 7_200) -> int:
     return count_vehicles(Fleet(rate_per_h=rate_per_h), duration_s, Randomness(seed))
 
 
+@pytest.mark.slow
 def test_a_rate_gives_a_poisson_distributed_number_of_vehicles() -> None:
     """Mean and variance are both the rate times the time."""
     counts = [counted(50, seed) for seed in range(2_000)]

@@ -20,6 +20,7 @@ CHARGES = st.builds(
 TIMES_S = st.floats(0, 200_000)
 
 
+@pytest.mark.slow
 @settings(max_examples=400)
 @given(CHARGES, TIMES_S, TIMES_S)
 def test_energy_stays_within_power_times_time_and_room_and_never_falls(

@@ -91,6 +91,7 @@ def test_no_vehicle_returns_before_it_has_left() -> None:
     assert {clock(plan.leaves_s).hour for plan in plans} <= {9, 10, 11}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [ModelRun, VirtualRun])
 def test_a_shortfall_is_wanted_again_until_the_battery_is_empty(tmp_path: Path, kind: Any) -> None:
     """Ten hours at 2 kW give 20 of the 30 kWh a day. The battery has 50."""

@@ -199,6 +199,7 @@ def test_when_the_run_closes_vehicles_unplug() -> None:
     assert city.fate == "served"
 
 
+@pytest.mark.slow
 async def test_a_fleet_on_a_real_node(tmp_path: Path) -> None:
     """All vehicles finish, and the node agrees with their history."""
     classes = [{"lead_s": {"uniform": [0, 200]}, "stay_s": {"uniform": [60, 120]}, "patience_s": 400}]

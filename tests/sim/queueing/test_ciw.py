@@ -44,6 +44,7 @@ def by_ciw(plans: list[tuple[float, float]], points: int, *, queues: bool) -> li
     return waits
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("site", "seed"),
     [

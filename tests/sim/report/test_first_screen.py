@@ -30,6 +30,7 @@ def test_the_first_charts_follow_the_question(
     assert 3 <= len(charts) <= 4
 
 
+@pytest.mark.slow
 def test_every_chart_is_shown_once_and_every_section_has_a_key_figure(reported: Reported) -> None:
     report = reported("ordinary")[0]
     page = read_page(render(report))
@@ -47,6 +48,7 @@ def test_a_violation_is_told_without_a_click(reported: Reported) -> None:
     assert "driver-3 was told: 201 RESERVED" in text
 
 
+@pytest.mark.slow
 def test_every_failed_limit_is_named_without_a_click(reported: Reported) -> None:
     """The verdict names only the first three."""
     report = reported("ordinary")[0]

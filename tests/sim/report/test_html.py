@@ -27,6 +27,7 @@ def html(request: pytest.FixtureRequest, reported: Reported) -> str:
     return (reported(request.param)[1] / "report.html").read_text()
 
 
+@pytest.mark.slow
 def test_the_page_refers_to_nothing_but_the_tables_beside_it(html: str) -> None:
     """It is mailed around and opened on trains."""
     page = read_page(html)

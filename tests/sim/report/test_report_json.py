@@ -71,6 +71,7 @@ def test_figures_about_the_same_thing_agree(reported: Reported) -> None:
     assert sum(node.energy_wh for node in report.nodes) == sum(point.energy_wh for point in report.points)
 
 
+@pytest.mark.slow
 def test_writing_again_replaces_what_was_there(tmp_path: Path) -> None:
     folder = ordinary().write(tmp_path / "run")
     report = build_report(folder, KEPT)

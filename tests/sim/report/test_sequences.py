@@ -193,6 +193,7 @@ def test_row_locks_are_held_one_after_the_other_and_refusals_fall_within(tmp_pat
         assert all(any(first < at < last for first, last in locks) for at in busy)
 
 
+@pytest.mark.slow
 def test_a_double_booking_is_drawn_with_both_winners(tmp_path: Path) -> None:
     report = _crowds(tmp_path, "none")
     diagram = report.diagrams[0]
@@ -207,6 +208,7 @@ def test_a_double_booking_is_drawn_with_both_winners(tmp_path: Path) -> None:
     assert "Main charts" not in render(report)
 
 
+@pytest.mark.slow
 def test_a_trip_is_prepared_at_every_owner_before_its_decision(tmp_path: Path) -> None:
     report = _played(
         tmp_path,

@@ -37,6 +37,7 @@ def test_plain_output_can_be_read_by_programs(tmp_path: Path) -> None:
     assert "Again: recarga run made.yaml --seed 7" in lines
 
 
+@pytest.mark.slow
 def test_a_terminal_gets_the_same_figures_in_colour(tmp_path: Path) -> None:
     plain = _printed(tmp_path / "plain", ordinary(), KEPT, terminal=False)
     rich = _printed(tmp_path / "rich", ordinary(), KEPT, terminal=True)
@@ -55,6 +56,7 @@ def test_a_row_tells_trips_and_one_tells_those_given_back(tmp_path: Path) -> Non
     assert rows == [["trip", "1", "1", "0", "0", "0"], ["cancel", "trip", "1", "1", "0", "0", "0"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("terminal", [False, True])
 def test_violations_are_told(tmp_path: Path, terminal: bool) -> None:
     text = _printed(tmp_path, ordinary(), BROKEN, terminal=terminal, width=200)

@@ -27,6 +27,7 @@ def report_of(world, path, power, kind=None, **more):
     return report
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("power", "kind"),
     [

@@ -30,6 +30,7 @@ def test_a_night_with_60_kw_gives_what_power_times_hours_allow(tmp_path: Path) -
     assert sum(missing_wh) == pytest.approx(190_000, abs=60_000)
 
 
+@pytest.mark.slow
 def test_known_departures_help_in_the_offices_car_park(tmp_path: Path) -> None:
     unknown, known = (
         sum(shortfalls_wh(tmp_path / knows, "schedulers", f"network.sites.0.power.knows_departures={knows}"))

@@ -61,6 +61,7 @@ def reasons(report: Report) -> dict[str, set[str]]:
     return {each.action: set(each.reasons) for each in report.stations.actions if each.reasons}
 
 
+@pytest.mark.slow
 async def test_the_energy_of_transactions_equals_the_bills_of_another_central_system(tmp_path: Path) -> None:
     changes = short("per_node=6", "ocpp201_share=0.5", "storms=[{at_s: 2}]", duration_s=3)
     async with central_system() as system:
@@ -136,6 +137,7 @@ async def test_whatever_a_central_system_does_is_counted_and_the_run_ends(tmp_pa
     assert "on fire" not in (tmp_path / "ocpp.jsonl").read_text()
 
 
+@pytest.mark.slow
 async def test_a_run_in_which_no_station_is_accepted_proves_nothing(tmp_path: Path) -> None:
     async def never_answer(_station: Any, _action: str) -> None:
         await asyncio.Event().wait()
@@ -145,6 +147,7 @@ async def test_a_run_in_which_no_station_is_accepted_proves_nothing(tmp_path: Pa
     assert (report.verdict, "accepted no station" in report.explanation) == ("INVALID", True)
 
 
+@pytest.mark.slow
 async def test_passwords_and_cards_are_used_and_never_shown(tmp_path: Path) -> None:
     accounts = tmp_path / "accounts.csv"
     accounts.write_text("\ufeffID;Password;Cards\r\nCP 1;secret-one;TAGONE\r\nCP2;secret-two;TAGTWO\r\n")
@@ -234,6 +237,7 @@ def test_limits_on_stations_say_what_is_wrong(limit: str, message: str) -> None:
         parse_limit(limit)
 
 
+@pytest.mark.slow
 def test_stations_connect_along_the_ramp_and_come_back_after_a_storm_in_virtual_time(tmp_path: Path) -> None:
     storms = "network.stations.storms=[{at_s: 50, for_s: 10, share: 0.5, restart: true}]"
     loaded = load_scenario(SCENARIO, ["network.stations.per_node=10", storms])

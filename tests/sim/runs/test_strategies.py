@@ -20,6 +20,7 @@ def play(folder: Path, strategy: str, *changes: str) -> AuditResult:
     return audit(folder)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("strategy", ["mailbox", "row_lock", "optimistic"])
 def test_strategies_with_concurrency_control_keep_every_promise(tmp_path: Path, strategy: str) -> None:
     """Also with crashes, torn writes and repeated requests."""
@@ -27,6 +28,7 @@ def test_strategies_with_concurrency_control_keep_every_promise(tmp_path: Path, 
     assert found.verdict is Verdict.PASS, found.to_json()
 
 
+@pytest.mark.slow
 def test_without_concurrency_control_the_audit_finds_double_bookings(tmp_path: Path) -> None:
     found = play(tmp_path / "run", "none")
     assert found.promises["P1"].verdict is Verdict.FAIL

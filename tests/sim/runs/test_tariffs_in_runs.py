@@ -159,6 +159,7 @@ def mixed(**site: Any) -> Data:
     return scenario
 
 
+@pytest.mark.slow
 def test_model_and_nodes_give_the_same_revenue(tmp_path: Path) -> None:
     """Requests take time only with nodes, which may move a bill by a second."""
     model, nodes = (played(mixed(), tmp_path / mode, mode) for mode in ("model", "virtual"))

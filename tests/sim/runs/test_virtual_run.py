@@ -54,6 +54,7 @@ def test_seeds_with_faults_pass_and_repeat_in_another_process(tmp_path: Path) ->
         assert again.stdout.strip() == result.trace_hash
 
 
+@pytest.mark.slow
 def test_a_run_through_the_http_api_passes(tmp_path: Path) -> None:
     """With validation, headers and problem details."""
     changes = ["virtual.through_api=true", "fleet.vehicles=25"]

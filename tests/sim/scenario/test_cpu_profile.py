@@ -27,6 +27,7 @@ def scenario(tmp_path: Path) -> Path:
     return path
 
 
+@pytest.mark.slow
 def test_a_run_names_its_profile_tests_latency_and_replays_without_the_file(scenario: Path) -> None:
     out = scenario.with_name("run")
     assert recarga("run", scenario, "--out", out).code == 0
@@ -74,6 +75,7 @@ def test_shared_cores_need_a_profile(scenario: Path) -> None:
         load_scenario(scenario, ["virtual.cpu=none", "virtual.cores=2"])
 
 
+@pytest.mark.slow
 def test_a_run_of_a_version_without_profiles_is_reported_and_replayed_without_one(scenario: Path) -> None:
     scenario.write_text(scenario.read_text().replace("virtual: {cpu: machine.yaml}\n", ""))
     out, loaded = RunFolder(scenario.with_name("run")), load_scenario(scenario)

@@ -178,6 +178,7 @@ PIECES = st.sampled_from(
 )  # fmt: skip
 
 
+@pytest.mark.slow
 @settings(max_examples=150, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(st.lists(PIECES, max_size=12).map("".join) | st.text(max_size=40) | st.binary(max_size=40))
 def test_any_file_is_valid_or_raises_a_document_error(tmp_path: Path, content: str | bytes) -> None:

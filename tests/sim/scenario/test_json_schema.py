@@ -40,6 +40,7 @@ def test_every_scenario_of_the_project_is_valid_and_names_its_schema(path: Path,
     assert fleet.size + len(fleet.city.stations) >= 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", COMMITTED, ids=lambda path: path.stem)
 def test_editors_find_nothing_wrong_with_the_scenarios_of_the_project(path: Path) -> None:
     """They check formats, too."""
@@ -55,6 +56,7 @@ def test_there_are_scenarios() -> None:
     assert {"smoke", "rush_hour"} <= {path.stem for path in COMMITTED}
 
 
+@pytest.mark.slow
 def test_the_committed_schema_is_up_to_date() -> None:
     """``make schemas`` updates it."""
     committed = (SCENARIOS / "scenario.schema.json").read_text()

@@ -54,6 +54,7 @@ def test_the_examples_are_valid_scenarios() -> None:
         document.with_data(data).validate(Scenario)
 
 
+@pytest.mark.slow
 def test_the_committed_page_is_up_to_date() -> None:
     """``make schemas`` updates it."""
     command = [sys.executable, "-P", "-m", "sim.scenario.reference_page"]
@@ -75,6 +76,7 @@ def test_values_are_written_as_in_a_scenario(value: object, text: str) -> None:
     assert yaml_flow(value) == text  # type: ignore[arg-type]
 
 
+@pytest.mark.slow
 def test_show_searches_the_keys() -> None:
     said = recarga("show", "--keys", "look_radius searches")
     assert (said.code, said.out.splitlines()) == (

@@ -142,6 +142,7 @@ PLAIN = st.recursive(
 )  # fmt: skip
 
 
+@pytest.mark.slow
 @settings(max_examples=150, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(st.dictionaries(st.text(min_size=1, max_size=8), PLAIN, min_size=1, max_size=3))
 def test_every_value_is_written_so_that_it_is_read_back_unchanged(tmp_path: Path, data: dict[str, object]) -> None:

@@ -87,6 +87,7 @@ def test_every_shipped_scenario_has_a_summary() -> None:
         assert summary_of(path).endswith((".", "=FILE"))
 
 
+@pytest.mark.slow
 def test_the_wheel_has_the_scenarios_the_migrations_and_the_texts(tmp_path: Path) -> None:
     """An installed package finds them, and takes none from the current folder."""
     subprocess.run([sys.executable, "-m", "hatchling", "build", "-t", "wheel", "-d", tmp_path], cwd=ROOT, check=True)

@@ -40,6 +40,7 @@ def _scaled(found: Estimate | None, factor: float) -> Estimate:
     return Estimate(found.value, found.half_width * factor, found.count)
 
 
+@pytest.mark.slow
 def test_95_of_100_intervals_hold_a_difference_of_unequal_variances() -> None:
     """Welch's degrees of freedom are less than those of either."""
 

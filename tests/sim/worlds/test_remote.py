@@ -42,6 +42,7 @@ async def test_a_run_waits_for_the_export_of_another() -> None:
         assert await read_head(session, str(server.make_url("")).rstrip("/")) == {"node": "server1"}
 
 
+@pytest.mark.slow
 async def test_a_slow_first_response_does_not_falsify_the_rate_of_a_clock(tmp_path: Path) -> None:
     delays_s = [0.6]
 

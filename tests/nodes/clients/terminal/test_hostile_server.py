@@ -37,6 +37,7 @@ async def _hostile(request: web.Request) -> web.StreamResponse:
     return await problem(404, _EVIL)(request)
 
 
+@pytest.mark.slow
 async def test_escape_sequences_and_markup_from_a_server_are_shown_as_text() -> None:
     async with server(_hostile) as evil, running_app(evil.url, size=(140, 40), is_live=False) as terminal:
         await terminal.shows("�]0;evil��31m�[bold red]x[/]")
@@ -68,6 +69,7 @@ async def test_an_authentication_error_is_shown_in_the_status_bar(status: int, k
         await terminal.shows(words)
 
 
+@pytest.mark.slow
 async def test_a_token_that_expires_while_charging_does_not_end_the_application() -> None:
     """The dialog shows the error; the session continues without it."""
     async with server(problem(401, "unauthenticated")) as closed, running_app(closed.url, is_live=False) as terminal:

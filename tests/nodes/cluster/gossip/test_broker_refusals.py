@@ -77,6 +77,7 @@ async def test_a_refused_login(broker: Any, tmp_path: Path, caplog: pytest.LogCa
     assert "s3cret" not in caplog.text
 
 
+@pytest.mark.slow
 async def test_a_refused_subscription(broker: Any, tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     """The node still publishes, and knows that its view is stale."""
     attempts, subscribe = [], broker.add_subscription
@@ -99,6 +100,7 @@ async def test_a_refused_subscription(broker: Any, tmp_path: Path, caplog: pytes
     assert len(warnings(caplog)) == 2
 
 
+@pytest.mark.slow
 async def test_an_access_list_of_mosquitto_that_forbids_everything(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -263,6 +263,7 @@ JSON = st.recursive(
 MEMBERS = st.sampled_from([*ATTRIBUTES, "pointseq", "data.id", "data.life", "data.url", "data.busy", "data.next_free"])
 
 
+@pytest.mark.slow
 @settings(max_examples=40)
 @given(st.lists(st.tuples(st.sampled_from(list(lawful())), MEMBERS, JSON), max_size=12))
 def test_each_message_is_counted_once_and_no_version_goes_back(

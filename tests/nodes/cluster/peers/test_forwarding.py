@@ -57,6 +57,7 @@ async def test_an_owner_that_dies_during_a_request_leaves_the_outcome_unknown(
         assert len(owner.seen) == 1
 
 
+@pytest.mark.slow
 async def test_a_hanging_owner_delays_the_caller_by_its_timeout_only(tmp_path: Path) -> None:
     """The owner gets a slightly shorter one. Meanwhile this node keeps serving."""
     async with strange_owner(hang) as owner, node_before(owner.url, tmp_path) as node:
@@ -89,6 +90,7 @@ async def test_the_owner_gets_the_remaining_time_of_the_caller(tmp_path: Path) -
         assert timeouts_ms[-1] == 1_000, "a caller's own is never taken for less"
 
 
+@pytest.mark.slow
 async def test_several_requests_for_one_caller_share_its_timeout(tmp_path: Path) -> None:
     """The legacy API asks the owner twice."""
     points = answers("200 OK", b'{"items":[{"id":"server2.a"}],"next_cursor":null}')
@@ -124,6 +126,7 @@ async def test_an_overloaded_owners_response_is_passed_on(tmp_path: Path, status
             assert reply.body == {"type": "urn:recarga:problem:point-busy", "title": "busy", "outcome": "none"}
 
 
+@pytest.mark.slow
 async def test_a_full_or_stopping_owners_response_is_passed_on(tmp_path: Path) -> None:
     """Its breaker stays closed, because it responds."""
     async with running_node(tmp_path, "server2") as owner, node_before(owner.url, tmp_path) as node:
@@ -143,6 +146,7 @@ async def test_a_full_or_stopping_owners_response_is_passed_on(tmp_path: Path) -
         assert (await node.reserve(**FAR)).status == 201
 
 
+@pytest.mark.slow
 async def test_many_requests_share_few_connections(tmp_path: Path) -> None:
     async with running_node(tmp_path, "server2") as owner, counting_relay(owner.url) as relay:
         await owner.create("a")
@@ -157,6 +161,7 @@ async def test_many_requests_share_few_connections(tmp_path: Path) -> None:
             assert relay.connections <= at_once
 
 
+@pytest.mark.slow
 async def test_requests_to_an_owner_that_is_down_fail_at_once_after_some_failures(tmp_path: Path) -> None:
     """And succeed soon after it is back."""
     limits = Limits(breaker_failures=2, breaker_pause_ms=1_500)
@@ -217,6 +222,7 @@ async def test_invalid_headers_of_the_owner_are_not_passed_on(tmp_path: Path) ->
         assert not {"ETag", "Location", "Retry-After"} & set(reply.headers)
 
 
+@pytest.mark.slow
 async def test_nodes_that_take_each_other_for_the_owner_forward_once(tmp_path: Path) -> None:
     """The second one responds ``misdirected``."""
     async with running_node(tmp_path, "server1") as one, running_node(tmp_path, "server2") as two:
@@ -237,6 +243,7 @@ async def test_a_node_configured_as_its_own_peer_forwards_once(tmp_path: Path) -
         assert b'operation="reserve",status="421"} 2.0' in node.node.metrics.text()
 
 
+@pytest.mark.slow
 async def test_a_retry_through_another_node_gets_the_first_response(tmp_path: Path) -> None:
     """P4: the first response came too late. Also with a key that contains quotes."""
     async with running_node(tmp_path, "server2") as owner:

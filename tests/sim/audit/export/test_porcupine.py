@@ -17,6 +17,7 @@ def operations(tmp_path: Path) -> list[dict[str, Any]]:
     return [orjson.loads(line) for line in export(run.write(tmp_path), "porcupine")]
 
 
+@pytest.mark.slow
 def test_every_operation_has_the_members_of_the_go_type(operations: list[dict[str, Any]]):
     """With the names of the Go type. Call and return are lines of the history, in this order."""
     assert len(operations) > 300

@@ -98,6 +98,7 @@ def test_a_commit_is_not_visible_before_it_is_durable(tmp_path: Path) -> None:
     with_disk(tmp_path, body)
 
 
+@pytest.mark.slow
 def test_a_crash_leaves_a_whole_batch_or_none(tmp_path: Path) -> None:
     """Whatever part of it was on the disk. Earlier batches stay."""
     fates: Counter[str] = Counter()
@@ -198,6 +199,7 @@ def test_a_commit_completes_although_its_caller_was_cancelled(tmp_path: Path) ->
     assert found_again(tmp_path) == 1
 
 
+@pytest.mark.slow
 def test_a_copy_during_a_commit_is_like_a_disk_after_a_crash(tmp_path: Path) -> None:
     """The original is not affected."""
     fates: list[str | None] = []

@@ -28,6 +28,7 @@ def play(folder: Path, *changes: str) -> tuple[list[dict[str, Any]], str]:
     return [transaction for station in stations for transaction in station["transactions"]], result.trace_hash
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("share", [0, 1])
 def test_everything_is_billed_while_connections_break_and_the_node_crashes(tmp_path: Path, share: int) -> None:
     """In both versions of OCPP, and the same again with the same seed."""
@@ -37,6 +38,7 @@ def test_everything_is_billed_while_connections_break_and_the_node_crashes(tmp_p
     assert play(tmp_path / "other", *changes) == (transactions, trace_hash)
 
 
+@pytest.mark.slow
 def test_stations_are_offline_and_restart(tmp_path: Path) -> None:
     """With and without their memory."""
     faults = (
@@ -52,6 +54,7 @@ def test_stations_are_offline_and_restart(tmp_path: Path) -> None:
     assert any(each["is_forgotten"] for each in transactions)
 
 
+@pytest.mark.slow
 def test_points_of_stations_are_read_from_every_node_in_the_end(tmp_path: Path) -> None:
     """Otherwise the audit would judge their liveness by requests with the drivers' short timeouts alone."""
     play(tmp_path, "network.nodes=2")
@@ -79,6 +82,7 @@ def test_everything_is_billed_with_quirks(tmp_path: Path, share: int, quirks: st
     assert trace in (tmp_path / "nodes" / "stations.log").read_text()
 
 
+@pytest.mark.slow
 def test_stations_get_quirks_that_fit_their_version_and_each_other(tmp_path: Path) -> None:
     """The scenario lists all, so that explorations draw each."""
     assert load_scenario(Path("scenarios/stations.yaml")).scenario.network.stations.quirks == list(Quirk)

@@ -2,6 +2,7 @@
 
 from fractions import Fraction
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -37,6 +38,7 @@ def hold(each, moment):
     )
 
 
+@pytest.mark.slow
 @given(st.lists(restrictions, min_size=1, max_size=12), st.lists(moments, min_size=10, max_size=10))
 def test_the_elements_that_hold_are_found(all_restrictions, tried):
     price = Component("ENERGY", Fraction(1))
