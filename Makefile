@@ -28,6 +28,8 @@ run: $(VENV)/.run ## run scenarios/city_evening.yaml (or SCENARIO=...), audit it
 network: $(VENV)/.run ## run three nodes and a broker on this machine, without Docker, until Ctrl-C
 	$(BIN)/recarga up
 
+# The quick tests hardly wait, and each further worker collects all tests once more.
+test: WORKERS = 2
 test: $(VENV)/.dev check ## run 'make check', then the quick tests
 	$(BIN)/python -m pytest -m 'not (long or slow or system)' $(PARALLEL) $(PYTEST_ARGS)
 
@@ -62,7 +64,7 @@ LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test
 	$(addprefix tests/sim/, cli/test_run.py cli/test_show_workbooks.py cli/test_sweep_dask.py queueing/test_ciw.py report/test_tables.py \
 	runs/test_virtual_run.py scenario/test_load.py) tests/recarga/test_frames.py tests/test_notebook.py
 
-# Tests wait half of the time, so four workers use two cores. The tests of a file share expensive fixtures, so they run in
+# The other tests wait half of the time, so four workers use two cores. The tests of a file share expensive fixtures, so they run in
 # one worker. Tests of containers run one by one, because they use fixed ports; and never beside other tests with a browser,
 # because new network interfaces make Chromium abort page loads.
 WORKERS ?= 4

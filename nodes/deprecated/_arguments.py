@@ -62,15 +62,11 @@ ARGUMENTS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.clients.terminal.keyed_table": {"KeyedTable.fill": {"heads": "headers"}},
     "nodes.clients.terminal.live": {"LiveUpdates.__init__": {"board": "state"}},
     "nodes.clients.terminal.panes": {
-        "MinePane.__init__ NodesPane.__init__ OperatorPane.__init__ TripPane.__init__": {
-            "board": "state",
-            "speech": "localizer",
-        },
         "StatusBar.__init__": {"speech": "localizer"},
         "StatusBar.show": {"board": "state"},
     },
     "nodes.clients.terminal.point_form": {"empty_values new_fields values_of change_fields": {"speech": "localizer"}},
-    "nodes.clients.terminal.points_pane": {"PointsPane.__init__": {"board": "state", "speech": "localizer"}},
+    "nodes.clients.terminal.widgets": {"Pane.__init__": {"board": "state", "speech": "localizer"}},
     "nodes.cluster.event_stream": {"own_event_item": {"stamped": "journal_event"}},
     "nodes.cluster.gossip.publisher": {"GossipPublisher.__init__": {"server": "node_actor"}},
     "nodes.cluster.gossip.replication": {

@@ -8,6 +8,8 @@ from bench import compare_scale
 from bench.virtual_process import Figures, measure, outcomes_in
 from sim.scenario.load import scenario_from_data
 
+pytestmark = pytest.mark.slow
+
 HOURS = {
     "name": "hours",
     "time": {"duration_s": 10_800, "drain_s": 3_600},
@@ -22,7 +24,6 @@ def turns() -> dict[str, Figures]:
     return {model: measure(model, loaded) for model in ("full", "model")}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("what", ["reserve ok", "reserve fail", "start ok", "stop ok", "fate served"])
 def test_both_worlds_do_the_same_work(turns: dict[str, Figures], what: str) -> None:
     """A ratio between runs in which different things happen would mean nothing."""

@@ -14,6 +14,8 @@ from tests.nodes.attacks.network import Network, network
 from tests.nodes.brokers import TestBroker, new_broker
 from tests.nodes.cluster.peers.strange_owner import hang, strange_owner
 
+pytestmark = pytest.mark.slow
+
 SOON_S = 60
 
 
@@ -39,7 +41,6 @@ async def heard(net: Network, outcome: str, at: str = "server1") -> int:
     return int(float(line.rpartition(" ")[2]))
 
 
-@pytest.mark.slow
 async def test_a_message_about_anothers_points_is_refused_and_counted(tmp_path: Path, broker: TestBroker) -> None:
     """On another node's topic, of another node, of the reader itself; and what is no message at all."""
     async with network(tmp_path, "server1", "server2", broker=broker.url) as net:
@@ -75,7 +76,6 @@ async def test_a_message_about_anothers_points_is_refused_and_counted(tmp_path: 
         assert (await net.caller().reserve("server2.a")).status == 201
 
 
-@pytest.mark.slow
 async def test_a_well_made_lie_makes_a_view_stale_and_no_booking_wrong(tmp_path: Path, broker: TestBroker) -> None:
     """P6: where the broker lets a stranger speak as another node, the owner still decides, and its word wins."""
     async with network(tmp_path, "server1", "server2", broker=broker.url) as net:

@@ -37,6 +37,8 @@ from tests.nodes.contracts.author import NOW, SPEC, Author, numbered_batch
 from tests.nodes.contracts.playing import played
 from tests.nodes.contracts.store_worlds import StoreWorld, VirtualStoreWorld, store_world
 
+pytestmark = pytest.mark.slow
+
 HOUR = 3_600_000
 
 
@@ -360,7 +362,6 @@ async def test_what_was_just_appended_is_found(world: StoreWorld) -> None:
     await store.close()
 
 
-@pytest.mark.slow
 @on_disk
 @played
 async def test_the_epoch_rises_though_nothing_else_happens(world: StoreWorld) -> None:
@@ -372,7 +373,6 @@ async def test_the_epoch_rises_though_nothing_else_happens(world: StoreWorld) ->
     await store.close()
 
 
-@pytest.mark.slow
 @pytest.mark.long_except("0")
 @on_disk
 @pytest.mark.parametrize("seed", range(3))
@@ -452,7 +452,6 @@ async def test_a_closed_store_takes_nothing_and_tells_nothing(world: StoreWorld)
     await again.close()
 
 
-@pytest.mark.slow
 @on_disk
 @played
 async def test_a_store_that_is_open_is_not_opened_again(world: StoreWorld) -> None:

@@ -6,6 +6,7 @@
 import os
 from typing import Any
 
+import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule
@@ -35,6 +36,8 @@ from tests.nodes.domain.examples import DAY_MS, MINUTE_MS, POINT_ID, SECOND_MS, 
 from tests.nodes.domain.naive_energy import Charge, limit_wh
 from tests.nodes.domain.naive_model import NaiveModel
 from tests.nodes.domain.recorded_point import RecordedPoint
+
+pytestmark = pytest.mark.slow
 
 GRID_MS = 5 * MINUTE_MS
 NUDGES_MS = st.sampled_from([0, 0, 0, 0, 0, 0, -1, 1])

@@ -15,6 +15,8 @@ from nodes.store.backup import back_up
 from tests.nodes.commands import Result, run_command
 from tests.nodes.running import running_node
 
+pytestmark = pytest.mark.slow
+
 RESERVATIONS = 5
 
 
@@ -142,7 +144,6 @@ def test_a_copy_with_a_log_beside_it_is_refused(tmp_path: Path) -> None:
     assert "taken.db-wal" in done.stderr
 
 
-@pytest.mark.slow
 async def test_a_database_that_is_served_is_not_replaced(tmp_path: Path, copy: bytes) -> None:
     """The node would go on with memory that the disk does not have."""
     async with running_node(tmp_path / "data") as client:

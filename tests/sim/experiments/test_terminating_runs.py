@@ -10,7 +10,7 @@ from sim.experiments.model import SweepReport
 from sim.experiments.page import read_sweep
 from tests.sim.runs.test_defaults import DAY_S, yard
 
-pytestmark = pytest.mark.usefixtures("sweeps_in_process")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("sweeps_in_process")]
 COUNT = "network.sites.0.chargers.count"
 
 
@@ -49,7 +49,6 @@ def test_the_answer_is_about_the_figures_of_the_table(tmp_path: Path, warm_up: s
     assert any("--warm-up none" in text for text in report.assumptions) == is_cut
 
 
-@pytest.mark.slow
 def test_sweeps_and_comparisons_name_what_cut_their_runs(tmp_path: Path) -> None:
     whole = swept(tmp_path / "whole", yard({"ready_by": "08:00"}))
     cut = swept(tmp_path / "cut", yard({"ready_by": "08:00"}, time={"drain_s": 600}))
@@ -63,14 +62,12 @@ def test_sweeps_and_comparisons_name_what_cut_their_runs(tmp_path: Path) -> None
     assert "time.drain_s" in compared.report().read_text()
 
 
-@pytest.mark.slow
 def test_a_small_share_of_energy_after_the_last_arrival_is_named_too(tmp_path: Path) -> None:
     report = swept(tmp_path, yard({"stay_s": 3_600}, time={"duration_s": 21_600}))
     assert report.warnings == []
     assert any("of the energy was delivered after time.duration_s" in text for text in report.assumptions)
 
 
-@pytest.mark.slow
 def test_a_depot_is_told_that_its_number_of_vans_is_drawn(tmp_path: Path) -> None:
     scenario = yard({"ready_by": "06:00"}, slo=["satisfied_share >= 100 %"])
     site = scenario["network"]["sites"][0]
@@ -82,7 +79,6 @@ def test_a_depot_is_told_that_its_number_of_vans_is_drawn(tmp_path: Path) -> Non
     assert ": 100 % of the drivers leave" in report.answer
 
 
-@pytest.mark.slow
 def test_a_sweep_repeats_the_warnings_about_its_scenario(tmp_path: Path) -> None:
     with pytest.warns(UserWarning, match="below 1 kW"):
         report = swept(tmp_path, yard({"stay_s": 600}, chargers={"max_power_w": 22}))

@@ -13,6 +13,8 @@ from sim.report.model import Report
 from tests.sim.report.conftest import Reported
 from tests.sim.report.page import read_page
 
+pytestmark = pytest.mark.slow
+
 HOUR_MS = 3_600_000
 
 

@@ -13,6 +13,8 @@ from sim.report.model import Report
 from tests.sim.measure.made_run import MadeRun
 from tests.sim.report.sample_runs import BROKEN, KEPT, all_unknown, none_accepted, nothing_asked, one_second, ordinary
 
+pytestmark = pytest.mark.slow
+
 
 def _report(run: MadeRun, tmp_path: Path, promises: dict[str, Any]) -> Report:
     return build_report(run.write(tmp_path / "run"), promises)

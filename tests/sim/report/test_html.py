@@ -15,6 +15,8 @@ from tests.sim.report.conftest import Reported
 from tests.sim.report.page import read_page
 from tests.sim.report.sample_runs import BROKEN, HOSTILE, KEPT, RUNS, hostile_names
 
+pytestmark = pytest.mark.slow
+
 SIZE_MAX = 1_500_000
 
 
@@ -27,7 +29,6 @@ def html(request: pytest.FixtureRequest, reported: Reported) -> str:
     return (reported(request.param)[1] / "report.html").read_text()
 
 
-@pytest.mark.slow
 def test_the_page_refers_to_nothing_but_the_tables_beside_it(html: str) -> None:
     """It is mailed around and opened on trains."""
     page = read_page(html)

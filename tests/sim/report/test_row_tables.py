@@ -20,6 +20,8 @@ from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario, scenario_from_data
 from tests.sim.measure.made_run import MadeRun
 
+pytestmark = pytest.mark.slow
+
 DOCUMENTED = Path(__file__).parents[3] / "docs/reference/tables.md"
 SCENARIO = {
     "name": "mixed",
@@ -54,7 +56,6 @@ def played(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
     return report, folder.path
 
 
-@pytest.mark.slow
 def test_vehicles_add_up_to_the_classes_of_the_report(played: tuple[Report, Path]) -> None:
     report, folder = played
     vehicles = rows_of(folder, "vehicles")
@@ -140,7 +141,6 @@ def test_text_stays_text(tmp_path: Path) -> None:
     assert parquet.read_table(folder / "tables" / "vehicles.parquet")["class"].to_pylist()[1] == "NA"
 
 
-@pytest.mark.slow
 def test_rows_are_not_kept_in_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     run = MadeRun()
     for number in range(5_000):

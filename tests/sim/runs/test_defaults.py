@@ -12,6 +12,8 @@ from sim.report.answers import shortage
 from sim.report.files import read_report
 from sim.report.model import Report
 
+pytestmark = pytest.mark.slow
+
 DAY_S = 86_400
 Mode = Literal["model", "virtual"]
 both_modes = pytest.mark.parametrize("mode", ["model", "virtual"])

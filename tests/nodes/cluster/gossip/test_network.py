@@ -17,7 +17,7 @@ from tests.nodes.brokers import TestBroker, new_broker
 from tests.nodes.running import Client, running_node
 from tests.nodes.stations.stations import connected
 
-pytestmark = pytest.mark.long_for("mosquitto")
+pytestmark = [pytest.mark.slow, pytest.mark.long_for("mosquitto")]
 
 LIMITS = Limits(broker_retry_ms=(20, 200), broker_timeout_s=1.0, digest_ms=100)
 
@@ -62,7 +62,6 @@ async def sees(client: Client, point_id: str, **facts: object) -> bool:
     )
 
 
-@pytest.mark.slow
 async def test_every_node_lists_the_points_of_all(network: Network) -> None:
     one, two = await network.node("server1"), await network.node("server2")
     await one.create("a")
@@ -84,7 +83,6 @@ async def test_a_new_node_receives_earlier_messages(network: Network) -> None:
     await eventually(lambda: sees(two, "server1.a", stale=False))
 
 
-@pytest.mark.slow
 async def test_any_node_accepts_requests_for_any_point(network: Network) -> None:
     """Reserve, read, plug in, meter, stop and cancel through the other node."""
     owner, other = await network.node("server1"), await network.node("server2")
@@ -124,7 +122,6 @@ def _again(reservation: dict[str, object]) -> dict[str, object]:
     return {name: reservation[name] for name in ("point_id", "driver_id", "start_ms", "end_ms")}
 
 
-@pytest.mark.slow
 async def test_an_unreachable_owner_is_a_503_without_effect(network: Network) -> None:
     """With ``Retry-After``. The same key works when the owner is back."""
     other = await network.node("server2")
@@ -142,7 +139,6 @@ async def test_an_unreachable_owner_is_a_503_without_effect(network: Network) ->
     assert accepted.status == 201
 
 
-@pytest.mark.slow
 async def test_without_the_broker_reservations_continue_and_views_are_marked_as_stale(network: Network) -> None:
     owner, other = await network.node("server1"), await network.node("server2")
     await owner.create("a")
@@ -156,7 +152,6 @@ async def test_without_the_broker_reservations_continue_and_views_are_marked_as_
     await eventually(lambda: sees(other, "server1.a", stale=False, witness=[1, 2]))
 
 
-@pytest.mark.slow
 async def test_a_request_is_forwarded_at_most_once(network: Network) -> None:
     """Even if two nodes each take the other for the owner."""
     one, two = await network.node("server1"), await network.node("server2")
@@ -166,7 +161,6 @@ async def test_a_request_is_forwarded_at_most_once(network: Network) -> None:
     assert (reply.status, reply.problem) == (421, "misdirected")
 
 
-@pytest.mark.slow
 async def test_the_public_feed_consists_of_cloudevents_on_seven_topics(network: Network) -> None:
     heard: dict[str, dict[str, object]] = {}
 
@@ -212,7 +206,6 @@ async def test_the_public_feed_consists_of_cloudevents_on_seven_topics(network: 
     assert "secret-driver" not in str(heard)
 
 
-@pytest.mark.slow
 async def test_the_number_of_messages_does_not_depend_on_the_number_of_requests(network: Network) -> None:
     """A hundred requests about one point within an interval cause a few messages."""
     node = await network.node("server1")
@@ -262,7 +255,6 @@ async def test_hostile_messages_are_counted(network: Network) -> None:
     assert 'recarga_gossip_heard_total{outcome="forged"} 1.0' in metrics
 
 
-@pytest.mark.slow
 async def test_the_event_stream_has_events_of_all_nodes_and_can_be_resumed(network: Network) -> None:
     one, two = await network.node("server1"), await network.node("server2")
     await one.create("a")
@@ -302,7 +294,6 @@ async def _has_readers(client: Client) -> bool:
     return len(client.node.event_stream) > 0
 
 
-@pytest.mark.slow
 async def test_retained_messages_of_a_removed_node_are_gone_when_the_response_says_so(
     network: Network,
 ) -> None:
@@ -323,7 +314,6 @@ async def test_retained_messages_of_a_removed_node_are_gone_when_the_response_sa
                 break
 
 
-@pytest.mark.slow
 async def test_other_nodes_offer_a_point_only_while_its_station_is_ready(network: Network) -> None:
     owner, other = await network.node("server1"), await network.node("server2")
     await owner.create("a")
