@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from nodes.documents import Finding, Plain
 from nodes.documents.problems import found, suggestion
 from nodes.domain.ids import is_slug
-from nodes.domain.tariffs.pricing import Tariff, gap, read_tariff
+from nodes.domain.tariffs.pricing import Tariff, gap, read_tariff, without_groups
 from nodes.domain.tariffs.rules import NO_TARIFF
 
 _RESERVED_NAMES = (NO_TARIFF, "preview")
@@ -36,7 +36,7 @@ def read_entry(
         ]
     groups: Plain = {}
     if isinstance(data, dict):
-        groups, data = data.get("groups") or {}, {key: value for key, value in data.items() if key != "groups"}
+        groups, data = data.get("groups") or {}, without_groups(data)
         currency = None if data.get("currency") is not None else currency
     if not isinstance(groups, dict) or not all(isinstance(each, str) for each in groups.values()):
         return None, [Finding(("groups",), "expected groups with the names of their tariffs, such as {staff: cheap}")]

@@ -63,6 +63,8 @@ def summary(tally: Tally) -> list[str]:
         lines.append(
             f"{count(crashes, 'crash', 'crashes')}, {count(figures['partition'] + figures['one_way'], 'partition')}; {_others(figures)}"
         )
+    if never := [name for name, seeds in tally.unchecked.items() if seeds == tally.seeds]:
+        lines.append(f"all promises were checked except {', '.join(never)}, which had NO DATA in every seed")
     if "shared_wh" in figures:
         lines.append(f"stations at sites with a limit delivered {figures['shared_wh'] / 1000:,.0f} kWh")
     return lines

@@ -144,7 +144,8 @@ def _read_tariffs(
     """
     document = read_document(path)
     tariffs, warnings = [], []
-    for place, data in _objects(document, "elements"):
+    for place, written in _objects(document, "elements"):
+        data = pricing.without_groups(written)
         if isinstance(data, dict) and "charging_periods" in data:
             raise document.error(place, "expected a tariff, found a CDR; name it after --cdr")
         reading = pricing.read_tariff(data, None if _member(data, "currency") else currency, is_foreign)

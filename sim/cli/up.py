@@ -42,7 +42,7 @@ def up(
     with foreseen(json=json):
         try:
             city = _city(nodes, points_per_node)
-            is_new = not data.exists() or (data.is_dir() and not any(data.iterdir()))
+            is_new = not data.is_file() and not any(data.glob("*.db"))  # a checkout has points files there
             if is_new and (stations if history is None else history):
                 _write_history(city, data, json=json, has_stations=stations)
             elif history:

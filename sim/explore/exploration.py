@@ -26,6 +26,8 @@ class Tally:
     figures: Counter[str] = field(default_factory=Counter)
     agreed_ms: Counter[int] = field(default_factory=Counter)
     """Number of views by the time they took to converge, in ms, after all faults and requests had ended."""
+    unchecked: Counter[str] = field(default_factory=Counter)
+    """Number of seeds in which each promise had ``NO DATA``."""
 
     def add(self, outcome: SeedOutcome) -> None:
         """Add a seed's outcome."""
@@ -37,6 +39,7 @@ class Tally:
         self.audit_cpu_s += outcome.audit_cpu_s
         self.figures.update(outcome.figures)
         self.agreed_ms.update(outcome.agreed_ms)
+        self.unchecked.update(outcome.unchecked)
 
     @property
     def times_the_clock(self) -> float:

@@ -46,19 +46,21 @@ def play(task: Task, planted: str | None = None) -> SeedOutcome:
         )
         history_hash = _history_hash(folder.history)
     gc.collect()  # frees reference cycles, so that thousands of runs in one process don't accumulate them
+    promises = {} if found is None else found.promises
     return SeedOutcome(
         seed=task.seed,
         verdict="MISTAKE" if mistake is not None or found is None else found.verdict.value,
         trace_hash=None if result is None else result.trace_hash,
         history_hash=history_hash,
         violations=violations,
-        violation_count=0 if found is None else sum(each.violation_count for each in found.promises.values()),
+        violation_count=sum(promise.violation_count for promise in promises.values()),
         mistake=mistake,
         figures={} if result is None else result.figures,
         agreed_ms=[] if result is None else list(result.agreed_ms),
         virtual_s=0.0 if result is None else result.virtual_s,
         cpu_s=time.process_time() - started_s,
         audit_cpu_s=audit_cpu_s,
+        unchecked=[name for name, promise in promises.items() if promise.verdict == "NO DATA"],
     )
 
 

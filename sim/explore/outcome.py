@@ -73,6 +73,8 @@ class SeedOutcome:
     """CPU time of run and audit."""
     audit_cpu_s: float = 0.0
     """Part of ``cpu_s`` that the audit took."""
+    unchecked: list[str] = field(default_factory=list)
+    """The promises with ``NO DATA``."""
 
     @property
     def failed(self) -> bool:

@@ -5,7 +5,14 @@ from dataclasses import dataclass
 from math import inf
 
 from nodes.domain.amounts import minor_digits
-from nodes.domain.tariffs.pricing import Tariff, idle_fee_from_ms, price_usage, read_tariff, simple_usage
+from nodes.domain.tariffs.pricing import (
+    Tariff,
+    idle_fee_from_ms,
+    price_usage,
+    read_tariff,
+    simple_usage,
+    without_groups,
+)
 from sim.history import Json
 
 
@@ -13,7 +20,7 @@ def tariffs_in(file: Json) -> dict[str, Tariff]:
     """Return the tariffs of one of ``City.files`` by name."""
     tariffs = {}
     for name, data in file.get("tariffs", {}).items():
-        tariff = read_tariff({key: value for key, value in data.items() if key != "groups"}).tariff
+        tariff = read_tariff(without_groups(data)).tariff
         assert tariff is not None, "it was checked where it was written"
         tariffs[name] = tariff
     return tariffs

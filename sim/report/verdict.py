@@ -120,7 +120,7 @@ PROMISES: dict[str, PromiseText] = {
     "P8": PromiseText(
         "Nothing leaks",
         "No stop stays in doubt, and no-shows free the point by its terms.",
-        "no-shows released their points",
+        "no point stayed blocked",
     ),
     "P9": PromiseText(
         "The books balance",

@@ -22,7 +22,7 @@ class Rate(ScenarioModel):
     per_hour: PerHour
     """Faults per hour of civil time in the whole network, on average."""
     for_s: DurationS = Distribution(lognormal=(60, 1))
-    """Duration in seconds of civil time; cut where the safety phase ends."""
+    """Duration in seconds of civil time; a fault ends at ``time.duration_s`` at the latest."""
 
 
 class NodeRate(Rate):

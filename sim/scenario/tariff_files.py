@@ -4,7 +4,7 @@ from collections.abc import Callable
 from pathlib import Path as FilePath
 
 from nodes.documents import Document, DocumentError, Path, Plain, read_document
-from nodes.domain.tariffs.pricing import read_tariff
+from nodes.domain.tariffs.pricing import read_tariff, without_groups
 from sim.scenario.shipped import exists
 
 _SUFFIXES = (".json", ".yaml", ".yml")
@@ -24,7 +24,7 @@ def with_tariff_files(document: Document) -> Plain:
         file = read_document(name)
         data = file.data
         if isinstance(data, dict):  # the scenario checks currency and groups
-            data = {"currency": "EUR"} | {key: value for key, value in data.items() if key != "groups"}
+            data = {"currency": "EUR"} | without_groups(data)
         if problems := read_tariff(data).problems:
             raise DocumentError(file.problem(each.path, each.message, on_key=each.on_key) for each in problems)
         return file.data

@@ -7,7 +7,7 @@ from typing import Any
 from nodes.documents import Path
 from nodes.documents.problems import found, suggestion
 from nodes.documents.validation import Finding
-from nodes.domain.tariffs.pricing import Tariff, read_tariff
+from nodes.domain.tariffs.pricing import Tariff, read_tariff, without_groups
 from sim.scenario.schema import Scenario
 from sim.scenario.sites import NO_TARIFF, TariffRef
 
@@ -81,7 +81,7 @@ def _add(read: ScenarioTariffs, name: str, data: dict[str, Any], path: Path, sce
         message = f"expected {currency}, as network.currency says, found {found(own)}; set both to the same"
         read.problems.append(Finding((*path, "currency"), message))
         return
-    tariff, problems, warnings = read_tariff({key: value for key, value in data.items() if key != "groups"}, currency)
+    tariff, problems, warnings = read_tariff(without_groups(data), currency)
     read.problems += (Finding((*path, *each.path), each.message, each.on_key) for each in problems)
     read.warnings += (Finding((*path, *each.path), each.message, each.on_key) for each in warnings)
     read.problems += _group_problems(data.get("groups", {}), (*path, "groups"), scenario)

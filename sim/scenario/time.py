@@ -80,7 +80,7 @@ class Time(ScenarioModel):
     """How long vehicles keep arriving, in seconds of civil time."""
     drain_s: Seconds = 3_600
     """How long after ``duration_s`` vehicles may go on charging, in seconds of civil time. Then all must unplug.
-    Default: until the last vehicle has left."""
+    If the key is left out, the default is raised until the last vehicle has left."""
     scale: Annotated[float, Field(gt=0, le=10_000, allow_inf_nan=False)] = 60
     """Seconds of civil time per second of wall-clock time, in local and remote runs."""
 

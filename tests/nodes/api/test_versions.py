@@ -75,6 +75,14 @@ async def test_the_terminal_asks_before_it_corrects_a_bill(client, monkeypatch):
     assert (await typed(client, monkeypatch, "y\n", *correction)).exit_code == 0
 
 
+async def test_the_terminal_asks_before_it_refunds(client, monkeypatch):
+    bill = await charge(client, "server1.a", "Quirino", 1_000)
+    refund = ("bills", "refund", bill["id"], "0.50", "--reason", "x")
+    refused = await typed(client, monkeypatch, "n\n", *refund)
+    assert (refused.exit_code, "1.50 for" in refused.output) == (2, True)
+    assert (await typed(client, monkeypatch, "", *refund, "--yes")).exit_code == 0
+
+
 async def test_the_terminal_asks_before_it_invites_a_known_name(client, monkeypatch):
     assert "#/invite/" in (await typed(client, monkeypatch, "", "driver", "invite", "Rui")).output
     again = await typed(client, monkeypatch, "n\n", "driver", "invite", "Rui")

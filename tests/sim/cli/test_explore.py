@@ -35,13 +35,14 @@ def test_seeds_that_keep_their_promises(tiny: Path, tmp_path: Path) -> None:
     lines = said.out.splitlines()
     assert lines[0] == "3 seeds"
     assert "\x1b" not in said.out
-    sums = lines[-5:]
+    sums = lines[-6:]
     assert sums[0] == "3 seeds, 0 failed"
     assert "virtual hours in" in sums[1]
     assert "x real time per CPU-second" in sums[1]
     assert sums[2].startswith("12 views agreed with their owners after ")
     assert sums[3].startswith("36 vehicles, ")
     assert re.match(r"\d+ crash(es)?, \d+ partitions?; ", sums[4])
+    assert sums[5].startswith("all promises were checked except P3, ") and "P1," not in sums[5]
     assert [path.name for path in tmp_path.iterdir()] == ["tiny.yaml"]
 
 

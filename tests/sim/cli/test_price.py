@@ -49,6 +49,11 @@ def test_a_simple_charge_is_explained_line_by_line():
     ]
 
 
+def test_a_tariff_with_groups_is_priced_for_a_driver_in_none():
+    Path("shop.yaml").write_text("currency: EUR\nenergy: 0.40\ngroups: {staff: cheap}\n")
+    assert price("shop.yaml --charge 1h --kwh 10 --json").events[0]["incl_vat"] == "4.00"
+
+
 def test_another_companys_files_are_read_as_they_come():
     [found] = price("foreign.json --cdr cdr.json --json").events
     assert found.items() >= {"currency": "EUR", "excl_vat": "3.00", "incl_vat": "3.30", "agrees": True}.items()

@@ -134,6 +134,8 @@ def free_connectors(url: str) -> list[str]:
 def test_only_a_new_folder_gets_a_history(tmp_path: Path, option: str, has_history: bool) -> None:
     port, counts = free_ports(1), []
     options = ["--nodes", "1", "--points-per-node", "1", "--port", str(port), "--data", "data", "--json"]
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data" / "notes.yaml").write_text("only databases count\n")
     for more in (option, "--history"):
         with command(tmp_path, "up", *options, more) as started:
             started.wait_for_line("ready")

@@ -231,3 +231,13 @@ def test_a_sweep_over_schedulers_names_the_best_and_the_worst() -> None:
     assert answer(["scheduler", "knows_departures"], both).endswith(
         "With known departures: 100 % with fair, down to 80.0 % with first_come."
     )
+
+
+def test_the_page_begins_with_energy_only_where_a_connection_limits_it(played, tmp_path: Path) -> None:
+    unlimited = scenario()
+    del unlimited["network"]["sites"][1]["power"]
+    folder = RunFolder(tmp_path / "run")
+    ModelRun(scenario_from_data(unlimited, "test"), folder, "recarga run", lambda _: None).play()
+    write_report(build_report(folder.path, audit(folder.path).to_json()), folder.path)
+    pages = [run.report_html.read_text() for run in (played[1], folder)]
+    assert [page.index("get their energy?") < page.index("drivers served?") for page in pages] == [True, False]

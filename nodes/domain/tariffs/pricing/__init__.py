@@ -27,7 +27,7 @@ from nodes.domain.tariffs.pricing.periods import (
     simple_usage,
 )
 from nodes.domain.tariffs.pricing.tariff import Tariff, simple_tariff
-from nodes.domain.tariffs.pricing.tariff_input import TariffReading, read_tariff
+from nodes.domain.tariffs.pricing.tariff_input import TariffReading, read_tariff, without_groups
 from nodes.domain.tariffs.pricing.tariff_output import write_tariff
 from nodes.domain.tariffs.pricing.texts import line_text, priced_json, summary, summary_line
 
@@ -59,5 +59,6 @@ __all__ = [
     "simple_usage",
     "summary",
     "summary_line",
+    "without_groups",
     "write_tariff",
 ]

@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 from fractions import Fraction
-from typing import NamedTuple, cast
+from typing import Any, NamedTuple, cast
 
 from nodes.domain.amounts import CURRENCY_PATTERN, NO_CURRENCY, minor_digits
 from nodes.domain.tariffs.pricing.fields import Field, Remark, Remarks
@@ -73,6 +73,11 @@ def read_tariff(data: object, currency: str | None = None, is_foreign: bool = Fa
     remarks = Remarks(is_foreign)
     tariff = tariff_at(Field(data, (), remarks), currency)
     return TariffReading(tariff, tuple(remarks.problems), tuple(remarks.warnings))
+
+
+def without_groups(data: Any) -> Any:
+    """Return a tariff's data without ``groups``, which name other tariffs and mean something only beside those."""
+    return {key: value for key, value in data.items() if key != "groups"} if isinstance(data, dict) else data
 
 
 def tariff_at(root: Field, currency: str | None) -> Tariff | None:
