@@ -210,14 +210,13 @@ async def _refund(
     bill: _Bill,
     amount: Annotated[str, typer.Argument(metavar="AMOUNT", help="With taxes, such as 2.50; or: all.")],
     reason: _Reason,
-    yes: Yes = False,
 ) -> None:
     """Credit a bill, and issue a new one that is lower by an amount. No money is moved."""
     api = _bills(context, bill)
     refund: dict[str, Any] = {"refund_all": True}
     if amount.lower() not in ("all", "tudo"):
         refund = {"refund_minor": parse_price(amount, (await api.get(bill)).currency)}
-    _print(context, await api.correct(bill, refund | {"reason": reason}, _review(context, yes)))
+    _print(context, await api.correct(bill, refund | {"reason": reason}))
 
 
 async def _assign(

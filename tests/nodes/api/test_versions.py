@@ -75,12 +75,11 @@ async def test_the_terminal_asks_before_it_corrects_a_bill(client, monkeypatch):
     assert (await typed(client, monkeypatch, "y\n", *correction)).exit_code == 0
 
 
-async def test_the_terminal_asks_before_it_refunds(client, monkeypatch):
+async def test_a_refund_asks_nothing_so_that_scripts_in_a_terminal_go_on(client, monkeypatch):
     bill = await charge(client, "server1.a", "Quirino", 1_000)
     refund = ("bills", "refund", bill["id"], "0.50", "--reason", "x")
-    refused = await typed(client, monkeypatch, "n\n", *refund)
-    assert (refused.exit_code, "1.50 for" in refused.output) == (2, True)
-    assert (await typed(client, monkeypatch, "", *refund, "--yes")).exit_code == 0
+    refunded = await typed(client, monkeypatch, "n\n", *refund)
+    assert (refunded.exit_code, "[y/N]" in refunded.output) == (0, False)
 
 
 async def test_the_terminal_asks_before_it_invites_a_known_name(client, monkeypatch):
