@@ -145,7 +145,8 @@ def _read_tariffs(
     document = read_document(path)
     tariffs, warnings = [], []
     for place, written in _objects(document, "elements"):
-        data = pricing.without_groups(written)
+        if (data := pricing.without_groups(written)) != written:
+            warnings += _warned([document.problem((*place, "groups"), "left out: this is for drivers in no group")])
         if isinstance(data, dict) and "charging_periods" in data:
             raise document.error(place, "expected a tariff, found a CDR; name it after --cdr")
         reading = pricing.read_tariff(data, None if _member(data, "currency") else currency, is_foreign)

@@ -42,7 +42,8 @@ def up(
     with foreseen(json=json):
         try:
             city = _city(nodes, points_per_node)
-            is_new = not data.is_file() and not any(data.glob("*.db"))  # a checkout has points files there
+            # A checkout has points files there. A WAL file that was left behind would be applied to a new database.
+            is_new = not data.is_file() and not any(data.glob("*.db*"))
             if is_new and (stations if history is None else history):
                 _write_history(city, data, json=json, has_stations=stations)
             elif history:

@@ -51,7 +51,9 @@ def test_a_simple_charge_is_explained_line_by_line():
 
 def test_a_tariff_with_groups_is_priced_for_a_driver_in_none():
     Path("shop.yaml").write_text("currency: EUR\nenergy: 0.40\ngroups: {staff: cheap}\n")
-    assert price("shop.yaml --charge 1h --kwh 10 --json").events[0]["incl_vat"] == "4.00"
+    [found] = price("shop.yaml --charge 1h --kwh 10 --json").events
+    assert found["incl_vat"] == "4.00"
+    assert found["warnings"][0].endswith("groups: left out: this is for drivers in no group")
 
 
 def test_another_companys_files_are_read_as_they_come():

@@ -146,6 +146,16 @@ def test_only_a_new_folder_gets_a_history(tmp_path: Path, option: str, has_histo
     assert "isn't new" in said.out
 
 
+def test_no_history_is_written_beside_the_wal_file_of_a_deleted_database(tmp_path: Path) -> None:
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data" / "server1.db-wal").touch()
+    options = ["--nodes", "1", "--points-per-node", "1", "--port", str(free_ports(1)), "--data", "data", "--json"]
+    with command(tmp_path, "up", *options, "--history") as started:
+        started.wait_for_line("ready")
+        started.process.send_signal(signal.SIGINT)
+        assert "isn't new" in started.end().out
+
+
 def test_without_stations_nobody_charges(tmp_path: Path) -> None:
     port = free_ports(1)
     options = ["--nodes", "1", "--points-per-node", "8", "--port", str(port), "--data", "data", "--no-stations"]
