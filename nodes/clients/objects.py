@@ -61,7 +61,7 @@ class Identified(ApiObject):
 
 
 # Here and below, mypy reports a mutable class that derives from a frozen one: it doesn't read ``model_config``.
-class Location(ClientModelOf[responses.LocationAnswer, None], TypedAs[point.Location, None]):  # type: ignore[misc]
+class Location(ClientModelOf[responses.LocationAnswer, None], TypedAs[point.Location, None]):  # type: ignore[misc] # both bases declare the same members
     """Address and position (WGS 84 degrees) of a point."""
 
     model_config = ConfigDict(frozen=True)
@@ -75,7 +75,7 @@ class Taken(ClientModelOf[responses.Taken, None]):
     """Until when a point is taken; ``open_ended``: or later, as long as nobody reserves the time after that."""
 
 
-class Point(Identified, ClientModelOf[responses.PointAnswer, "updated_ms", "witness"], TypedAs[point.PointSpec, None]):  # type: ignore[misc] # as above
+class Point(Identified, ClientModelOf[responses.PointAnswer, "updated_ms", "witness"], TypedAs[point.PointSpec, None]):  # type: ignore[misc] # both bases declare the same members
     """A charging point."""
 
     location: Location
@@ -198,7 +198,7 @@ class Station(
         return self.registration == "PENDING"
 
 
-class Card(ApiObject, ClientModelOf[stations.CardAnswer, None], TypedAs[station.Card, None]):  # type: ignore[misc]
+class Card(ApiObject, ClientModelOf[stations.CardAnswer, None], TypedAs[station.Card, None]):  # type: ignore[misc] # both bases declare the same members
     """A card with which a driver charges at stations."""
 
 

@@ -64,7 +64,7 @@ class Plan:
         most_w = min(slot.max_w, slot.usage.most_w(self._now_ms / 1000, slot.min_w)) - floor_w
         if session is None or most_w <= 0:
             return None
-        # As far as it can ever get that.
+        # The car's minimum, unless the site can never give it that much.
         least_w = min(slot.usage.least_w - floor_w, most_w, _most_w(self._room_w, slot))
         return Car(
             slot.id,

@@ -223,7 +223,7 @@ class ReadingRow(Row, table=True):
     """What was measured at one moment of a session (``Reading``). The row of the session has its first register."""
 
     __tablename__ = "reading"
-    # Although it grows: an index by session would change as many pages, and double its size.
+    # In order of its key, although it grows: an index by session would change as many pages, and double its size.
     __table_args__ = _IN_ORDER_OF_IDS
 
     session_id: str = Field(primary_key=True)

@@ -16,12 +16,10 @@ from nodes.api.schemas.fields import (
     TripId,
     Witness,
     response_field,
-    to_ms,
 )
+from nodes.api.schemas.requests import time_ms
 from nodes.api.schemas.responses import AnswerModel, HeldPageAnswer
-from nodes.domain.commands import (
-    PrepareStop,
-)
+from nodes.domain.commands import PrepareStop
 from nodes.domain.fields import Member
 from nodes.domain.reservation import Reservation
 from nodes.domain.trips.trip import STOP_MEMBERS, Known, Trip, TripStatus
@@ -70,12 +68,9 @@ class StopWishBody(Body):
 
     def wish(self) -> StopWish:
         """Return the requested stop."""
-        start_ms = to_ms(self.start) if self.start is not None else self.start_ms
-        end_ms = to_ms(self.end) if self.end is not None else self.end_ms
-        assert start_ms is not None and end_ms is not None
         points = (self.point_id,) if self.point_id is not None else tuple(self.any_of or ())
         near = None if self.near is None else Nearby(**self.near.model_dump())
-        return StopWish(start_ms, end_ms, points, near)
+        return StopWish(time_ms(self.start_ms, self.start), time_ms(self.end_ms, self.end), points, near)
 
 
 class TripBody(Body):

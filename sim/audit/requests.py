@@ -210,7 +210,7 @@ class Callers:
                     and reservation is not None
                     and reservation.trip_id is None
                 ):
-                    # Of another client, perhaps with the same driver.
+                    # Another client made the reservation, perhaps with the same driver.
                     return self.about("start", data["reservation_id"])
                 return self.starts_of(data["reservation_id"], event.point_id, data["driver_id"])
             case "session.metered":

@@ -31,7 +31,7 @@ class Commands:
         self.answers: dict[str, Callable[[Json], Json]] = {
             "ClearCache": self._clear_cache,
             "GetLog": self._get_log,
-            "CancelReservation": lambda payload: verdict(self.cancel_reservation(payload["reservationId"])),
+            "CancelReservation": lambda payload: accepted_if(self.cancel_reservation(payload["reservationId"])),
             "DataTransfer": lambda _: {"status": "UnknownVendorId"},
         }
         """By action. These are the same in all versions, and each version adds its own."""
@@ -321,7 +321,7 @@ class Commands:
             self._station.uplink.notify(*status(word))
 
 
-def verdict(is_accepted: bool) -> Json:
+def accepted_if(is_accepted: bool) -> Json:
     """Return the response to a call that is accepted or rejected."""
     return {"status": "Accepted" if is_accepted else "Rejected"}
 

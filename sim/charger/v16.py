@@ -6,7 +6,7 @@ import orjson
 
 from nodes.ocpp.schemas import Version
 from sim.charger.cards import ACCEPTED
-from sim.charger.commands import Commands, verdict
+from sim.charger.commands import Commands, accepted_if
 from sim.charger.configuration import Access, Setting
 from sim.charger.connector import Connector, Status
 from sim.charger.dialect import Call, Dialect, samples
@@ -192,7 +192,7 @@ class Dialect16(Dialect):
         setting = self.station.configuration.of_key(payload["key"])
         if setting is None:
             return {"status": "NotSupported"}
-        return verdict(self.commands.change_setting(setting, payload["value"]))
+        return accepted_if(self.commands.change_setting(setting, payload["value"]))
 
     def _remote_start(self, payload: Json) -> Json:
         connector = self.commands.connector_for(payload.get("connectorId"), payload["idTag"])
@@ -214,7 +214,7 @@ class Dialect16(Dialect):
             is_known = transaction.charge.remote_id is not None
             return is_known and self.station.quirks.id_of(transaction) == payload["transactionId"]
 
-        return verdict(self.commands.remote_stop(is_meant))
+        return accepted_if(self.commands.remote_stop(is_meant))
 
     def _trigger(self, payload: Json) -> Json:
         station, number = self.station, payload.get("connectorId")
@@ -256,7 +256,7 @@ class Dialect16(Dialect):
             return {"status": "Rejected"}
         if profile.purpose is Purpose.TRANSACTION and (connector is None or connector.transaction is None):
             return {"status": "Rejected"}
-        return verdict(self.commands.set_profile(profile))
+        return accepted_if(self.commands.set_profile(profile))
 
     def _clear_profile(self, payload: Json) -> Json:
         return self.commands.clear_chosen(payload.get("id"), payload.get("connectorId"), payload)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable
 
-from sim.charger.commands import Commands, is_chosen, verdict
+from sim.charger.commands import Commands, accepted_if, is_chosen
 from sim.charger.configuration import Access, Setting
 from sim.charger.dialect import Call
 from sim.charger.limits import PURPOSES, Profile, Purpose, read_profile
@@ -185,7 +185,7 @@ class Answers:
 
     def _stop(self, payload: Json) -> Json:
         meant = payload["transactionId"]
-        return verdict(self.commands.remote_stop(lambda each: each.key == meant))
+        return accepted_if(self.commands.remote_stop(lambda each: each.key == meant))
 
     def _transaction_status(self, payload: Json) -> Json:
         meant, messages = payload.get("transactionId"), self._station.memory.messages
@@ -214,7 +214,7 @@ class Answers:
                 running = [each for each in connectors if each.transaction is not None]
                 for connector in running:
                     station.charging.send_reading(connector, "Trigger", "Trigger")
-                return verdict(bool(running))
+                return accepted_if(bool(running))
             case "FirmwareStatusNotification":
                 station.uplink.notify("FirmwareStatusNotification", {"status": self._firmware})
             case other:
@@ -237,7 +237,7 @@ class Answers:
             running = None if connector is None else connector.transaction
             if running is None or running.key != transaction:
                 return {"status": "Rejected", "statusInfo": {"reasonCode": "TxNotFound"}}
-        return verdict(self.commands.set_profile(profile))
+        return accepted_if(self.commands.set_profile(profile))
 
     def _check_profile(self, profile: Profile) -> None:
         """Raise ``ValueError`` for what 1.6 allows, and 2.0.1 doesn't (K01.FR.06 and 38 to 41)."""

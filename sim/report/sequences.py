@@ -75,7 +75,7 @@ def trip_diagram(trip: Exchange, events: Sequence[JournalEvent]) -> Diagram:
 
 
 def trip_draft(trip: Exchange, events: Sequence[JournalEvent]) -> Draft:
-    """Return the steps of a trip."""
+    """Return the steps of a trip, in the order of the protocol. Nodes' clocks differ, so only the driver's have a time."""
     prepared = [event for event in events if event.type == "reservation.prepared"]
     prepared.sort(key=lambda event: event.data["trip_stop"])
     own = {event.type: event for event in events if event.type.startswith("trip.")}

@@ -307,7 +307,10 @@ class Scenario(ScenarioModel):
 
 
 def check_figure(figure: Figure, network: Network, fleet: Fleet, duration_s: float) -> None:
-    """Raise ``ValueError`` if no run of the scenario can have the figure."""
+    """Raise ``ValueError`` if no run of the scenario can have the figure.
+
+    Without nodes a limit without data doesn't count, so a misspelt name would let every run pass.
+    """
     sections: dict[str, Power | None] = {site.name: site.power for site in network.sites}
     if network.power is not None:
         is_split = network.power.per_node and len(network.node_ids) > 1

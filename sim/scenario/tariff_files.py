@@ -26,7 +26,7 @@ def with_tariff_files(document: Document) -> Plain:
         if isinstance(data, dict):  # the scenario checks currency and groups
             data = {"currency": "EUR"} | without_groups(data)
         if problems := read_tariff(data).problems:
-            raise DocumentError(file.problem(each.path, each.message, on_key=each.on_key) for each in problems)
+            raise DocumentError(file.problems((), problems))
         return file.data
 
     return _replaced(document.data, (), content)

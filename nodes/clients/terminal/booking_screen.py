@@ -13,7 +13,7 @@ from textual.widgets import Button, Input, Label, Static
 from nodes.clients.api import new_key
 from nodes.clients.errors import OUTCOME_UNKNOWN, BadInput, ClientError, Problem
 from nodes.clients.output import Localizer
-from nodes.clients.terminal.widgets import Dialog, show_text, text_place
+from nodes.clients.terminal.widgets import Dialog, show_text, text_widget
 from nodes.clients.times import local_time, now_ms, parse_duration_ms, parse_time_ms
 
 T = TypeVar("T")
@@ -69,8 +69,8 @@ class BookingScreen(Dialog[T], Generic[T]):
                 yield Input(self._start, id="from", compact=True)
             yield Label(localizer("ask.for" if self._start is not None else "ask.length"), markup=False)
             yield Input(self._length, id="for", compact=True)
-            yield text_place("preview")
-            yield text_place("message")
+            yield text_widget("preview")
+            yield text_widget("message")
             with Horizontal(classes="buttons"):
                 yield Button(self._label, id="submit", compact=True, variant="primary")
                 yield Button(localizer("key.take"), id="take", compact=True, variant="success")

@@ -16,7 +16,7 @@ from nodes.clients.event_stream import follow
 from nodes.clients.objects import Reservation, Session, is_unfinished
 from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.forms import ConfirmScreen
-from nodes.clients.terminal.widgets import Dialog, show_text, text_place
+from nodes.clients.terminal.widgets import Dialog, show_text, text_widget
 from nodes.clients.times import now_ms
 
 _BILL_POLL_S = 3.0
@@ -48,8 +48,8 @@ class ChargeScreen(Dialog[None]):
             yield Static(self._heading, markup=False, classes="question")
             yield Digits("", id="energy")
             yield ProgressBar(id="room", show_eta=False)
-            yield text_place("charge-facts")
-            yield text_place("message")
+            yield text_widget("charge-facts")
+            yield text_widget("message")
             with Horizontal(classes="buttons"):
                 yield Button(f"{self._localizer('key.stop')} (s)", id="stop", compact=True, variant="error")
                 yield Button(self._localizer("key.back"), id="leave", compact=True)

@@ -15,7 +15,7 @@ from nodes.clients.api import new_key
 from nodes.clients.errors import OUTCOME_UNKNOWN, BadInput, ClientError
 from nodes.clients.objects import ApiObject
 from nodes.clients.output import Localizer, plain
-from nodes.clients.terminal.widgets import Dialog, text_place
+from nodes.clients.terminal.widgets import Dialog, text_widget
 from nodes.clients.times import now_ms
 
 T = TypeVar("T", bound=ApiObject)
@@ -100,7 +100,7 @@ class FormScreen(Dialog[T]):
             yield Static(self._heading, markup=False, classes="question")
             for field in self._fields:
                 yield Horizontal(Label(field.label, markup=False), self._create_input(field), classes="line")
-            yield text_place("message")
+            yield text_widget("message")
             with Horizontal(classes="buttons"):
                 yield Button(self._label, id="submit", compact=True, variant="primary")
                 yield Button(self._localizer("key.back"), id="leave", compact=True)

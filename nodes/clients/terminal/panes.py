@@ -13,7 +13,7 @@ from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.keyed_table import Cells, KeyedTable
 from nodes.clients.terminal.live import LiveUpdates
 from nodes.clients.terminal.state import AppState, parse_filter
-from nodes.clients.terminal.widgets import Pane, show_text, text_place
+from nodes.clients.terminal.widgets import Pane, show_text, text_widget
 from nodes.clients.times import now_ms, time_zone_name
 
 
@@ -26,8 +26,8 @@ class StatusBar(Horizontal):
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
-        yield text_place("who")
-        yield text_place("link")
+        yield text_widget("who")
+        yield text_widget("link")
 
     def show(self, live: LiveUpdates, state: AppState) -> None:
         """Show the present state; called every second for the clock."""
@@ -53,9 +53,9 @@ class MinePane(Pane):
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
-        yield text_place("mine-head")
+        yield text_widget("mine-head")
         yield KeyedTable("mine")
-        yield text_place("mine-sheet")
+        yield text_widget("mine-sheet")
 
     @property
     def selected(self) -> Reservation | Session | None:
@@ -162,9 +162,9 @@ class TripPane(Pane):
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""
-        yield text_place("trip-head")
+        yield text_widget("trip-head")
         yield KeyedTable("stops")
-        yield text_place("trip-message")
+        yield text_widget("trip-message")
 
     @property
     def selected(self) -> int | None:
@@ -206,7 +206,7 @@ class NodesPane(Pane):
     def compose(self) -> ComposeResult:
         """Create the widgets."""
         yield KeyedTable("nodes")
-        yield VerticalScroll(text_place("node-sheet"), classes="beside")
+        yield VerticalScroll(text_widget("node-sheet"), classes="beside")
 
     def show(self, at_ms: int) -> None:
         """Show the present state."""
@@ -267,12 +267,12 @@ class OperatorPane(Pane):
         """Create the widgets."""
         yield Horizontal(
             Input(placeholder=self._localizer("filter"), compact=True, id="operator-filter"),
-            text_place("operator-count"),
+            text_widget("operator-count"),
             classes="filter-line",
         )
         yield Horizontal(
             KeyedTable("operator"),
-            VerticalScroll(text_place("sheet"), classes="beside"),
+            VerticalScroll(text_widget("sheet"), classes="beside"),
             classes="split",
         )
 

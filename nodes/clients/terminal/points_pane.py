@@ -12,7 +12,7 @@ from nodes.clients.objects import Point
 from nodes.clients.output import plain
 from nodes.clients.terminal.keyed_table import KeyedTable
 from nodes.clients.terminal.state import parse_filter
-from nodes.clients.terminal.widgets import Pane, show_text, text_place
+from nodes.clients.terminal.widgets import Pane, show_text, text_widget
 from nodes.clients.times import local_time, midnight_ms
 
 WIDE_COLUMNS = 136
@@ -78,14 +78,14 @@ class PointsPane(Pane):
         """Create the widgets."""
         yield Horizontal(
             Input(placeholder=self._localizer("filter"), compact=True, id="filter"),
-            text_place("count"),
+            text_widget("count"),
             classes="filter-line",
         )
         yield Horizontal(
             KeyedTable("points"),
             VerticalScroll(
-                text_place("facts"),
-                text_place("day"),
+                text_widget("facts"),
+                text_widget("day"),
                 id="detail",
                 classes="beside",
             ),

@@ -8,7 +8,7 @@ from nodes.clients.descriptions import station_sheet, station_status
 from nodes.clients.objects import Station
 from nodes.clients.output import plain
 from nodes.clients.terminal.keyed_table import Cells, KeyedTable
-from nodes.clients.terminal.widgets import Pane, show_text, text_place
+from nodes.clients.terminal.widgets import Pane, show_text, text_widget
 
 
 class StationsPane(Pane):
@@ -20,7 +20,7 @@ class StationsPane(Pane):
     def compose(self) -> ComposeResult:
         """Create the widgets."""
         yield KeyedTable("stations")
-        yield VerticalScroll(text_place("station-sheet"), classes="beside")
+        yield VerticalScroll(text_widget("station-sheet"), classes="beside")
 
     @property
     def selected(self) -> Station | None:

@@ -16,16 +16,16 @@ from nodes.clients.times import now_ms
 T = TypeVar("T")
 
 
-def text_place(name: str) -> Static:
-    """Return a widget for ``show_text``. Users' texts are no markup."""
+def text_widget(name: str) -> Static:
+    """Return an empty widget for ``show_text``. It doesn't interpret markup, because it may show users' texts."""
     return Static("", id=name, markup=False)
 
 
 def show_text(parent: Widget, name: str, text: str | Text) -> Static:
-    """Show a text in the place of that name, and return the place."""
-    place = parent.query_one(f"#{name}", Static)
-    place.update(text)
-    return place
+    """Show a text in the widget with that id, and return the widget."""
+    widget = parent.query_one(f"#{name}", Static)
+    widget.update(text)
+    return widget
 
 
 class Pane(Vertical):

@@ -142,7 +142,7 @@ async def _read_body(node_id: str, response: aiohttp.ClientResponse) -> bytes:
         if len(received) > _ANSWER_BYTES_MAX:
             raise PeerTimeout(node_id, too_long)
     body = bytes(received)
-    # Not by aiohttp, whose older versions have no limit.
+    # Decompressed here, because older versions of aiohttp don't limit the size.
     if response.headers.get("Content-Encoding", "").lower() == "gzip":
         body = zlib.decompressobj(16 + zlib.MAX_WBITS).decompress(body, _ANSWER_BYTES_MAX + 1)
         if len(body) > _ANSWER_BYTES_MAX:

@@ -239,7 +239,7 @@ def _component_taxes(field: Field) -> tuple[Tax, ...]:
         return ()
     if field["taxes"] and (isinstance(field["taxes"].value, dict) or not field.remarks.is_foreign):
         taxes = tuple(tax for tax, _ in _named_taxes(field["taxes"]))
-        # It may have endless decimals.
+        # The sum may have endless decimals, so it is compared with a tolerance.
         if vat is not None and abs(vat - Component("FLAT", vat, taxes).tax_percent) > 1e-6:
             field["vat"].refuse("is not the sum of the component's taxes")
         return taxes

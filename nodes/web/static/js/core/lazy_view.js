@@ -6,8 +6,8 @@ import { loadTexts, t } from "./i18n.js";
 const views = new Map(); // by the function that has loaded them
 
 /**
- * Show the `view` of the module that `load()` imports, at once if it has been loaded before. Returns a function that ends it, also
- * before it has arrived.
+ * Show the `view` of the module that `load()` imports, at once if it has been loaded before.
+ * Returns a function that ends it, also before it has arrived.
  */
 export function lazyView(place, load, ...values) {
   if (views.has(load)) return views.get(load)(place, ...values) ?? (() => {});
