@@ -14,6 +14,8 @@ from nodes.stations.connectors import Connectors
 _STATES = {"Charging": ChargeState.CHARGING, "SuspendedEV": ChargeState.IDLE}
 """By OCPP's word. All others are a pause."""
 _BY_LIMIT = "SuspendedEVSE"
+_TRANSACTIONS_MAX = 1_000
+"""More than a station has connectors. The end of some transactions is never reported."""
 
 
 class ChargeStates:
@@ -25,6 +27,8 @@ class ChargeStates:
     def __init__(self, connectors: Connectors, clock: Clock) -> None:
         self.silent_ms: int | None = 0
         """When the station was last heard before its present connection; 0: not by this process. None: it has spoken since."""
+        self.last_words: dict[str, str] = {}
+        """By transaction of which this process has had a report: its last charging state (2.0.1), or an empty text."""
         self._connectors = connectors
         self._clock = clock
         self._suspended: dict[int, StatusReport] = {}
@@ -70,6 +74,11 @@ class ChargeStates:
 
     async def on_report(self, report: TransactionReport, transaction_id: str) -> None:
         """A report about a transaction has been recorded."""
+        before = self.last_words.pop(transaction_id, "")
+        if report.phase is not Phase.ENDED:
+            self.last_words[transaction_id] = report.charging_state or before
+        if len(self.last_words) > _TRANSACTIONS_MAX:
+            del self.last_words[next(iter(self.last_words))]
         if report.phase is Phase.ENDED or (report.charging_state is None and report.phase is not Phase.STARTED):
             return
         for point, session in self.sessions():

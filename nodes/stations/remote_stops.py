@@ -71,7 +71,7 @@ class RemoteStops:
         if actor.connection is None or not actor.is_ready:
             if actor.connection is None and not stop.attempts:
                 actor.warnings.warn(f"{_may_flow(session)}: the station is offline. It is stopped when it connects")
-        elif not stop.is_waiting and _needs_stop(stop, actor.status.get(connector)):
+        elif not stop.is_waiting and _needs_stop(stop, actor, connector):
             stop.is_waiting = True
             stop.attempts += 1
             name = _id_to_stop(actor, session, stop.attempts)
@@ -91,7 +91,7 @@ class RemoteStops:
         if self._stops.get(session.point_id) is not stop:
             return
         stop.is_waiting = False
-        if _needs_stop(stop, actor.status.get(connector)):
+        if _needs_stop(stop, actor, connector):
             self._on_due(session.point_id)
         else:
             actor.warnings.withdraw(_may_flow(session))
@@ -105,15 +105,17 @@ def _id_to_stop(actor: StationActor, session: Session, attempt: int) -> str:
     )
 
 
-def _needs_stop(stop: _Stop, status: str | None) -> bool:
+def _needs_stop(stop: _Stop, actor: StationActor, connector: int) -> bool:
     """Whether a station has to be told (again), given its connector's state.
 
     A station of OCPP 2.0.1 may keep a transaction that it has stopped until the cable is pulled, and is ``Occupied`` meanwhile.
+    It isn't believed while its last word on the transaction is ``Charging``, or unknown: the next reading may be far off.
     """
     if not stop.attempts or stop.session.reading_wh != stop.reading_wh:
         return True
-    has_stopped = status in IDLE or stop.is_unknown or (status == "Occupied" and stop.was_accepted)
-    return not has_stopped
+    status, word = actor.status.get(connector), actor.states.last_words.get(stop.session.transaction_id or "")
+    is_kept = status == "Occupied" and stop.was_accepted and word not in ("Charging", None)
+    return not (status in IDLE or stop.is_unknown or is_kept)
 
 
 def _still_charging(point: Point, station_id: str) -> Session | None:

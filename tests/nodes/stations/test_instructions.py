@@ -95,6 +95,25 @@ def test_a_stopped_transaction_that_lasts_until_the_cable_is_pulled_is_left_alon
     play(tmp_path, story)
 
 
+@pytest.mark.parametrize("restarts", [False, True])
+def test_an_accepted_stop_is_repeated_without_readings_until_the_station_says_that_it_has_stopped(tmp_path, restarts):
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await charging(place, Version.V2_0_1)
+        await box.tells("Charging", 5_000)
+        if restarts:
+            await place.restart()
+            box.connect()
+            await box.shows("Charging")
+        await place.ask(Stop(session_id))
+        await sleep(60)
+        assert len(box.heard(box.stop_action)) == 3
+        await box.tells("EVConnected", 5_000)
+        await sleep(3_600)
+        assert (len(box.heard(box.stop_action)), place.warning()) == (3, None)
+
+    play(tmp_path, story)
+
+
 @both_versions
 def test_a_start_that_a_broken_connection_lost_is_sent_again(tmp_path: Path, version: Version) -> None:
     """The station may reject the second one because it has the first."""

@@ -210,6 +210,10 @@ class Box:
         else:
             await self._event("Updated", "MeterValuePeriodic", register, ago_s)
 
+    async def tells(self, state: str, register: int) -> None:
+        """Report a charging state of OCPP 2.0.1."""
+        await self._event("Updated", "ChargingStateChanged", register, 0, {"chargingState": state})
+
     async def end(self, register: int, *, ago_s: float = 0) -> None:
         if self.is_16:
             end = {"transactionId": self.transaction, "meterStop": register, "timestamp": self._time(ago_s)}
@@ -217,7 +221,7 @@ class Box:
         else:
             await self._event("Ended", "EVCommunicationLost", register, ago_s)
 
-    async def _event(self, kind: str, trigger: str, register: int, ago_s: float, **more: Any) -> Any:
+    async def _event(self, kind: str, trigger: str, register: int, ago_s: float, info: Any = None, **more: Any) -> Any:
         at = self._time(ago_s)
         return await self.call(
             "TransactionEvent",
@@ -225,7 +229,7 @@ class Box:
             triggerReason=trigger,
             timestamp=at,
             seqNo=next(self._seq_nos),
-            transactionInfo={"transactionId": self.transaction},
+            transactionInfo={"transactionId": self.transaction} | (info or {}),
             meterValue=[{"timestamp": at, "sampledValue": [{"value": register}]}],
             **more,
         )
