@@ -27,8 +27,8 @@ class ChargeStates:
     def __init__(self, connectors: Connectors, clock: Clock) -> None:
         self.silent_ms: int | None = 0
         """When the station was last heard before its present connection; 0: not by this process. None: it has spoken since."""
-        self.last_words: dict[str, str] = {}
-        """By transaction of which this process has had a report: its last charging state (2.0.1), or an empty text."""
+        self.last_reported: dict[str, str] = {}
+        """By transaction, the last ``chargingState`` (2.0.1) since the node started; empty if its reports had none."""
         self._connectors = connectors
         self._clock = clock
         self._suspended: dict[int, StatusReport] = {}
@@ -74,11 +74,11 @@ class ChargeStates:
 
     async def on_report(self, report: TransactionReport, transaction_id: str) -> None:
         """A report about a transaction has been recorded."""
-        before = self.last_words.pop(transaction_id, "")
+        before = self.last_reported.pop(transaction_id, "")
         if report.phase is not Phase.ENDED:
-            self.last_words[transaction_id] = report.charging_state or before
-        if len(self.last_words) > _TRANSACTIONS_MAX:
-            del self.last_words[next(iter(self.last_words))]
+            self.last_reported[transaction_id] = report.charging_state or before
+        if len(self.last_reported) > _TRANSACTIONS_MAX:
+            del self.last_reported[next(iter(self.last_reported))]
         if report.phase is Phase.ENDED or (report.charging_state is None and report.phase is not Phase.STARTED):
             return
         for point, session in self.sessions():

@@ -109,12 +109,13 @@ def _needs_stop(stop: _Stop, actor: StationActor, connector: int) -> bool:
     """Whether a station has to be told (again), given its connector's state.
 
     A station of OCPP 2.0.1 may keep a transaction that it has stopped until the cable is pulled, and is ``Occupied`` meanwhile.
-    It isn't believed while its last word on the transaction is ``Charging``, or unknown: the next reading may be far off.
+    The stop is still repeated if the transaction's last state is ``Charging``, or if it has had no report since the node
+    started: the next reading, which would show that energy flows, may come much later.
     """
     if not stop.attempts or stop.session.reading_wh != stop.reading_wh:
         return True
-    status, word = actor.status.get(connector), actor.states.last_words.get(stop.session.transaction_id or "")
-    is_kept = status == "Occupied" and stop.was_accepted and word not in ("Charging", None)
+    status, state = actor.status.get(connector), actor.states.last_reported.get(stop.session.transaction_id or "")
+    is_kept = status == "Occupied" and stop.was_accepted and state not in ("Charging", None)
     return not (status in IDLE or stop.is_unknown or is_kept)
 
 
