@@ -231,7 +231,7 @@ def forgotten_charge_blocks_point(original: Callable[..., bool], doubt: Any) -> 
 
 
 @planted_bug("nodes.stations.remote_stops:_needs_stop", "P11", budget_seeds=50, needs_stations=True)
-def stop_sent_once(original: Callable[..., bool], stop: Any, status: str | None) -> bool:
+def stop_sent_once(original: Callable[..., bool], stop: Any, actor: Any, connector: int) -> bool:
     """A remote stop that fails, is rejected or has no effect is never repeated. Reported as ``stop-not-repeated``."""
     return not stop.attempts
 
