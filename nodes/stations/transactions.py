@@ -389,7 +389,7 @@ def _doubt(ended: Session, before: Session) -> str | None:
         return "the station has sent no energy register. Let it sample Energy.Active.Import.Register"
     if ended.implausible_wh is not None:
         return "its last reading is implausible"
-    if ended.meter_peak_wh is not None:
+    if ended.meter_peak_wh:
         return "the meter's register went back"
     if ended.meter_start_wh is not None and ended.meter_stop_wh - ended.meter_start_wh != ended.energy_wh:
         return "the meter's register jumped"

@@ -22,6 +22,8 @@ _JITTER_WH = 20
 """By how much samples in Wh or hundredths of a kWh may differ from a register that stands still."""
 _CLOCK_MS = 60_000
 """How much longer a step may have taken than its times say: stations round them."""
+_ONE_LEAP = 0
+"""As ``meter_peak_wh``: all the energy is one large step from a start at 0, so it may be the total register."""
 
 
 def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
@@ -42,11 +44,11 @@ def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
         is_due = _deliverable_wh(session, at_ms - last_ms) > _STEP_WH and at_ms - last_ms > _CLOCK_MS
         return replace(session, metered_ms=at_ms) if is_due else session
     if at_ms < last_ms:
-        if register_wh < last_wh or session.meter_peak_wh is not None:
+        if register_wh < last_wh or session.meter_peak_wh:
             return session
         at_ms = last_ms
     step_wh, rise_wh = _step_limit_wh(session, at_ms - last_ms), register_wh - last_wh
-    energy_wh, peak_wh = session.energy_wh, session.meter_peak_wh
+    energy_wh, peak_wh = session.energy_wh, session.meter_peak_wh or None
     # After a start at 0, a large value is more likely the total register than energy.
     if last_wh == 0 and peak_wh is None:
         step_wh = min(step_wh, max(_STEP_WH, _deliverable_wh(session, at_ms - last_ms)))
@@ -59,6 +61,8 @@ def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
         return replace(session, implausible_wh=rise_wh)
     elif rise_wh > 0:
         energy_wh += rise_wh
+        if energy_wh == rise_wh == register_wh > _STEP_WH and peak_wh is None:
+            peak_wh = _ONE_LEAP
     elif register_wh > last_wh // 2:
         energy_wh = max(0, energy_wh + rise_wh)  # corrected
     elif register_wh > step_wh:  # it can't have counted that far since a reset
@@ -76,6 +80,8 @@ def with_stop(session: Session, at_ms: int, stop_wh: int) -> Session:
     at_ms = max(at_ms, _last_ms(session))
     if _has_not_moved(session, stop_wh):
         return _with_reading(session, 0, at_ms, stop_wh, None)
+    if stop_wh == 0 and session.meter_peak_wh == _ONE_LEAP:  # nothing shows that the register has moved
+        return replace(_with_reading(session, 0, at_ms, 0, None), implausible_wh=last_wh)
     if _is_plausible_stop(session, at_ms, stop_wh):
         return _with_reading(session, stop_wh - start_wh, at_ms, stop_wh, None)
     if stop_wh < last_wh or stop_wh == start_wh:

@@ -65,6 +65,22 @@ def test_the_samples_decide_if_the_stop_was_not_read(start_wh, stop):
     assert session_of(charged(start_wh, counting(start_wh), stop_wh)).energy_wh == 9_000
 
 
+@pytest.mark.parametrize(
+    ("samples", "stop_wh", "billed_wh", "implausible_wh"),
+    [
+        ([62_000], 0, 0, 62_000),
+        ([62_000] * 5, 0, 0, 62_000),
+        ([62_000] * 5, 62_000, 62_000, None),
+        ([62_000, 63_000], 0, 63_000, None),
+        ([9_000], 0, 9_000, None),
+    ],
+    ids=["one sample", "standing still", "the stop agrees", "power failure", "power failure after a small step"],
+)
+def test_a_leap_from_0_is_billed_only_if_something_confirms_it(samples, stop_wh, billed_wh, implausible_wh):
+    session = session_of(charged(0, samples, stop_wh, step_minutes=600))
+    assert (session.energy_wh, session.implausible_wh) == (billed_wh, implausible_wh)
+
+
 @pytest.mark.parametrize("total_wh", [50_000, 312_000])
 @pytest.mark.parametrize("idle", [0, NIGHT])
 def test_a_start_that_was_not_read_does_not_bill_the_total_register(total_wh, idle):
