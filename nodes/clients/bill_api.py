@@ -44,6 +44,8 @@ class _Place(BaseModel):
     address: str | None
     station_id: str | None
     company: str | None = None
+    company_address: str | None = None
+    tax_number: str | None = None
 
 
 class Bill(
@@ -169,9 +171,13 @@ def receipt(bill: Bill, localizer: Localizer) -> str:
     local = localizer.at(bill.time_zone)
     zone = local_time(bill.ended_ms, local.zone).tzname()
     card = "" if bill.id_tag is None else f", {local('card')} {plain(bill.id_tag)}"
+    place = bill.place
+    seller = place.company, place.company_address, place.tax_number and f"{local('tax_number')} {place.tax_number}"
+    # A name without details shares the point's line.
+    places = [seller, (place.name, place.address)] if any(seller[1:]) else [(place.company, place.name, place.address)]
     text = [
         f"{local.named('bill_kind', bill.kind)} {plain(bill.id)}, {date_text(bill.issued_ms, local)}",
-        " · ".join(plain(each) for each in (bill.place.company, bill.place.name, bill.place.address) if each),
+        *(" · ".join(plain(each) for each in line if each) for line in places),
         f"{date_text(bill.started_ms, local)} – {date_text(bill.ended_ms, local)} ({zone})",
         f"{local('driver')} {plain(bill.driver_id)}{card}",
         "",

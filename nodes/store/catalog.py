@@ -16,9 +16,10 @@ _IDS_AT_ONCE = 500
 
 
 def load_catalog(connection: Connection, points: Iterable[Point]) -> Catalog:
-    """Return the tariffs, the last version of each group, and the name of the company."""
+    """Return the tariffs, the last version of each group, and what bills say of the company."""
     catalog = Catalog(_load_tariffs(connection, points), records(connection, GroupVersion, _last_versions(GroupRow)))
-    catalog.company = connection.scalar(select(CompanyRow.name))
+    if company := connection.execute(select(CompanyRow.name, CompanyRow.address, CompanyRow.tax_number)).first():
+        catalog.company, catalog.company_address, catalog.tax_number = company
     return catalog
 
 

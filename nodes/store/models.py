@@ -117,6 +117,8 @@ class CompanyRow(Row, table=True):
     id: str = Field(primary_key=True)
     name: str | None = None
     file_name: str | None = None
+    address: str | None = None
+    tax_number: str | None = None
 
 
 HOLDS_WINDOW = text("status in ('ACTIVE', 'PENDING', 'RESERVED')")

@@ -62,6 +62,10 @@ class TariffCatalog:
         for point in self._node_actor.points():
             self._node_actor.actors[point.id].reprice()
 
+    def describe_company(self, **details: str | None) -> None:
+        """Change the company's ``address`` or ``tax_number``, for the bills of later charges."""
+        self._save_company(replace(self._company, **details))  # type: ignore[arg-type]
+
     def import_company(self, name: str | None) -> None:
         """Take the name in the points file, unless the file had it before. The points get it with ``start``."""
         if name is not None and name != self._company.file_name:
@@ -69,6 +73,7 @@ class TariffCatalog:
 
     def _save_company(self, company: Company) -> None:
         self._company, self.catalog.company = company, company.name
+        self.catalog.company_address, self.catalog.tax_number = company.address, company.tax_number
         self._node_actor.journal.register(company)
 
     async def find(self, tariff_id: str) -> Tariff:

@@ -6,8 +6,8 @@ from pydantic import Field
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, Text
 from nodes.api.schemas.responses import AnswerModel
-from nodes.domain.fields import MAX_NAME_CHARS
-from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS
+from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
+from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TAX_NUMBER_CHARS
 
 _Json = dict[str, Any]
 TariffBody = Annotated[
@@ -111,9 +111,11 @@ class GroupList(AnswerModel):
 
 
 class CompanyBody(Body):
-    """A company's name."""
+    """What to change about a company. A member that is omitted is kept, and an empty one is removed."""
 
-    name: Annotated[Text, Field(max_length=MAX_NAME_CHARS, description="empty: none", examples=["Recarga Sul"])]
+    name: Annotated[Text, Field(max_length=MAX_NAME_CHARS, examples=["Recarga Sul"])] | None = None
+    address: Annotated[Text, Field(max_length=MAX_ADDRESS_CHARS)] | None = None
+    tax_number: Annotated[Text, Field(max_length=MAX_TAX_NUMBER_CHARS)] | None = None
 
 
 class CompanyAnswer(AnswerModel):
@@ -121,3 +123,5 @@ class CompanyAnswer(AnswerModel):
 
     node: NodeId
     name: str | None = Field(description="null: clients show the node's id")
+    address: str | None = Field(None, description="older nodes send neither this nor `tax_number`")
+    tax_number: str | None = None

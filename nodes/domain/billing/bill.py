@@ -79,6 +79,8 @@ class Place:
     max_power_w: int
     station_id: str | None
     company: Annotated[str | None, Layout(since=10)] = None
+    company_address: Annotated[str | None, Layout(since=13)] = None
+    tax_number: Annotated[str | None, Value("the company's", "12.345.678/0001-95"), Layout(since=13)] = None
 
 
 @statically_frozen

@@ -153,7 +153,8 @@ def _zone(priced: Session | Reservation | Bill) -> str:
 
 def _place(point: Point, station_id: str | None) -> Place:
     spec, at = point.spec, point.spec.location
-    return Place(spec.name, at.address, at.lat, at.lon, spec.connector, spec.max_power_w, station_id, spec.company)
+    seller = spec.company, point.tariffs.company_address, point.tariffs.tax_number
+    return Place(spec.name, at.address, at.lat, at.lon, spec.connector, spec.max_power_w, station_id, *seller)
 
 
 def _draft(

@@ -5,8 +5,9 @@ from bisect import bisect_left
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from functools import lru_cache
+from typing import Annotated
 
-from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX, Millis
+from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX, Layout, Millis
 from nodes.domain.sites.site import Site
 from nodes.domain.tariffs.pricing import Tariff, next_price_change_ms, price_now_minor, read_tariff, write_tariff
 
@@ -20,8 +21,13 @@ class Company:
     name: str | None = None
     file_name: str | None = None
     """The name that the points file gave last, so that reading an unchanged file changes nothing."""
+    address: Annotated[str | None, Layout(since=13)] = None
+    tax_number: Annotated[str | None, Layout(since=13)] = None
+    """This and the address are shown on bills only, so points have no copy of them."""
 
 
+MAX_TAX_NUMBER_CHARS = 60
+"""Of a company's tax number: room for a label and two numbers, such as Brazil's CNPJ and state registration."""
 MAX_TARIFFS = 5_000
 """Of one node, and as many groups. A public register has about a thousand prices."""
 MAX_GROUP_DRIVERS = 20_000
@@ -93,7 +99,7 @@ class GroupVersion:
 class Catalog:
     """The versions that a node's rules can read: the last of each name, and older ones that bookings in memory name."""
 
-    __slots__ = ("_prices", "company", "groups", "last", "site_of", "versions")
+    __slots__ = ("_prices", "company", "company_address", "groups", "last", "site_of", "tax_number", "versions")
 
     def __init__(self, versions: Iterable[TariffVersion] = (), groups: Iterable[GroupVersion] = ()) -> None:
         self.versions: dict[str, TariffVersion] = {}
@@ -104,6 +110,8 @@ class Catalog:
         """The last version of each, deletions included."""
         self.company: str | None = None
         """The name of the node's company."""
+        self.company_address: str | None = None
+        self.tax_number: str | None = None
         self.site_of: Callable[[str], Site | None] = lambda _point_id: None
         self._prices: dict[tuple[str, str | None, int], tuple[int, int, int]] = {}
         for version in versions:

@@ -142,6 +142,8 @@ CREATE TABLE company (
   id VARCHAR NOT NULL,
   name VARCHAR,
   file_name VARCHAR,
+  address VARCHAR,
+  tax_number VARCHAR,
   PRIMARY KEY (id)
 );
 

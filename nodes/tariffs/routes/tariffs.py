@@ -1,4 +1,4 @@
-"""``/v1/tariffs``: a node's named tariffs with their versions. ``/v1/company``: the name under which drivers see it."""
+"""``/v1/tariffs``: a node's named tariffs with their versions. ``/v1/company``: its name, address and tax number."""
 
 import asyncio
 import json
@@ -303,22 +303,28 @@ def company_router(handler: RequestHandler) -> APIRouter:
     node = handler.node
 
     async def show(_: str) -> Answer:
-        return ok({"node": node.id, "name": node.tariffs.catalog.company})
+        catalog = node.tariffs.catalog
+        details = {"address": catalog.company_address, "tax_number": catalog.tax_number}
+        return ok({"node": node.id, "name": catalog.company} | details)
 
-    @api.get("", "getCompany", "Get the name of a node's company", OPERATORS, CompanyAnswer)
+    @api.get("", "getCompany", "Get a node's company", OPERATORS, CompanyAnswer)
     async def get_company(http: HttpRequest, asked: AskedNode = None) -> Response:
-        """Drivers find it as `company` in points, and in the `place` of bills."""
+        """Drivers find its name as `company` in points. The `place` of bills also has its address and tax number."""
         return await at_owner(handler, http, f"{asked or node.id}.", show)
 
-    @api.put("", "putCompany", "Name a node's company", OPERATORS, CompanyAnswer)
+    @api.put("", "putCompany", "Change a node's company", OPERATORS, CompanyAnswer)
     async def put_company(http: HttpRequest, body: CompanyBody, asked: AskedNode = None) -> Response:
-        """Bills keep the name that they were issued under. The name stays until `company` in the points file changes."""
+        """Bills keep what they were issued with. The name stays until `company` in the points file changes."""
+        given = body.model_dump(exclude_none=True)  # an older node refuses members that it doesn't know, even as null
 
         async def answer(own: str) -> Answer:
-            node.tariffs.name_company(body.name.strip() or None)
+            changes = {member: text.strip() or None for member, text in given.items()}
+            if "name" in changes:
+                node.tariffs.name_company(changes.pop("name"))
+            node.tariffs.describe_company(**changes)
             await node.tariffs.settled()
             return await show(own)
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, given)
 
     return api.router

@@ -99,6 +99,8 @@ async def test_another_node_forwards_changes_and_learns_of_retirement_and_compan
         assert await ok(other, "PUT", "/v1/company?node=server1", {"name": " Sol "}) == {
             "node": "server1",
             "name": "Sol",
+            "address": None,
+            "tax_number": None,
         }
         await seen(company="Sol", retired_ms=point["retired_ms"], status="INOPERATIVE", maintenance=True)
         assert (await listed(other), await listed(other, "?with_retired=true")) == ([], [point["id"]])
@@ -129,6 +131,27 @@ async def test_changes_last_until_the_file_is_edited_and_retirement_beyond(tmp_p
         assert (await ok(client, "GET", "/v1/bills/server1.b1"))["place"]["company"] == "Sol"
         await ok(client, "PUT", "/v1/company", {"name": ""})
         assert await state(client) == (None, 22_000, True)
+
+
+@pytest.mark.slow
+async def test_a_bill_keeps_the_address_and_tax_number_that_it_was_issued_with(tmp_path: Path) -> None:
+    async def billed(client: Client) -> list[str | None]:
+        session = await ok(client, "POST", f"{CENTRO}/start", {"driver_id": "rui"})
+        await ok(client, "POST", f"/v1/sessions/{session['id']}/stop", {"energy_wh": 1})
+        return await seller(client, f"server1.b{len((await ok(client, 'GET', '/v1/bills'))['items'])}")
+
+    async def seller(client: Client, bill_id: str) -> list[str | None]:
+        place = (await ok(client, "GET", f"/v1/bills/{bill_id}"))["place"]
+        return [place["company"], place["company_address"], place["tax_number"]]
+
+    async with running_node(tmp_path, points=points_file(tmp_path, "Sol", 100)) as client:
+        await ok(client, "PUT", "/v1/company", {"address": " Rua 1 ", "tax_number": "12.345"})
+        assert await billed(client) == ["Sol", "Rua 1", "12.345"]
+    async with running_node(tmp_path, points=points_file(tmp_path, "Sol", 100)) as client:
+        assert await billed(client) == ["Sol", "Rua 1", "12.345"]
+        await ok(client, "PUT", "/v1/company", {"name": "Lua", "address": ""})
+        assert await billed(client) == ["Lua", None, "12.345"]
+        assert await seller(client, "server1.b1") == ["Sol", "Rua 1", "12.345"]
 
 
 @pytest.mark.parametrize("company", ["[a]", "12", '" "', '"a\\nb"'])

@@ -130,4 +130,4 @@ def test_a_point_is_corrected_and_retired_and_its_company_named(client: CommandR
     assert "server1.old" not in client.run("points").stdout
     assert "server1.old" in client.run("points", "--with-retired").stdout
     assert client.one("point", "retire", "server1.old", "--undo")["status"] == "AVAILABLE"
-    assert client.one("company", "server1", "") == {"node": "server1", "name": None}
+    assert client.one("company", "server1", "").items() >= {"node": "server1", "name": None}.items()

@@ -45,11 +45,13 @@ def test_a_driver_sees_the_company_and_is_told_of_a_retirement(network: Network,
     name = ask(f"{network.server2.url}/v1/company").json["name"]
     driver = user.open(network.client_1.url, "/#/point/server2.velho", driver="Lia")
     page = user.open(network.client_1.url, "/#/operator/points")
-    page.get_by_role("button", name="Change name of the company at server2").click()
+    page.get_by_role("button", name="Change the company at server2").click()
     page.get_by_label("Name", exact=True).fill("<i>Sol</i>")
+    page.get_by_label("Tax number").fill("<b>12</b>")
     page.get_by_role("button", name="Save").click()
     driver.wait_for_selector(".facts dd:text-is('<i>Sol</i>')")
-    assert ask(f"{network.server2.url}/v1/company", "PUT", {"name": name or ""}).status == 200
+    page.wait_for_selector("td:text-is('<b>12</b>')")
+    assert ask(f"{network.server2.url}/v1/company", "PUT", {"name": name or "", "tax_number": ""}).status == 200
     page.get_by_role("link", name="Edit Velho").click()
     press_and_confirm(page.get_by_role("button", name="Retire"))
     notice = ".notice:has-text('Velho has been retired')"

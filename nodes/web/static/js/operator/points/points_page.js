@@ -1,18 +1,8 @@
-// Operator's page of points and sites, with the company's name; and the page of one point.
+// Operator's page of points and sites, with the company; and the page of one point.
 
 import { call, get, query as queryText } from "../../core/api.js";
-import { askWithForm } from "../../core/dialog.js";
-import {
-  actionButton,
-  h,
-  keyed,
-  searchInput,
-  setChildren,
-  setText,
-  smallText,
-  softText,
-  statusText,
-} from "../../core/dom.js";
+import { askForFields } from "../../core/dialog.js";
+import { actionButton, h, keyed, searchInput, setChildren, setText, softText, statusText } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
 import { formField } from "../../core/form_field.js";
 import { compareTexts, moment } from "../../core/format.js";
@@ -23,7 +13,6 @@ import { addStyles } from "../../core/lazy_view.js";
 import { address, dataTable, pageHeader, section, setQuery, tableColumn, twoLines } from "../../core/page_parts.js";
 import { matches } from "../../core/point_facts.js";
 import { onPoints, points } from "../../core/point_store.js";
-import { explain } from "../../core/problems.js";
 import { toast } from "../../core/toast.js";
 import { zoneOf } from "../../core/zones.js";
 import { down, followNodes, nodes, present } from "../cluster.js";
@@ -34,6 +23,11 @@ import { fillRow, newRow } from "./point_row.js";
 await addStyles("points.css");
 
 const ROWS_MOST = 200;
+const COMPANY_FIELDS = [
+  { name: "name", key: "new.name", maxlength: 200 },
+  { name: "address", key: "new.address", maxlength: 300 },
+  { name: "tax_number", key: "receipt.tax_number", maxlength: 60 },
+];
 const byId = (a, b) => compareTexts(a.id, b.id);
 
 /** Show the page; returns a function that ends it. */
@@ -117,20 +111,24 @@ export function view(root, { id, query }) {
   return endAll(ends);
 }
 
-/** Return `{element, read}`: the name of each node's company. `read()` asks the nodes that weren't asked yet. */
+/** Return `{element, read}`: each node's company. `read()` asks the nodes that weren't asked yet. */
 function companyList() {
-  const names = new Map();
+  const companies = new Map();
   const path = (node) => `/v1/company${queryText({ node })}`;
   const table = dataTable({
     label: t("points.company"),
     columns: [
       tableColumn("operator.node", (node) => node),
-      tableColumn("new.name", (node) => (names.has(node) ? (names.get(node) ?? t("points.no_company")) : "–")),
+      tableColumn("new.name", (node) =>
+        companies.has(node) ? (companies.get(node).name ?? t("points.no_company")) : "–",
+      ),
+      tableColumn("new.address", (node) => companies.get(node)?.address),
+      tableColumn("receipt.tax_number", (node) => companies.get(node)?.tax_number),
       {
         label: "",
         cell: (node) =>
-          actionButton(t("points.rename"), () => rename(node), {
-            disabled: !names.has(node),
+          actionButton(t("points.rename"), () => change(node), {
+            disabled: !companies.has(node),
             "aria-label": t("points.rename_of", { node }),
           }),
       },
@@ -144,27 +142,26 @@ function companyList() {
         .filter(mayManage),
     );
 
-  async function rename(node) {
-    const name = formField({ id: "company-name", label: t("new.name"), value: names.get(node) ?? "", maxlength: 200 });
-    const save = () =>
-      call("PUT", path(node), { body: { name: name.input.value } }).catch(
-        (error) => name.refuse(explain(error)) ?? null,
-      );
+  async function change(node) {
+    const company = companies.get(node);
+    const fields = Object.fromEntries(
+      COMPANY_FIELDS.filter(({ name }) => name in company) // an older node has only a name
+        .map(({ name, key, maxlength }) => [
+          name,
+          formField({ id: `company-${name}`, label: t(key), value: company[name] ?? "", maxlength }),
+        ]),
+    );
+    const save = (body) => call("PUT", path(node), { body });
     if (
-      (await askWithForm(
-        t("points.rename_of", { node }),
-        [name.element, smallText(t("points.company_file"))],
-        t("points.save"),
-        save,
-      )) === null
+      !(await askForFields(t("points.rename_of", { node }), t("points.company_file"), fields, t("points.save"), save))
     )
       return;
     toast(t("points.renamed"));
     await read([node]);
   }
 
-  async function read(asked = present().filter((node) => mayManage(node) && !names.has(node))) {
-    await Promise.allSettled(asked.map(async (node) => names.set(node, (await get(path(node))).name)));
+  async function read(asked = present().filter((node) => mayManage(node) && !companies.has(node))) {
+    await Promise.allSettled(asked.map(async (node) => companies.set(node, await get(path(node)))));
     draw();
   }
 
