@@ -24,15 +24,18 @@ from nodes.errors import (
     StoreError,
     StoreUnreadable,
 )
+from nodes.partners.service import Partners
 from nodes.points.index import PointIndex
 from nodes.ports import Buggify, Clock, Peers, Store
 from nodes.requests.principal import Principal, Role
 from nodes.requests.request import (
     Action,
+    AskPartner,
     CallApi,
     FindPoints,
     FollowPower,
     Ping,
+    PlanTrip,
     PublicQuery,
     ReadBookings,
     ReadConfirmedPosition,
@@ -55,7 +58,7 @@ class Dispatcher:
 
     - About a point of this node: its actor answers (``nodes.actors``).
     - About this node itself (a ping, replication, a list, a trip): the component that knows answers.
-    - About a point of another node: the request is forwarded to that node, once.
+    - About a point of another node: the request is forwarded to that node, once; to a partner, under a contract.
     """
 
     def __init__(
@@ -81,6 +84,8 @@ class Dispatcher:
         """Answers about a session with its share of a site's power. The node sets it."""
         self.check_driver: Callable[[Request], None] = lambda _request: None
         """Raises if a request books or starts for a blocked driver. The node sets it."""
+        self.partners: Partners
+        """The node sets it."""
         self._node_id = config.node_id
         self._limits = config.limits
         self._metering = config.metering
@@ -101,6 +106,8 @@ class Dispatcher:
         it is not forwarded again.
         """
         self._fencing.check()
+        if type(request.action) is PlanTrip and forwarded_by is None:
+            request = self.partners.vouching.with_coordinator(request, request.action)
         node_id, action, forked = self._node_id, request.action, self._rollback_detector.forked
         owner = owner_of(request.point_id)
         if isinstance(action, Ping) and owner == node_id:
@@ -120,7 +127,10 @@ class Dispatcher:
             raise Forked(node_id, forked)
         if isinstance(action, (FindPoints, ReadJournal, ReadSnapshot, ReadBookings)):
             return await self._answer_query(action)
+        if type(action) is AskPartner:
+            return await self.partners.answer(action, forwarded_by)
         self.check_driver(request)
+        self.partners.vouching.check_booking(request, forwarded_by)
         if isinstance(action, PrepareStop) and not self._membership.can_ask(asker := owner_of(action.trip_id)):
             # A prepared stop is only released by its coordinator's decision, for which this node must be able to ask.
             return problem(
@@ -177,10 +187,21 @@ class Dispatcher:
                 return (await self.driver_bookings.own(query)).answer()
 
     async def _forward(self, request: Request, owner: str, forwarded_by: str | None) -> Answer:
-        """Have the owner of the point answer, and take note of what its answer says about the owner."""
-        if forwarded_by is not None:
+        """Have the owner of the point answer."""
+        vouching = self.partners.vouching
+        if (driver_id := vouching.driver_of(request, owner, forwarded_by)) is not None:
+            self.check_history()
+            answer = await vouching.forward(request, owner, driver_id, is_relayed=forwarded_by is not None)
+        elif forwarded_by is not None:
             detail = f"{forwarded_by} forwarded a request about a point of {owner} to {self._node_id}"
             return problem(MISDIRECTED, detail, owner=owner)
+        else:
+            answer = await self.send(request, owner)
+        vouching.on_answer(request, answer)
+        return answer
+
+    async def send(self, request: Request, owner: str) -> Answer:
+        """Send a request to another node, and take note of what the answer says about that. Raises ``RequestError``."""
         if self._node_actor.draining:
             raise Draining("the node is stopping", retry_after_s=5)
         known = self._view.nodes.get(owner)
@@ -198,6 +219,8 @@ class Dispatcher:
             answer = replaced(answer, timing=answer.timing.forwarded(self._clock.stopwatch_s() - asked_s))
         if self._buggify is not None and self._buggify("peers.no_answer"):
             raise PeerTimeout(owner, "its answer was lost")
+        if owner != owner_of(request.point_id):
+            return answer  # relayed to a partner, which it is about
         if is_problem(answer, FORKED):
             mark_forked(known, "as the node itself reports", self._clock.now_ms())
         elif answer.witness is not None:
@@ -223,4 +246,4 @@ def _is_confidential(request: Request) -> bool:
     """Whether a request holds a credential that some nodes must not get, so that none of them may say where it goes."""
     if request.caller is not None:
         return request.caller.principal.nodes is not None
-    return isinstance(request.action, CallApi) and request.action.has_secret
+    return isinstance(request.action, AskPartner) or (isinstance(request.action, CallApi) and request.action.has_secret)

@@ -51,6 +51,10 @@ class DriverBlocked(Forbidden):
     """An operator has blocked the driver."""
 
 
+class NoAgreement(Forbidden):
+    """A driver's company and the point's aren't partners in that direction."""
+
+
 class InvitationInvalid(Forbidden):
     """There is no such invitation, or it has expired or was withdrawn."""
 

@@ -14,6 +14,7 @@ from nodes.actors.strategies import MakeTransactions
 from nodes.alerts.conditions import Conditions
 from nodes.alerts.monitor import AlertMonitor
 from nodes.alerts.queries import load as load_alerts
+from nodes.billing.partner_items import PartnerItems
 from nodes.billing.queries import load as load_billing
 from nodes.billing.service import Billing
 from nodes.cluster.event_stream import EventStream
@@ -41,6 +42,8 @@ from nodes.history.archiver import Archiver
 from nodes.history.eraser import Eraser
 from nodes.history.queries import load as load_history
 from nodes.node_events import NodeBusListener, NodeEvents
+from nodes.partners.queries import load as load_partners
+from nodes.partners.service import Partners
 from nodes.points.importer import PointsImporter
 from nodes.points.index import Filters, PointIndex, PointSearch
 from nodes.points.site_entries import SiteEntry, import_sites
@@ -62,7 +65,17 @@ if TYPE_CHECKING:
 
 _log = logging.getLogger(__name__)
 
-LOADERS = (load_alerts, load_billing, load_drivers, load_history, load_sites, load_stations, load_tariffs, load_trips)
+LOADERS = (
+    load_alerts,
+    load_billing,
+    load_drivers,
+    load_history,
+    load_partners,
+    load_sites,
+    load_stations,
+    load_tariffs,
+    load_trips,
+)
 """What the features load when the store is opened. Each gets its result from ``NodeActor.recovered``."""
 
 
@@ -206,6 +219,16 @@ class Node:
             faults,
         )
         self.fan_out = FanOut(config, self.view, clock, self.dispatcher.ask)
+        self.partners = self.dispatcher.partners = Partners(
+            self.actor,
+            store,
+            self.view,
+            clock,
+            self.dispatcher.ask,
+            self.dispatcher.send,
+            random_bytes,
+            self.tariffs.find,
+        )
         self.trips = self.dispatcher.trips
         self.drivers = Blocks(self.actor, self.view, clock, self.dispatcher.ask)
         self.stations = StationGateway(
@@ -296,6 +319,7 @@ class Node:
         await self.tariffs.start()
         self.trips.start()
         self.drivers.start()
+        self.partners.exchange.start()
         self.stations.start()
         self.power.start()
         self.billing.issuer.start()
@@ -336,6 +360,7 @@ class Node:
         await self.retention.stop()
         await self.eraser.stop()
         await self.billing.issuer.stop()
+        await self.partners.exchange.stop()
         await self.drivers.stop()
         await self.trips.stop()
         if self._stopping_trips is not None:
@@ -389,6 +414,21 @@ class Node:
         self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
         self.drivers.observers += (self.eraser.on_notices, self.stations.withdrawals.review)
         self.tariffs.was_erased = self.drivers.erasure_of
+        self._connect_partners()
+
+    def _connect_partners(self) -> None:
+        """Let partners count for trips, lists, stations, bills and erasures."""
+        partners, registry, billing = self.partners, self.stations.registry, self.billing
+        partners.vouching.check_driver = self.drivers.check_driver
+        self.trips.coordinator.nodes_of_trip = partners.vouching.nodes_of_trip
+        self.trips.coordinator.partners_of = partners.contracts.of
+        self.driver_bookings.partners_of = partners.vouching.nodes_with_bookings
+        partners.home_cards.cards, partners.home_cards.is_blocked = registry.cards, self.drivers.is_blocked
+        registry.guests, registry.on_saved = partners.guest_cards, partners.home_cards.on_saved
+        billing.issuer.on_numbered = partners.books.enter
+        items = PartnerItems(self.id, partners, self.fan_out, self.config.limits.list_ms // 2)
+        billing.at_partners = billing.lists.at_partners = billing.charges.at_partners = items
+        self.eraser.erase_contracts = partners.contracts.erase
 
     def _observe(self, events: NodeEvents, points_summary: PointsSummary) -> None:
         """Add the observers of each event, in the order in which they are called."""
@@ -406,6 +446,7 @@ class Node:
         events.member_changed.add(self.event_stream.on_member_changed)
         events.member_changed.add(self._on_member_changed)
         events.member_changed.add(self.drivers.wake)
+        events.member_changed.add(self.partners.exchange.on_member_changed)
         events.store_failed.add(self._on_store_failed)
         events.fenced.add(self._on_fenced)
         events.forked.add(self._on_forked)
@@ -446,6 +487,7 @@ class Node:
         self.alerts.stop()
         self.power.stop()
         self.billing.issuer.halt()
+        self.partners.exchange.halt()
         self.eraser.halt()
         self.retention.halt()
         self.actor.timers.stop()

@@ -17,6 +17,9 @@ from nodes.domain.events import Event
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.history.erasure import Erasure, Rewrite
 from nodes.domain.history.retention import ArchivedReadings, Removal, RetentionState
+from nodes.domain.partners.agreement import Partner
+from nodes.domain.partners.bills import PartnerBill
+from nodes.domain.partners.contract import Authorization, Contract, GuestCard
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
@@ -123,6 +126,11 @@ Registered = (
     | RetentionState
     | ArchivedReadings
     | Removal
+    | Partner
+    | Contract
+    | Authorization
+    | GuestCard
+    | PartnerBill
 )
 """A record that is written without an event."""
 Snapshot = tuple[type, tuple[Any, ...]]

@@ -36,6 +36,8 @@ from nodes.billing.routes import bills_router
 from nodes.drivers.routes import drivers_router
 from nodes.history.routes import privacy_router
 from nodes.node import Node
+from nodes.partners.routes.partners import partners_router
+from nodes.partners.routes.statements import statements_router
 from nodes.sites.routes import sites_router
 from nodes.stations.routes.readings import readings_router
 from nodes.stations.routes.stations import stations_router
@@ -69,6 +71,8 @@ ROUTERS = (
     alerts_router,
     drivers_router,
     privacy_router,
+    partners_router,
+    statements_router,
 )
 """The busiest routes first, because they are tried in order."""
 

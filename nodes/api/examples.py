@@ -55,6 +55,9 @@ BODIES: dict[str, dict[str, Any]] = {
     "putTariff": _TARIFF,
     "previewTariff": _TARIFF,
     "putCompany": {"name": "Recarga Sul"},
+    "putPartner": {"accept_drivers": True, "send_drivers": True},
+    "disputeBill": {"reason": "The driver was charged an idle fee while the cable was locked"},
+    "takePartnerMessage": {"message": {}},
     "putGroup": {"drivers": ["ana"]},
     "pushSiteMeter": {"currents_a": [21.5, 18.0, 24.2]},
     "criarPonto": {

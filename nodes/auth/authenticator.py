@@ -108,7 +108,7 @@ class Authenticator:
 
     def device_of(self, caller: Caller) -> str | None:
         """Return the id of the link with which a caller has signed in; None: their token isn't from a link."""
-        chain = unverified_claims(caller.token).get("grants")
+        chain = caller.principal.device and unverified_claims(caller.token).get("grants")
         return caller.principal.device if chain and read_chain(chain, self.keys(), self.cluster).node else None
 
     def own_token(self, to: str) -> str:

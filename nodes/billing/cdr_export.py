@@ -6,9 +6,9 @@ from fractions import Fraction
 from hashlib import sha256
 
 from nodes.domain.amounts import minor_digits
-from nodes.domain.billing.bill import Bill, BillKind, BillPeriod
+from nodes.domain.billing.bill import Bill, BillKind
 from nodes.domain.billing.rules import REFUND
-from nodes.domain.tariffs.pricing import Period, Priced, Tariff, TaxAmount, cdr_members, simple_tariff, write_tariff
+from nodes.domain.tariffs.pricing import Priced, Tariff, TaxAmount, cdr_members, simple_tariff, write_tariff
 from nodes.domain.tariffs.pricing.calendar import instant_text
 from nodes.domain.tariffs.pricing.numbers import decimal_text
 from nodes.domain.tariffs.pricing.tariff import Limit
@@ -45,9 +45,9 @@ class CdrFormat:
 
     def cdr(self, json: Json, tariff: Tariff | None, signed_data: Json | None = None) -> Json:
         """Return the CDR of a bill's JSON. A credit has its bill's data, with only ``total_cost`` negated."""
-        bill: Bill = decoder(Bill)({name: json[name] for name in Bill.__dataclass_fields__})
+        bill = bill_from(json)
         is_credit = bill.kind is BillKind.CREDIT
-        periods = tuple(map(_period, bill.periods))
+        periods = tuple(each.period() for each in bill.periods)
         priced = Priced(bill.currency, bill.excl_minor, bill.incl_minor, bill.lines, bill.taxes, periods)
         priced = priced.negated() if is_credit else priced
         owner = party_members(self.party)
@@ -119,12 +119,10 @@ def _net_rate(tax: TaxAmount, tariff: Tariff) -> Fraction:
     return Fraction(tax.percent or 0) * (100 + added) / 100
 
 
-def _period(period: BillPeriod) -> Period:
-    power_w, current_a = (
-        None if texts is None else (Fraction(texts[0]), Fraction(texts[1]))
-        for texts in (period.power_w, period.current_a)
-    )
-    return Period(period.start_s, period.duration_s, period.state, period.energy_wh, power_w, current_a)
+def bill_from(json: Json) -> Bill:
+    """Return the bill of its JSON, which may have further members."""
+    bill: Bill = decoder(Bill)({name: json[name] for name in Bill.__dataclass_fields__})
+    return bill
 
 
 def _id(text: str) -> str:

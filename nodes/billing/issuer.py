@@ -62,6 +62,8 @@ class BillIssuer:
         """The sessions whose billing raised an error."""
         self.on_issued: Callable[[Bill], None] = lambda _bill: None
         """Called in a new bill's transaction."""
+        self.on_numbered: Callable[[Bill], None] = lambda _bill: None
+        """The same for bills and credits."""
         self._node_actor = node_actor
         self._journal = node_actor.journal
         self._store = store
@@ -138,6 +140,7 @@ class BillIssuer:
             each.id, each.number, each.issued_ms = bill_id(node_id, self._number), self._number, now_ms
             each.cause, each.issued_by, each.reason = cause, by, why
             self._journal.register(each)
+            self.on_numbered(each)
         self.issued[cause] += 1
         self.on_issued(draft)
         return credit, draft

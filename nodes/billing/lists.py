@@ -4,11 +4,14 @@ import asyncio
 from collections.abc import AsyncIterator, Callable, Sequence
 from dataclasses import astuple, dataclass, field, replace
 from functools import partial
+from operator import gt, lt
+from typing import Any
 
 import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.billing import queries
+from nodes.billing.partner_items import PartnerItems
 from nodes.cluster.fan_out import FanOut, Gathered, Question, api_get
 from nodes.domain.billing.bill import Bill, BillQuery, BillTotals, number_of
 from nodes.domain.billing.charges import RUNNING_MS, ChargeQuery, ChargeTotals
@@ -65,10 +68,23 @@ class Page:
     items: list[Json] = field(default_factory=list)
     totals: Sequence[BillTotals | ChargeTotals] = ()
     has_more: bool = False
+    missing: list[Json] = field(default_factory=list)
+    """Partners that the node has asked in vain."""
+
+    def add(self, more: list[Json], place_of: Callable[[Json], Any], after: Any, query: BillQuery) -> None:
+        """Add those of further items that belong on the page. ``after``: the place of the cursor, if there is one."""
+        is_later = gt if query.is_oldest_first else lt
+        self.items += (each for each in more if after is None or is_later(place_of(each), after))
+        self.items.sort(key=place_of, reverse=not query.is_oldest_first)
+        self.has_more = self.has_more or len(self.items) > query.limit
+        del self.items[query.limit :]
 
 
 class BillLists:
-    """Reads durable bills. Only a node knows its own, so others are asked."""
+    """Reads durable bills. Only a node knows its own, and its drivers' at partners, so others are asked."""
+
+    at_partners: PartnerItems
+    """The node sets it."""
 
     def __init__(self, node_actor: NodeActor, store: Store, fan_out: FanOut) -> None:
         self._node_actor = node_actor
@@ -80,7 +96,8 @@ class BillLists:
         """Return the nodes that a query concerns, unless it names one: the owner of its point, site or session; all, for a
         driver or card, or with ``of_all``; else this one.
         """
-        if (owned := query.session_id or query.point_id or query.site_id) is not None:
+        owned = query.session_id or query.point_id or query.site_id
+        if owned is not None and not self.at_partners.covers(owner_of(owned), query, caller):
             return [owner_of(owned)]
         is_personal = query.driver_id or query.driver_contains or query.id_tag
         return self._fan_out.nodes_of(caller) if of_all or is_personal else [self._node_id]
@@ -136,8 +153,8 @@ class BillLists:
         return Question(caller, partial(self._own, query, after, has_totals), call, read, query.driver_id is None)
 
     async def _own(self, query: BillQuery, after: str | None, has_totals: bool) -> Page:
-        if after is not None:
-            at_ms, of_node, number = position_of(after)
+        if position := after and position_of(after):
+            at_ms, of_node, number = position
             query = replace(
                 query, after=(at_ms, number if of_node == self._node_id else _ANY_NUMBER * (self._node_id < of_node))
             )
@@ -146,7 +163,22 @@ class BillLists:
             read = self._store.read if is_lookup else self._store.read_long
             found = await read(queries.list_bills, replace(query, limit=query.limit + 1))
             totals = await self._store.read_long(queries.sum_bills, query) if has_totals else []
-        return Page([bill_json(*each) for each in found[: query.limit]], totals, len(found) > query.limit)
+        page = Page([bill_json(*each) for each in found[: query.limit]], totals, len(found) > query.limit)
+        if copies := await self.at_partners.bills(query):
+            page.add(copies, lambda item: position_of(_cursor(query, item)), position, query)
+            page.totals = [*totals, *map(_totals_of_bill, copies)]
+        return page
+
+
+def _totals_of_bill(bill: Json) -> BillTotals:
+    is_credit = bill["credits"] is not None
+    amounts = (bill[name] for name in ("energy_wh", "excl_minor", "incl_minor"))
+    return BillTotals(bill["currency"], not is_credit, is_credit, *amounts)
+
+
+def _totals_of_charge(charge: Json) -> ChargeTotals:
+    is_unbilled, cost_minor = charge["bill_id"] is None, charge["cost_minor"]
+    return ChargeTotals(charge["currency"], 1, charge["energy_wh"], cost_minor, is_unbilled, is_unbilled * cost_minor)
 
 
 def position_of(cursor: str) -> Position:
@@ -168,11 +200,12 @@ def _page_from(
     node_id: str,
     body: Json,
 ) -> Page | None:
-    """Return another node's page, if its items are that node's and that driver's."""
-    if any(node_of(item) != node_id or driver_id not in (None, item["driver_id"]) for item in body["items"]):
-        return None
+    """Return another node's page, if its items are that driver's, and that node's or come through it."""
+    for item in body["items"]:
+        if node_id not in (node_of(item), item.get("via")) or driver_id not in (None, item["driver_id"]):
+            return None
     sums = [totals(*map(row.__getitem__, totals.__match_args__)) for row in body["totals"] or ()]
-    return Page(body["items"], sums, body["next_cursor"] is not None)
+    return Page(body["items"], sums, body["next_cursor"] is not None, body.get("missing", []))
 
 
 def _merged(
@@ -194,7 +227,8 @@ def _merged(
             "items": items,
             "next_cursor": cursor_of(items[-1]) if has_more and items else None,
             "totals": added([row for page in pages for row in page.totals]) if has_totals else None,
-        }
+        },
+        (each for page in pages for each in page.missing),
     )
 
 
@@ -210,7 +244,10 @@ def added(totals: Sequence[BillTotals | ChargeTotals]) -> list[Json]:
 
 
 class ChargeLists:
-    """Reads durable charges. Only a node knows its own, so others are asked."""
+    """Reads durable charges. Only a node knows its own, and its drivers' at partners, so others are asked."""
+
+    at_partners: PartnerItems
+    """The node sets it."""
 
     def __init__(self, node_actor: NodeActor, store: Store, sites: SiteRegistry, fan_out: FanOut) -> None:
         self._node_actor = node_actor
@@ -249,7 +286,13 @@ class ChargeLists:
             charges, totals = await self._store.read_long(
                 queries.list_charges, replace(query, bills=bills, site_points=site_points, after_session=after_session)
             )
-        return Page(orjson.loads(orjson.dumps(charges)), totals)
+        page = Page(orjson.loads(orjson.dumps(charges)), totals)
+        more, page.missing = await self.at_partners.charges(query)
+        if more:
+            after = cursor and _charge_position(cursor)
+            page.add(more, lambda item: _charge_position(_charge_cursor(item)), after, query.bills)
+            page.totals = [*totals, *map(_totals_of_charge, more)]
+        return page
 
 
 def _charge_cursor(item: Json) -> str:

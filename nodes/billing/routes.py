@@ -35,6 +35,7 @@ from nodes.billing.schemas import (
     ComparisonAnswer,
     CorrectionBody,
     DraftAnswer,
+    ExportParameters,
     FiguresParameters,
     Filters,
     IssuedAnswer,
@@ -47,7 +48,7 @@ from nodes.domain.stations.station import canonical_tag
 from nodes.responses.answer import Answer
 from nodes.stations.routes.stations import StationPath
 
-_BillPath = Annotated[str, Path(alias="id", pattern=BILL_ID_PATTERN, examples=["server1.b1"])]
+BillPath = Annotated[str, Path(alias="id", pattern=BILL_ID_PATTERN, examples=["server1.b1"])]
 _LANGUAGE = re.compile(r"[A-Za-z]{2,3}(-[A-Za-z0-9]{2,8}){0,2}")
 
 
@@ -69,10 +70,14 @@ def bills_router(handler: RequestHandler) -> APIRouter:
         return await _list(handler, http, asked)
 
     @api.get("/bills/{id}", "getBill", "Get a bill", DRIVERS, ReceiptAnswer | CdrAnswer, "unknown-bill")
-    async def get_bill(http: HttpRequest, bill_id: _BillPath, asked: Annotated[BillParameters, Query()]) -> Response:
-        """With `format=ocpi`, its CDR."""
+    async def get_bill(http: HttpRequest, bill_id: BillPath, asked: Annotated[BillParameters, Query()]) -> Response:
+        """With `format=ocpi`, its CDR. A partner's bill for a driver of this node comes from this node's copy."""
         as_cdr, driver_id = _cdr_format(asked) if asked.format == "ocpi" else None, driver_of(http, None)
-        return await handler.answer_at(http, owner_of(bill_id), lambda: billing.show(bill_id, driver_id, as_cdr))
+        caller, owner = caller_of(http), owner_of(bill_id)
+        is_owners = owner == handler.node.id or (not driver_id and (caller is None or caller.principal.is_for(owner)))
+        if not is_owners and (copy := await billing.at_partners.receipt(bill_id, driver_id)):
+            return await handler.answer_at(http, None, lambda: billing.receipt(*copy, as_cdr))
+        return await handler.answer_at(http, owner, lambda: billing.show(bill_id, driver_id, as_cdr))
 
     @api.post(
         "/bills/{id}/corrections",
@@ -83,7 +88,7 @@ def bills_router(handler: RequestHandler) -> APIRouter:
         "unknown-bill",
         "bill-replaced",
     )
-    async def correct_bill(http: HttpRequest, bill_id: _BillPath, body: CorrectionBody) -> Response:
+    async def correct_bill(http: HttpRequest, bill_id: BillPath, body: CorrectionBody) -> Response:
         """Issues a credit and a new bill. A bill is replaced once: the same request gets the same response again."""
         correction = Correction(body.reason, body.energy_wh, body.driver_id, body.refund_minor or 0, body.refund_all)
         return await handler.answer_at(
@@ -127,7 +132,7 @@ async def _list(handler: RequestHandler, http: HttpRequest, asked: BillsParamete
     node_ids = (
         node.billing.lists.nodes_of(query, caller, of_all=asked.all_nodes) if asked.node is None else [asked.node]
     )
-    parts = node.billing.export(query, node_ids, caller, _form(http, asked))
+    parts = node.billing.export(query, node_ids, caller, export_format(http, asked))
     first: list[bytes] = []
 
     async def answer() -> Answer:
@@ -180,7 +185,8 @@ def filtered(handler: RequestHandler, http: HttpRequest, asked: Filters, *, is_b
     )
 
 
-def _form(http: HttpRequest, asked: BillsParameters) -> CsvFormat | CdrFormat:
+def export_format(http: HttpRequest, asked: ExportParameters) -> CsvFormat | CdrFormat:
+    """Return the form of the file that is asked for."""
     if asked.format != "csv":
         return _cdr_format(asked)
     accepted = _LANGUAGE.match(http.headers.get("accept-language", ""))

@@ -116,14 +116,9 @@ class Filters(BaseModel):
     totals: bool = True
 
 
-class BillsParameters(CdrParameters, Filters):
-    """Filters and form of a list of bills."""
+class ExportParameters(CdrParameters):
+    """The form of several bills."""
 
-    time: Literal["issued", "ended"] = Field(default="issued", description="which time filters and orders")
-    current: bool = Field(default=False, description="neither credits nor the bills that they cancel")
-    all_nodes: bool = Field(default=False, description="from all nodes that the token is for, unless `node` names one")
-    order: Literal["newest", "oldest"] = "newest"
-    cursor: str | None = Field(default=None, pattern=r"^[0-9]{1,15}_" + BILL_ID_PATTERN[1:])
     format: Literal["json", "ocpi", "csv"] = "json"
     language: str | None = Field(
         default=None,
@@ -131,6 +126,16 @@ class BillsParameters(CdrParameters, Filters):
         description="of the spreadsheet, such as `pt-BR`; default: `Accept-Language`",
     )
     time_zone: TimeZone = Field(default="UTC", description="of the times in CSV")
+
+
+class BillsParameters(ExportParameters, Filters):
+    """Filters and form of a list of bills."""
+
+    time: Literal["issued", "ended"] = Field(default="issued", description="which time filters and orders")
+    current: bool = Field(default=False, description="neither credits nor the bills that they cancel")
+    all_nodes: bool = Field(default=False, description="from all nodes that the token is for, unless `node` names one")
+    order: Literal["newest", "oldest"] = "newest"
+    cursor: str | None = Field(default=None, pattern=r"^[0-9]{1,15}_" + BILL_ID_PATTERN[1:])
 
 
 def _signed_field(member: Member) -> tuple[Any, Any]:

@@ -7,12 +7,13 @@ import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.billing import queries
-from nodes.billing.cdr_export import CdrFormat
+from nodes.billing.cdr_export import CdrFormat, bill_from
 from nodes.billing.corrections import UNKNOWN_BILL, BillOperator
 from nodes.billing.csv_export import CsvFormat
 from nodes.billing.figures import NetworkFigures
 from nodes.billing.issuer import BillIssuer, FindTariff
 from nodes.billing.lists import BillLists, ChargeLists, NodeMissing, bill_json
+from nodes.billing.partner_items import PartnerItems
 from nodes.cluster.fan_out import FanOut
 from nodes.domain.billing.bill import BillQuery, number_of
 from nodes.domain.ids import owner_of
@@ -31,6 +32,9 @@ from nodes.store.queries import find_signed_values
 
 class Billing:
     """``issuer`` issues bills, ``operator`` corrects them, ``lists``, ``charges`` and ``figures`` read them."""
+
+    at_partners: PartnerItems
+    """The node sets it."""
 
     def __init__(
         self,
@@ -61,8 +65,13 @@ class Billing:
             return problem(UNKNOWN_BILL, f"there is no bill {bill_id}")
         bill, json = found[0][0], bill_json(*found[0])
         own = None if bill.tariff_id is None else await self._find_tariff(bill.tariff_id)
+        return await self.receipt(json, own, as_cdr)
+
+    async def receipt(self, json: Json, own: Tariff | None, as_cdr: CdrFormat | None) -> Answer:
+        """Return a bill of this node, or the copy of a partner's, with its tariff."""
         if as_cdr is not None:
             return Answer(200, orjson.dumps(as_cdr.cdr(json, own, await self._signed_data(json, None))))
+        bill = bill_from(json)
         tariff = own or simple_tariff(bill.price_per_kwh_minor, bill.currency)
         json["tariff"] = {"line": summary_line(tariff), "summary": summary(tariff), "tariff": write_tariff(tariff)}
         is_of_station = bill.session_id is not None and bill.place.station_id is not None
@@ -93,15 +102,18 @@ class Billing:
     async def _tariff_of(self, bill: Json, caller: Caller | None) -> Tariff | None:
         if owner_of(bill["id"]) == self._node_id:
             return await self._find_tariff(bill["tariff_id"])
+        if copy := await self.at_partners.receipt(bill["id"], None):
+            return copy[1]
         shown = await self._at_owner(bill, "json", caller)
         tariff = read_tariff(shown["tariff"]["tariff"], is_foreign=True).tariff
         assert tariff is not None, f"{bill['id']} has an invalid tariff"
         return tariff
 
     async def _signed_data(self, bill: Json, caller: Caller | None) -> Json | None:
-        """Signed values name the session's card, so a bill that was given to another driver has none."""
+        """Signed values name the session's card, so a bill that was given to another driver has none. Nor has a copy."""
         station_id = bill["place"]["station_id"]
-        if bill["session_id"] is None or station_id is None or (bill["corrections"] or {}).get("driver_id"):
+        is_moved = "via" in bill or (bill["corrections"] or {}).get("driver_id")
+        if bill["session_id"] is None or station_id is None or is_moved:
             return None
         if owner_of(bill["id"]) != self._node_id:
             return (await self._at_owner(bill, "ocpi", caller)).get("signed_data")

@@ -1,7 +1,7 @@
 """Asks several nodes the same question, for lists and totals of the whole network."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 from urllib.parse import urlencode
@@ -67,11 +67,13 @@ class Gathered(Generic[T]):
             for node_id, body in bodies.items()
         ]
 
-    def answer(self, members: Json) -> Answer:
+    def answer(self, members: Json, also_missing: Iterable[Json] = ()) -> Answer:
         """Return a response with these members, ``nodes`` and ``missing``. If the only node is missing, its problem."""
         if len(self.problems) == 1 and not self.parts:
             return next(iter(self.problems.values()))
-        return Answer(200, orjson.dumps(members | {"nodes": list(self.parts), "missing": self.missing}))
+        return Answer(
+            200, orjson.dumps(members | {"nodes": list(self.parts), "missing": [*self.missing, *also_missing]})
+        )
 
 
 class FanOut:
@@ -85,11 +87,11 @@ class FanOut:
         self._ask = ask
         self._in_flight = 0
 
-    def nodes_of(self, caller: Caller | None) -> list[str]:
-        """Return the nodes of the network that a caller's token is for, sorted."""
+    def nodes_of(self, caller: Caller | None, also: Container[str] = ()) -> list[str]:
+        """Return the nodes of the network that a caller's token is for, or that are in ``also``, sorted."""
         others = (known.node_id for known in self._view.nodes.values() if known.state is not NodeState.REMOVED)
         node_ids = sorted({self._node_id, *others})
-        return [node_id for node_id in node_ids if caller is None or caller.principal.is_for(node_id)]
+        return [each for each in node_ids if caller is None or caller.principal.is_for(each) or each in also]
 
     async def gather(self, node_ids: Sequence[str], question: Question[T]) -> Gathered[T]:
         """Ask these nodes. Raises ``RequestError`` or ``StoreError`` if this node can't do that, or can't read its part."""

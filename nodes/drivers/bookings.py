@@ -7,6 +7,7 @@ Pages are newest first, by the owners' clocks, and the cursor is a position in t
 created meanwhile, and newer items of a node that was missing from an earlier page.
 """
 
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
 from heapq import nlargest
@@ -61,6 +62,8 @@ class DriverBookings:
 
     def __init__(self, node_actor: NodeActor, store: Store, view: View, clock: Clock, limits: Limits, ask: Ask) -> None:
         """``ask`` sends a request to the node that it is for."""
+        self.partners_of: Callable[[Caller | None, str | None], list[str]] = lambda _caller, _driver_id: []
+        """Returns the partners at which a driver may have booked. The node sets it."""
         self._node_actor = node_actor
         self._store = store
         self._clock = clock
@@ -83,11 +86,12 @@ class DriverBookings:
         return session_json(booking if point is None else as_of(booking, point, self._clock.now_ms()))
 
     async def everywhere(self, query: ReadBookings, caller: Caller | None) -> BookingsPage:
-        """Return a page of what is on all nodes, or on those that the caller's token is for. Raises ``RequestError`` or
+        """Return a page of what is on all nodes, or on those that the caller's token is for and their partners. Raises ``RequestError`` or
         ``StoreError`` if this node cannot list its own.
         """
         question = Question(caller, partial(self.own, query), lambda _node_id: query, partial(_page_from, query))
-        gathered = await self._fan_out.gather(self._fan_out.nodes_of(caller), question)
+        partners = () if query.kind is BookingKind.TRIPS else self.partners_of(caller, query.driver_id)
+        gathered = await self._fan_out.gather(self._fan_out.nodes_of(caller, partners), question)
         pages, position = gathered.parts.values(), partial(_cursor, query.kind)
         items = nlargest(query.limit + 1, (item for page in pages for item in page.items), key=position)
         has_more = len(items) > query.limit or any(page.following for page in pages)

@@ -63,6 +63,8 @@ class Eraser:
         rewrite_faults: Callable[[Callable[[str], str]], None],
         pause_archiving: Callable[[], AbstractContextManager[object]],
     ) -> None:
+        self.erase_contracts: Callable[[Person], None] = lambda _person: None
+        """The node sets it."""
         self._node_actor = node_actor
         self._journal = node_actor.journal
         self._store = store
@@ -222,6 +224,7 @@ class Eraser:
             if point.fault is not None and (fault := person.text(point.fault)) != point.fault:
                 faults.append(Request(point.id, ReportFault(fault)))  # as a new version, so that gossip has it
         erase_at_stations(self._stations, person)
+        self.erase_contracts(person)
         invitations = self._node_actor.recovered(load_drivers).invitations
         for each in list(invitations.values()):
             if each.role == "driver" and person.owns({"driver_id": each.holder}, each.created_ms):

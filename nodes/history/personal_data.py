@@ -48,6 +48,8 @@ _SHOWN = {
     "invitation": ("id", "created_ms", "use_by_ms", "expires_ms", "used_ms", "device"),
     "driver_group": ("name", "version", "created_ms"),
     "driver_notice": ("is_blocked", "at_ms", "nodes"),
+    "contract": ("id", "partner", "created_ms"),
+    "partner_bill": ("bill_id", "contract_id", "document"),
     "station_event": ("station_id", "code", "at_ms", "last_ms", "count", "connector", "id_tag"),
     "idempotency_key": ("key", "fingerprint", "status", "location", "created_ms"),
 }
@@ -90,7 +92,8 @@ def _known_names(connection: Connection) -> Iterator[str]:
     for table in _INDEXED:
         yield from driver_names(connection, _TABLES[table])
     card, answer = _TABLES["card"].c, _TABLES["idempotency_key"].c
-    for column in (card.driver_id, _TABLES["invitation"].c.holder, _TABLES["driver_notice"].c.driver_id):
+    named = (_TABLES[table].c.driver_id for table in ("card", "contract", "driver_notice"))
+    for column in (*named, _TABLES["invitation"].c.holder):
         yield from filter(None, connection.scalars(select(column).distinct()).all())
     for drivers in connection.scalars(select(_TABLES["driver_group"].c.drivers).distinct()).all():
         yield from orjson.loads(drivers or "[]")
@@ -273,8 +276,11 @@ def export_driver(
     in_use = select(card.id, card.created_ms).where(card.driver_id == driver_id, card.is_deleted.is_not(True))
     # Since when each is theirs: what is older may be of the card's former holder.
     cards = {row.id: row.created_ms for row in connection.execute(in_use)} if table.startswith("station") else {}
-    if table in (*_INDEXED, "card", "driver_notice"):
+    if table in (*_INDEXED, "card", "contract", "driver_notice"):
         wanted = source.c.driver_id == driver_id
+    elif table == "partner_bill":
+        contract = _TABLES["contract"].c
+        wanted = source.c.contract_id.in_(select(contract.id).where(contract.driver_id == driver_id))
     else:
         wanted = true() if table == "station" else _may_have(source, driver_id, frozenset(cards))
     limit = _LARGE_ROWS if table in ("session", "driver_group") else limit

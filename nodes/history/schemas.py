@@ -2,10 +2,11 @@
 
 from typing import Any, Literal
 
-from pydantic import Field
+from pydantic import Field, field_validator
 
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId
 from nodes.api.schemas.responses import AnswerModel, MissingAnswer
+from nodes.domain.partners.contract import home_of
 
 
 class DriverData(AnswerModel):
@@ -31,6 +32,13 @@ class ErasureBody(Body):
     """Whom to erase."""
 
     driver_id: DriverId
+
+    @field_validator("driver_id")
+    @classmethod
+    def _is_a_name(cls, driver_id: str) -> str:
+        if (home := home_of(driver_id)) is not None:
+            raise ValueError(f"this is a contract of {home}, which owes its bills; only {home} can erase the driver")
+        return driver_id
 
 
 class NodeErasure(AnswerModel):

@@ -202,6 +202,14 @@ class CallApi:
     """Whether no third node may see the body."""
 
 
+@statically_frozen
+class AskPartner:
+    """A message to a partner (``nodes.partners.messages``). The request's ``point_id`` is that node's id."""
+
+    kind: str
+    message: dict[str, Any]
+
+
 Query = (
     ReadPoint
     | ReadCalendar
@@ -215,6 +223,7 @@ Query = (
     | ReadBookings
     | Ping
     | CallApi
+    | AskPartner
 )
 
 

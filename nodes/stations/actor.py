@@ -397,6 +397,7 @@ class StationActor:
                         self._host.on_car_stopped(each.point_id)
                 return {}
             case Authorize():
+                await self.cards.ask_partners(message.id_tag, has_begun=False)
                 self.cards.show(message.id_tag)
                 card = self.cards.check(message.id_tag, None)
                 if card.status is CardStatus.ACCEPTED:

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from nodes.actors.node_actor import NodeActor
+from nodes.domain.partners.contract import parent_of
 from nodes.domain.point import Point
 from nodes.domain.stations.station import AppTag, Card
 from nodes.domain.stations.transaction_rules import transaction_of
@@ -48,7 +49,7 @@ class AppTags:
             tag = replace(tag, started_ms=self._clock.now_ms())
         self._keep(actor.id, tag)
         await self._node_actor.flushed()
-        return Card(id_tag=tag.id_tag, driver_id=driver_id, is_app=True, created_ms=0)
+        return Card(id_tag=tag.id_tag, driver_id=driver_id, parent=parent_of(driver_id), is_app=True, created_ms=0)
 
     def on_refused(self, station_id: str, id_tag: str) -> None:
         """A station has refused a start, so no charge can follow from it."""

@@ -1,12 +1,15 @@
 """Whether a card may charge at a station, and who pays for what it begins."""
 
+import re
 from collections.abc import Callable
 from dataclasses import replace
 
 from nodes.domain.commands import BeginTransaction
+from nodes.domain.history.erasure import ERASED_CARD
+from nodes.domain.partners.contract import parent_of
 from nodes.domain.point import Point
 from nodes.domain.session import Session
-from nodes.domain.stations.station import AppTag, CardStatus, PendingTransaction, canonical_tag
+from nodes.domain.stations.station import ID_TAG_PATTERN, AppTag, CardStatus, PendingTransaction, canonical_tag
 from nodes.domain.stations.transaction_rules import transaction_of
 from nodes.ocpp.messages import (
     CardAnswer,
@@ -68,13 +71,21 @@ class Authorization:
             )
             self._registry.note(replace(station, shown_after=shown_after))
 
+    async def ask_partners(self, id_tag: str, *, has_begun: bool) -> None:
+        """Have a card checked that isn't this node's, before ``check`` and ``payer`` decide about it."""
+        registry, tag = self._registry, canonical_tag(id_tag)
+        is_known = tag in registry.cards or self._app_tags(tag) or tag == ERASED_CARD or registry.is_erased(tag)
+        if registry.guests is not None and not is_known and re.fullmatch(ID_TAG_PATTERN, tag):
+            await registry.guests.check(tag, has_begun)
+
     def check(self, id_tag: str, point: Point | None) -> CardAnswer:
         """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
         started here by app or the operator allows it.
         """
         if (tag := next((each for each in self._app_tags(id_tag) if self._is_valid(each, point)), None)) is not None:
-            return CardAnswer(CardStatus.BLOCKED if self._registry.is_blocked(tag.driver_id) else CardStatus.ACCEPTED)
-        card = self._registry.card(id_tag)
+            status = CardStatus.BLOCKED if self._registry.is_blocked(tag.driver_id) else CardStatus.ACCEPTED
+            return CardAnswer(status, None, parent_of(tag.driver_id))
+        card = self._registry.shown_card(id_tag)
         if card is not None and self._registry.is_blocked(card.driver_id):
             return replace(card_answer(card), status=CardStatus.BLOCKED)
         answer, session = card_answer(card), None if point is None else point.session
@@ -93,7 +104,7 @@ class Authorization:
                 return paying
         if (former_driver := self._former_driver(first)) is not None:
             return former_driver, False
-        card = None if first.id_tag is None else self._registry.card(first.id_tag)
+        card = None if first.id_tag is None else self._registry.shown_card(first.id_tag)
         since_ms = None if is_shown else self._since_called_off_ms(point, first)
         if card is None or (since_ms is not None and since_ms >= _SAME_CAR_MS):
             return _UNKNOWN_DRIVER + ("none" if first.id_tag is None else canonical_tag(first.id_tag)), False
@@ -156,7 +167,7 @@ class Authorization:
         if first.id_tag is None:
             return None
         began_ms = min([first.began_ms, *(at_ms for at_ms, _ in first.readings)])
-        driver_id, card = self._registry.former_driver(first.id_tag, began_ms), self._registry.card(first.id_tag)
+        driver_id, card = self._registry.former_driver(first.id_tag, began_ms), self._registry.shown_card(first.id_tag)
         # Without a backlog, an early time comes from a clock that is behind: the card's new driver is charging.
         is_live = self._clock.now_ms() - self.connected_ms >= BACKLOG_MS
         return None if card is not None and (is_live or card.driver_id == driver_id) else driver_id
@@ -174,5 +185,5 @@ class Authorization:
 
     def _has_called_off(self, ended: Session, id_tag: str) -> bool:
         """Whether a card's driver has stopped a session before its station began it."""
-        card, was_called_off = self._registry.card(id_tag), ended.station_id is None and ended.reason == "driver"
+        card, was_called_off = self._registry.shown_card(id_tag), ended.station_id is None and ended.reason == "driver"
         return was_called_off and card is not None and card.driver_id == ended.driver_id

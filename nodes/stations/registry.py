@@ -13,6 +13,7 @@ from nodes.domain.stations.station import Card, CardDeletion, CardStatus, Regist
 from nodes.errors import NodeBusy
 from nodes.ocpp.messages import CardAnswer
 from nodes.ocpp.passwords import hashed, matches
+from nodes.partners.cards import GuestCards
 from nodes.ports import Clock
 from nodes.store.journal import Journal
 
@@ -54,6 +55,10 @@ class StationRegistry:
         """Called with a card that is saved or deleted, before that is written."""
         self.is_blocked: Callable[[str], bool] = lambda _driver_id: False
         """Whether an operator has blocked a driver. The node sets it."""
+        self.on_saved: Callable[[str], None] = lambda _id_tag: None
+        """Called with the identifier of a card that is saved."""
+        self.guests: GuestCards | None = None
+        """The cards of partners. The node sets it."""
         self._journal = journal
         self._clock = clock
         self._random_bytes = random_bytes
@@ -188,6 +193,7 @@ class StationRegistry:
         card = self.cards[card.id_tag] = replace(card, deletions=self._deletions.get(card.id_tag, ()))
         self._by_driver.setdefault(card.driver_id, card.id_tag)
         self.on_card(card, former is not None)
+        self.on_saved(card.id_tag)
         await self._journal.flushed(self._journal.register(card))
         return card
 
@@ -210,6 +216,10 @@ class StationRegistry:
         """Return a card as it is now."""
         card = self.cards.get(canonical_tag(id_tag))
         return None if card is None else card.at(self._clock.now_ms())
+
+    def shown_card(self, id_tag: str) -> Card | None:
+        """Return a card that a station shows: this node's, or else a partner's as it was last checked."""
+        return self.card(id_tag) or (None if self.guests is None else self.guests.card(canonical_tag(id_tag)))
 
     def group_of(self, card: Card) -> tuple[str, ...]:
         """Return the other drivers with cards of the same parent."""

@@ -8,22 +8,19 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import astuple, dataclass
 from hashlib import sha256
 from operator import itemgetter
-from typing import Any, Protocol
+from typing import Any, Protocol, cast
 
 from sqlalchemy import BigInteger, Table
 from sqlalchemy.types import TypeEngine
 
-from nodes.domain.alerts import Alert, WebhookMessage
-from nodes.domain.billing.bill import Bill, DueBill
+from nodes.domain.billing.bill import Bill
 from nodes.domain.events import SessionMetered
 from nodes.domain.history.erasure import Rewrite
 from nodes.domain.history.retention import Removal
 from nodes.domain.session import Session
-from nodes.domain.sites.allotment import Allotment
-from nodes.domain.sites.site import Site
 from nodes.domain.stations.history import EVENTS_KEPT, SPANS_KEPT, EventKind, NodeRun, OnlineSpan, StationEvent
 from nodes.domain.stations.readings import Reading
-from nodes.domain.stations.station import Station, Withdrawal
+from nodes.domain.stations.station import Station
 from nodes.domain.trips.trip import TRIP_EVENTS
 from nodes.ports import Batch, JournalEvent, Snapshot
 from nodes.responses.answer import CachedResponse
@@ -33,6 +30,7 @@ from nodes.store.models import (
     AlertRow,
     AllotmentRow,
     AnswerRow,
+    AuthorizationRow,
     BillRow,
     DueBillRow,
     JournalRow,
@@ -162,10 +160,20 @@ _METER_SESSION = _update(SessionRow.__table__, *_METERED)
 """Writes a session that was only read: that changes no indexed column, and SQLite rewrites the index of each that is assigned."""
 _metered_values = itemgetter(*_METERED.values(), 0)
 _SET_NODE_VERSION = _update(NodeRow.__table__, "ver")
-_DELETE = {
+_DELETE: dict[type, Statement] = {
     model.record: _delete(model.__table__)
-    for model in (StationRow, SiteRow, AllotmentRow, DueBillRow, WithdrawalRow, AlertRow, WebhookMessageRow)
+    for model in (
+        StationRow,
+        SiteRow,
+        AllotmentRow,
+        DueBillRow,
+        WithdrawalRow,
+        AlertRow,
+        WebhookMessageRow,
+        AuthorizationRow,
+    )
 }
+"""A card keeps its row."""
 _DELETE_OLD_CHARGE = _delete(OldChargeRow.__table__)
 _SAVE_ANSWER = _upsert(
     AnswerRow.__table__, ("key", "fingerprint", "status", "body", "location", "epoch", "seq", "created_ms")
@@ -245,12 +253,8 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     rows: Rows = defaultdict(list)
     states = _last_states(batch.events)
     for record in batch.registered.values():
-        # A card keeps its row.
-        if (
-            isinstance(record, (Station, Site, Allotment, DueBill, Withdrawal, Alert, WebhookMessage))
-            and record.is_deleted
-        ):
-            rows[_DELETE[type(record)]].append((record.id,))
+        if type(record) in _DELETE and (deletable := cast("Station", record)).is_deleted:
+            rows[_DELETE[type(record)]].append((deletable.id,))
         elif isinstance(record, Removal):
             rows[_REMOVE_EVENTS] += [record.vers] if record.vers else []
             rows[_REMOVE_READINGS] += [(session_id,) for session_id in record.session_ids]

@@ -17,6 +17,9 @@ from nodes.domain.billing.bill import Bill, DueBill
 from nodes.domain.drivers import DriverNotice, Invitation
 from nodes.domain.history.erasure import Erasure
 from nodes.domain.history.retention import ArchivedReadings, RetentionState
+from nodes.domain.partners.agreement import Partner
+from nodes.domain.partners.bills import PartnerBill
+from nodes.domain.partners.contract import Authorization, Contract, GuestCard
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
@@ -342,6 +345,98 @@ class DueBillRow(Row, table=True):
     id: str = Field(primary_key=True)
     due_ms: int
     awaits_station: bool
+
+
+class PartnerRow(Row, table=True):
+    """Another node with which there is an agreement, or half of one."""
+
+    record = Partner
+    __tablename__ = "partner"
+
+    id: str = Field(primary_key=True)
+    own: str | None = Field(default=None, sa_type=_JSON)
+    theirs: str | None = Field(default=None, sa_type=_JSON)
+    sent: int
+    sent_key: str
+    sent_month: str
+    received: int
+    received_key: str
+    received_month: str
+
+
+class ContractRow(Row, table=True):
+    """The id of one of this node's drivers at a partner."""
+
+    record = Contract
+    __tablename__ = "contract"
+
+    id: str = Field(primary_key=True)
+    partner: str
+    driver_id: str
+    secret: str
+    created_ms: int
+
+
+class AuthorizationRow(Row, table=True):
+    """What this node has vouched for."""
+
+    record = Authorization
+    __tablename__ = "partner_authorization"
+    __table_args__ = (Index("partner_authorization_contract", "contract_id", "until_ms"),)
+
+    id: str = Field(primary_key=True)
+    contract_id: str
+    point_id: str | None = None
+    until_ms: int
+
+
+class GuestCardRow(Row, table=True):
+    """A partner's card that was shown at a station of this node."""
+
+    record = GuestCard
+    __tablename__ = "guest_card"
+
+    id: str = Field(primary_key=True)
+    contract_id: str
+    status: str
+    vouched_ms: int
+
+
+IS_UNTOLD = text("not is_told")
+"""Copies whose disputes their owner has still to hear. Written out, as ``OF_SETTINGS`` is."""
+
+
+class PartnerBillRow(Row, table=True):
+    """A bill or credit between this node and a partner, in either direction."""
+
+    record = PartnerBill
+    __tablename__ = "partner_bill"
+    __table_args__ = (
+        Index("partner_bill_sequence", "partner", "is_payable", "sequence"),
+        Index("partner_bill_month", "partner", "is_payable", "month", "sequence"),
+        Index("partner_bill_contract", "contract_id", "point_id"),
+        Index("partner_bill_bill", "bill_id"),
+        Index("partner_bill_untold", "partner", sqlite_where=IS_UNTOLD),
+    )
+
+    id: str = Field(primary_key=True)
+    partner: str
+    is_payable: bool
+    sequence: int
+    month: str
+    bill_id: str
+    contract_id: str
+    point_id: str
+    booking_id: str | None = None
+    credits: str | None = None
+    currency: str
+    incl_minor: int
+    document: str | None = Field(default=None, sa_type=_JSON)
+    tariff: str | None = Field(default=None, sa_type=_JSON)
+    spent: str | None = None
+    is_refused: bool
+    dispute: str | None = None
+    is_told: bool
 
 
 class TripRow(Row, table=True):

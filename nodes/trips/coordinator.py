@@ -8,7 +8,7 @@ across restarts.
 
 import asyncio
 import logging
-from collections.abc import Sequence
+from collections.abc import Callable, Container, Sequence
 from dataclasses import replace
 from zlib import crc32
 
@@ -32,6 +32,7 @@ from nodes.domain.trips.trip import (
 )
 from nodes.errors import DeadlineExceeded, Draining, StoreError, StoreFailed
 from nodes.ports import Clock, Store
+from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import STOPS_OVERLAP, TRIP_OVER, TRIP_PENDING, UNKNOWN_TRIP, is_refusal, problem
@@ -85,6 +86,10 @@ class Coordinator:
 
     def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, ask: Ask, candidates: Candidates) -> None:
         """``ask`` sends a request to the owner of its point, this node or another."""
+        self.nodes_of_trip: Callable[[Caller, PlanTrip], frozenset[str] | None] = lambda who, _plan: who.principal.nodes
+        """Returns the nodes whose points a caller's trip may have. The node sets this and the following."""
+        self.partners_of: Callable[[str], Container[str]] = lambda _driver_id: ()
+        """Returns the nodes that know a driver under a contract, and must not learn their name."""
         self._node_actor = node_actor
         self._trip_store = TripStore(node_actor, store, clock)
         self._clock = clock
@@ -146,7 +151,8 @@ class Coordinator:
         trip = active.trip
         if request.caller is not None:
             for stop in trip.stops:
-                request.caller.principal.check_node(owner_of(stop.point_id))
+                if owner_of(stop.point_id) not in self.partners_of(trip.driver_id):
+                    request.caller.principal.check_node(owner_of(stop.point_id))
         if trip.status is TripStatus.PENDING:
             return problem(TRIP_PENDING, f"{trip.id} is not decided yet", retry_after_s=1)
         if trip.status is TripStatus.ABORTED:
@@ -214,13 +220,14 @@ class Coordinator:
         self._check_draining()
         if (at := first_overlap([(stop.start_ms, stop.end_ms) for stop in action.stops])) is not None:
             return problem(STOPS_OVERLAP, f"stop {at} begins before stop {at - 1} ends", stop=at)
-        nodes = None if request.caller is None else request.caller.principal.nodes
+        nodes = None if request.caller is None else self.nodes_of_trip(request.caller, action)
         wanted = self._candidates(action) if nodes is None else self._candidates(action, nodes=nodes)
         if isinstance(wanted, Answer):
             self._trip_store.keep(key, request.fingerprint, wanted)
             return wanted
         event = TripBegun(action.driver_id, request.fingerprint, tuple(wanted), self._clock.now_ms())
         active = self._trip_store.begin(event, key)
+        active.caller = request.caller
         note_trip(active.trip.id)
         self._start_task(active)
         return active
@@ -266,7 +273,7 @@ class Coordinator:
             self._trip_store.record(active, TripAborted(_RESTARTED), aborted_answer)
             return
         deadline_s = self._clock.monotonic_s() + self._limits.trip_decide_ms / 1000
-        preparation = Preparation(active.trip, self._ask, self._clock, deadline_s, active.timing)
+        preparation = Preparation(active.trip, self._ask, self._clock, deadline_s, active.timing, active.caller)
         outcome = await preparation.run()
         await self._trip_store.room(active.timing)
         if isinstance(outcome, Failure):
@@ -331,7 +338,10 @@ class Coordinator:
 
     async def _cancel_stop(self, active: ActiveTrip, at: int, stop: HeldStop) -> CancelOutcome:
         key = f"{active.trip.id}/cancel.{active.trip.seq}.{at}"  # the same after a restart, so a repeated cancellation is recognised
-        request = Request(stop.point_id, Cancel(stop.reservation_id, active.trip.driver_id), key)
+        is_partners = owner_of(stop.point_id) in self.partners_of(active.trip.driver_id)
+        request = Request(
+            stop.point_id, Cancel(stop.reservation_id, None if is_partners else active.trip.driver_id), key
+        )
         answer = await self._delivery.send(request, active.timing)
         return CancelOutcome.CANCELED if answer is not None and answer.status == 200 else CancelOutcome.KEPT
 

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from nodes.domain.calendar import Window
 from nodes.domain.commands import PrepareStop
@@ -11,6 +11,7 @@ from nodes.domain.trips.trip import HeldStop, Trip, WantedStop
 from nodes.errors import DeadlineExceeded, TokenForOtherNodes
 from nodes.points.index import Filters, Near, PointIndex
 from nodes.ports import Clock
+from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, PlanTrip, Request, StopWish
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NO_POINT_FITS, error_answer, problem
@@ -78,11 +79,16 @@ class Failure:
 class Preparation:
     """One attempt to prepare all stops at once. The first refusal ends it."""
 
-    def __init__(self, trip: Trip, ask: Ask, clock: Clock, deadline_s: float, timing: TripTiming) -> None:
-        """``deadline_s`` is the process time at which it gives up; ``timing`` records which node it waits for."""
+    def __init__(
+        self, trip: Trip, ask: Ask, clock: Clock, deadline_s: float, timing: TripTiming, caller: Caller | None = None
+    ) -> None:
+        """``deadline_s`` is the process time at which it gives up; ``timing`` records which node it waits for. At nodes that
+        the ``caller``'s token isn't for, this node vouches for the driver.
+        """
         self.may_hold: dict[tuple[int, str], None] = {}
         """Stops and points that may have prepared a window: those that the trip doesn't use must be released there."""
         self._trip = trip
+        self._caller = caller
         self._ask = ask
         self._clock = clock
         self._deadline_s = deadline_s
@@ -137,7 +143,7 @@ class Preparation:
             if left_ms <= 0:
                 break
             timeout_ms = min(left_ms, _ANSWER_MS)
-            answer = await self._ask(Request(point_id, request.action, request.key, timeout_ms=timeout_ms))
+            answer = await self._ask(replace(request, timeout_ms=timeout_ms))
             if is_final(answer):
                 if answer.status != 201:
                     del self.may_hold[at, point_id]
@@ -158,7 +164,8 @@ class Preparation:
             # Another stop's owner may know that the trip was confirmed, but not whether this point was chosen for this stop.
             others = ()
         action = PrepareStop(trip.id, at, trip.driver_id, wanted.start_ms, wanted.end_ms, others)
-        return Request(point_id, action, f"{trip.id}/{at}.{index}")
+        is_partners = self._caller is not None and not self._caller.principal.is_for(owner_of(point_id))
+        return Request(point_id, action, f"{trip.id}/{at}.{index}", caller=self._caller if is_partners else None)
 
 
 async def _first_failure(tasks: Sequence[asyncio.Task[HeldStop | Failure]]) -> Failure | None:

@@ -10,6 +10,7 @@ from nodes.domain.ids import is_trip_id, trip_id
 from nodes.domain.trips.trip import Trip, TripBegun, TripEvent, TripStatus, advance, begin
 from nodes.errors import NodeBusy
 from nodes.ports import Clock, Store
+from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer, CachedResponse
 from nodes.store.queries import find_answer
 from nodes.trips import queries
@@ -46,6 +47,8 @@ class ActiveTrip:
     """Whether the previous process began it."""
     replaced: list[tuple[int, str]] = field(default_factory=list)
     """Stops and points that may have prepared a window that the trip doesn't use."""
+    caller: Caller | None = None
+    """Who has asked for it, if this process has begun it."""
 
 
 _READS_MAX = 4

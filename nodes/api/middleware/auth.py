@@ -14,8 +14,10 @@ from nodes.auth.authenticator import Authenticator
 from nodes.auth.permissions import LegacyApi
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, FORWARDED_HEADER
+from nodes.domain.partners.contract import home_of
 from nodes.errors import DriverBlocked, Forbidden, RequestError, Unauthenticated, UntrustedNode
 from nodes.node import Node
+from nodes.partners.contracts import CONTRACT_TOKEN, caller_under
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.responses.problems import error_answer
 
@@ -34,6 +36,7 @@ class AuthMiddleware:
     def __init__(self, app: ASGIApp, authenticator: Authenticator, node: Node) -> None:
         limits = node.config.limits
         self._app = app
+        self._node_id = node.id
         self._authenticator = authenticator
         self._refused = node.metrics.refused
         self._rates = RateLimiter(node.clock, limits.rate_names_max)
@@ -100,8 +103,8 @@ class AuthMiddleware:
         return principal
 
     def _on_behalf(self, shown: Credentials, identity: CallerIdentity) -> CallerIdentity:
-        """Return the identity for a request that has headers of nodes: the caller whose token the node forwards, or else
-        the node itself. Both tokens are verified.
+        """Return the identity for a request that has headers of nodes: the caller whose token the node forwards,
+        the driver under one of its contracts, or else the node itself. Both tokens are verified.
         """
         node = identity.principal
         if node.role is not Role.NODE or shown.by_cookie:
@@ -112,6 +115,11 @@ class AuthMiddleware:
             raise UntrustedNode(f"the token is of {node.sub}, and {FORWARDED_HEADER} names another node")
         if shown.behalf is None:
             return identity
+        if (contract := shown.behalf.removeprefix(CONTRACT_TOKEN)) != shown.behalf:
+            if home_of(contract) != node.sub or shown.is_doubtful:
+                raise UntrustedNode(f"{BEHALF_HEADER}: {node.sub} can only vouch for one contract, of its own")
+            caller = caller_under(contract, self._node_id)
+            return CallerIdentity(caller.principal, caller)
         principal = self._authenticator.principal(shown.behalf)
         if principal.role is Role.NODE or shown.is_doubtful:
             raise UntrustedNode(f"{BEHALF_HEADER}: expected one token, of a caller that is not a node")

@@ -29,6 +29,7 @@ from nodes.domain.fields import without_later
 from nodes.domain.tariffs.rules import NO_OWN_PRICE
 from nodes.requests.request import (
     PING_PAYLOAD,
+    AskPartner,
     CallApi,
     CancelTrip,
     FindPoints,
@@ -272,6 +273,8 @@ def _stop_body(stop: StopWish) -> dict[str, Any]:
 def _of_query(point_id: str, query: Query) -> tuple[str, str, dict[str, Any] | None]:
     if isinstance(query, CallApi):
         return query.method, query.path, query.body
+    if isinstance(query, AskPartner):
+        return "POST", f"/v1/partner-messages/{query.kind}", {"message": query.message}
     if isinstance(query, FollowPower):
         return (
             "POST",
@@ -309,7 +312,7 @@ def _query_path(point_id: str, query: Query) -> str:
             return f"/v1/{query.kind}?{urlencode(_bookings_query(point_id, query))}"
         case ReadConfirmedPosition():
             return f"/v1/attested?node={point_id}&of={query.of}"
-        case Ping() | CallApi() | FollowPower():
+        case Ping() | CallApi() | AskPartner() | FollowPower():
             raise AssertionError("these are no plain GET requests")
 
 

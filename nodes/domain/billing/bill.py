@@ -2,6 +2,7 @@
 
 from dataclasses import dataclass, replace
 from enum import StrEnum
+from fractions import Fraction
 from typing import Annotated
 
 from nodes.domain.fields import (
@@ -17,7 +18,7 @@ from nodes.domain.fields import (
 )
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import NODE_ID_PATTERN
-from nodes.domain.tariffs.pricing import Line, TaxAmount
+from nodes.domain.tariffs.pricing import Line, Period, TaxAmount
 from nodes.domain.tariffs.pricing.periods import State
 
 BILL_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\.b[1-9][0-9]{0,14}$"
@@ -65,6 +66,14 @@ class BillPeriod:
     energy_wh: int
     power_w: tuple[str, ...] | None = None
     current_a: tuple[str, ...] | None = None
+
+    def period(self) -> Period:
+        """Return it as the calculator takes it."""
+        power_w, current_a = (
+            None if texts is None else (Fraction(texts[0]), Fraction(texts[1]))
+            for texts in (self.power_w, self.current_a)
+        )
+        return Period(self.start_s, self.duration_s, self.state, self.energy_wh, power_w, current_a)
 
 
 @statically_frozen

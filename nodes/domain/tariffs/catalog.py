@@ -8,6 +8,7 @@ from functools import lru_cache
 from typing import Annotated
 
 from nodes.domain.fields import MAX_PRICE_MINOR, MS_MAX, Layout, Millis
+from nodes.domain.partners.contract import home_of
 from nodes.domain.sites.site import Site
 from nodes.domain.tariffs.pricing import Tariff, next_price_change_ms, price_now_minor, read_tariff, write_tariff
 
@@ -91,9 +92,10 @@ class GroupVersion:
     file_digest: str | None = None
 
     def __contains__(self, driver_id: str) -> bool:
-        drivers = self.drivers or ()
-        index = bisect_left(drivers, driver_id)
-        return index < len(drivers) and drivers[index] == driver_id
+        """An entry ``@server2`` stands for all drivers of that partner."""
+        drivers, home = self.drivers or (), home_of(driver_id)
+        names = (driver_id, f"@{home}") if home else (driver_id,)
+        return any(name in drivers[(index := bisect_left(drivers, name)) : index + 1] for name in names)
 
 
 class Catalog:

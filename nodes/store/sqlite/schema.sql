@@ -147,6 +147,15 @@ CREATE TABLE company (
   PRIMARY KEY (id)
 );
 
+CREATE TABLE contract (
+  id VARCHAR NOT NULL,
+  partner VARCHAR NOT NULL,
+  driver_id VARCHAR NOT NULL,
+  secret VARCHAR NOT NULL,
+  created_ms BIGINT NOT NULL,
+  PRIMARY KEY (id)
+);
+
 CREATE TABLE driver_group (
   id VARCHAR NOT NULL,
   name VARCHAR NOT NULL,
@@ -179,6 +188,14 @@ CREATE TABLE erasure (
   name VARCHAR,
   cards TEXT NOT NULL,
   done_ms BIGINT,
+  PRIMARY KEY (id)
+);
+
+CREATE TABLE guest_card (
+  id VARCHAR NOT NULL,
+  contract_id VARCHAR NOT NULL,
+  status VARCHAR NOT NULL,
+  vouched_ms BIGINT NOT NULL,
   PRIMARY KEY (id)
 );
 
@@ -260,6 +277,61 @@ CREATE TABLE old_charge (
 ) WITHOUT ROWID;
 
 CREATE UNIQUE INDEX old_charge_id ON old_charge (id);
+
+CREATE TABLE partner (
+  id VARCHAR NOT NULL,
+  own TEXT,
+  theirs TEXT,
+  sent BIGINT NOT NULL,
+  sent_key VARCHAR NOT NULL,
+  sent_month VARCHAR NOT NULL,
+  received BIGINT NOT NULL,
+  received_key VARCHAR NOT NULL,
+  received_month VARCHAR NOT NULL,
+  PRIMARY KEY (id)
+);
+
+CREATE TABLE partner_authorization (
+  id VARCHAR NOT NULL,
+  contract_id VARCHAR NOT NULL,
+  point_id VARCHAR,
+  until_ms BIGINT NOT NULL,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX partner_authorization_contract ON partner_authorization (contract_id, until_ms);
+
+CREATE TABLE partner_bill (
+  id VARCHAR NOT NULL,
+  partner VARCHAR NOT NULL,
+  is_payable BOOLEAN NOT NULL,
+  sequence BIGINT NOT NULL,
+  month VARCHAR NOT NULL,
+  bill_id VARCHAR NOT NULL,
+  contract_id VARCHAR NOT NULL,
+  point_id VARCHAR NOT NULL,
+  booking_id VARCHAR,
+  credits VARCHAR,
+  currency VARCHAR NOT NULL,
+  incl_minor BIGINT NOT NULL,
+  document TEXT,
+  tariff TEXT,
+  spent VARCHAR,
+  is_refused BOOLEAN NOT NULL,
+  dispute VARCHAR,
+  is_told BOOLEAN NOT NULL,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX partner_bill_bill ON partner_bill (bill_id);
+
+CREATE INDEX partner_bill_contract ON partner_bill (contract_id, point_id);
+
+CREATE INDEX partner_bill_month ON partner_bill (partner, is_payable, month, sequence);
+
+CREATE INDEX partner_bill_sequence ON partner_bill (partner, is_payable, sequence);
+
+CREATE INDEX partner_bill_untold ON partner_bill (partner) WHERE not is_told;
 
 CREATE TABLE reading (
   session_id VARCHAR NOT NULL,

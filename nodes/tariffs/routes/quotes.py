@@ -7,7 +7,7 @@ from zoneinfo import ZoneInfo
 from fastapi import APIRouter, Query, Response
 from fastapi import Request as HttpRequest
 
-from nodes.api.middleware.caller import driver_of, identity_of
+from nodes.api.middleware.caller import caller_of, driver_of, identity_of
 from nodes.api.operations import ANY_TOKEN, Operations
 from nodes.api.parameters import PointPath, invalid
 from nodes.api.request_handler import RequestHandler, ok
@@ -79,7 +79,8 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             raise Forbidden("driver_id: only an operator, or that driver, may ask for a driver's price")
         driver, at_ms = driver_of(http, driver_id), now_ms if start_ms is None else start_ms
         owner = owner_of(identifier)
-        if driver_id is None and identity is not None and not identity.principal.is_for(owner):
+        usable = node.partners.vouching.usable_nodes(caller_of(http))
+        if driver_id is None and usable is not None and owner not in usable:
             driver = None  # a stranger there, who gets the public price
         if abs(at_ms - now_ms) > _START_WITHIN_MS:
             raise invalid("query", "start_ms", "expected a time within 400 days of now", start_ms)

@@ -1,7 +1,7 @@
 """Two nodes with a key each, as ``recarga access`` makes them: neither can sign for a driver or an operator."""
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable
+from collections.abc import AsyncGenerator, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from http.cookies import SimpleCookie
 from pathlib import Path
@@ -33,17 +33,17 @@ OPEN = "/v1/invitations/open"
 class Companies:
     """The nodes, which can be stopped and started again."""
 
-    def __init__(self, folder: Path, session: aiohttp.ClientSession) -> None:
+    def __init__(self, folder: Path, session: aiohttp.ClientSession, node_ids: Sequence[str] = NODES) -> None:
         self.folder, self.session, self.keys = folder, session, folder / "keys.json"
         self.access = AccessFolder(folder / "access", "recarga")
         self.nodes: dict[str, Node] = {}
-        self._ports = {node_id: free_port() for node_id in NODES}
+        self._ports = {node_id: free_port() for node_id in node_ids}
         self._stacks: dict[str, AsyncExitStack] = {}
         write_key_file(self.keys, [new_key(Algorithm.EDDSA)], is_new=True)
         self.hand_out_keys()
 
     def hand_out_keys(self) -> None:
-        NodeKeys(self.keys, self.access, NODES).write()
+        NodeKeys(self.keys, self.access, list(self._ports)).write()
 
     async def start(self, node_id: str) -> None:
         peers = {other: f"http://127.0.0.1:{port}" for other, port in self._ports.items() if other != node_id}
@@ -114,11 +114,11 @@ async def until(is_so: Callable[[], object]) -> None:
 
 
 @asynccontextmanager
-async def companies(folder: Path) -> AsyncGenerator[Companies, None]:
-    """Run both nodes, each with a point ``a``."""
+async def companies(folder: Path, node_ids: Sequence[str] = NODES) -> AsyncGenerator[Companies, None]:
+    """Run the nodes, each with a point ``a``."""
     async with aiohttp.ClientSession(cookie_jar=aiohttp.DummyCookieJar()) as session, AsyncExitStack() as stack:
-        net = Companies(folder, session)
-        for node_id in NODES:
+        net = Companies(folder, session, node_ids)
+        for node_id in node_ids:
             stack.push_async_callback(net.stop, node_id)
             await net.start(node_id)
             assert (await net.operator(at=node_id).send("POST", "/v1/points", {"id": "a", **POINT})).status == 201

@@ -1,0 +1,104 @@
+"""A driver's bills and charges at partners, which their home adds to its own in every list."""
+
+import asyncio
+from collections.abc import Iterable
+from dataclasses import replace
+from functools import cache, partial
+
+from pydantic import TypeAdapter
+
+from nodes.billing.cdr_export import bill_from
+from nodes.cluster.fan_out import FanOut, Gathered, Question, api_get
+from nodes.domain.billing.bill import BillQuery
+from nodes.domain.billing.charges import Charge, ChargeQuery, ChargeStatus, charge_of
+from nodes.domain.ids import is_session_id, owner_of
+from nodes.domain.partners.contract import Contract
+from nodes.domain.tariffs.pricing import Tariff
+from nodes.partners.books import tariff_from
+from nodes.partners.contracts import caller_under
+from nodes.partners.service import Partners
+from nodes.requests.principal import Caller
+from nodes.responses.answer import Answer
+from nodes.responses.record_json import Json, record_json
+
+_adapter = cache(TypeAdapter)
+
+
+class PartnerItems:
+    """Bills come from the home's copies, so a partner needn't be up. Only charges without a bill are asked for.
+
+    Each item has ``via``, the home. None has a card: a partner's bill doesn't name it.
+    """
+
+    def __init__(self, node_id: str, partners: Partners, fan_out: FanOut, wait_ms: int) -> None:
+        self._via = {"via": node_id}
+        self._partners = partners
+        self._fan_out = fan_out
+        self._wait_ms = wait_ms
+
+    def covers(self, owner: str, query: BillQuery, caller: Caller | None) -> bool:
+        """Whether a driver's items at that node come through their own company's nodes."""
+        is_stranger = caller is not None and not caller.principal.is_for(owner)
+        return is_stranger and query.driver_id is not None and owner in self._partners.agreements.partners
+
+    async def bills(self, query: BillQuery) -> list[Json]:
+        """Return all that fit a query's filters."""
+        copies = [bill for bill, _ in await self._partners.statements.of_driver(query.driver_id)]
+        time = "ended_ms" if query.is_by_end else "issued_ms"
+        owed = _owed(copies, is_current=query.is_current)
+        return [each | self._via for each in owed if _fits(each, each[time], query)]
+
+    async def receipt(self, bill_id: str, driver_id: str | None) -> tuple[Json, Tariff | None] | None:
+        """Return a bill with its tariff, if it is that driver's. No driver: anybody's, also a refused one."""
+        if (found := await self._partners.statements.find(bill_id)) is None:
+            return None
+        bill, tariff = found
+        is_theirs = driver_id is None or (bill["driver_id"] == driver_id and not bill["is_refused"])
+        return (bill | self._via, tariff_from(tariff)) if is_theirs else None
+
+    async def charges(self, query: ChargeQuery) -> tuple[list[Json], list[Json]]:
+        """Return all that fit a query's filters, and what a list says of the partners that didn't respond."""
+        if not (contracts := self._partners.contracts.of(query.bills.driver_id)):
+            return [], []
+        asked = [each for each in self._fan_out.nodes_of(None) if each in contracts]
+        recent = await asyncio.gather(*(self._recent(contracts[each]) for each in asked))
+        gathered: Gathered[list[Charge]] = Gathered.of(dict(zip(asked, recent, strict=True)))
+        copies = [bill for bill, _ in await self._partners.statements.of_driver(query.bills.driver_id)]
+        billed = {each["session_id"] for each in copies}
+        found = [record_json(each) for part in gathered.parts.values() for each in part if each.id not in billed]
+        found += (record_json(charge_of(bill_from(each))) for each in _owed(copies, is_current=True))
+        fitting = (each for each in found if _fits(each, each["ended_ms"] or query.now_ms, query.bills))
+        return [each | self._via for each in fitting if not (query.is_running and each["ended_ms"])], gathered.missing
+
+    async def _recent(self, contract: Contract) -> list[Charge] | Answer:
+        call, caller = api_get("/v1/charges", totals=False), caller_under(contract.id, contract.partner)
+        question = Question(caller, _nothing, call, partial(_unbilled, contract.driver_id))
+        return await self._fan_out.ask(contract.partner, question, self._wait_ms)
+
+
+async def _nothing() -> list[Charge]:
+    return []
+
+
+def _unbilled(driver_id: str, node_id: str, body: Json) -> list[Charge]:
+    """Return a partner's sessions as they count until their bills have come."""
+    sessions = [each for each in _adapter(list[Charge]).validate_python(body["items"]) if is_session_id(each.id)]
+    return [
+        replace(each, driver_id=driver_id, bill_id=None, status=ChargeStatus.WAITING if each.bill_id else each.status)
+        for each in sessions
+        if owner_of(each.id) == node_id
+    ]
+
+
+def _owed(copies: list[Json], *, is_current: bool) -> Iterable[Json]:
+    owed = [each for each in copies if not each["is_refused"]]
+    credited = {each["credits"] for each in owed}
+    return (each for each in owed if not (is_current and (each["credits"] or each["id"] in credited)))
+
+
+def _fits(item: Json, at_ms: int, query: BillQuery) -> bool:
+    filters = {
+        name: getattr(query, name) for name in ("point_id", "session_id", "site_id", "id_tag", "driver_contains")
+    }
+    is_in_time = (query.from_ms or 0) <= at_ms and (query.until_ms is None or at_ms < query.until_ms)
+    return is_in_time and all(value in (None, item.get(name)) for name, value in filters.items())

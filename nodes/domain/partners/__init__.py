@@ -1,0 +1,1 @@
+"""Records and rules of partners: agreements, contracts, and the bills that companies owe each other."""

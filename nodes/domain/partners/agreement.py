@@ -1,0 +1,74 @@
+"""Agreements between two nodes. Each side decides its own terms, and keeps a copy of the other's."""
+
+from dataclasses import dataclass
+
+OFFLINE_CARDS_S_MAX = 30 * 86_400
+"""The longest time for which a partner's card may be accepted without asking its home."""
+MONTH_PATTERN = r"^2[0-9]{3}-(0[1-9]|1[0-2])$"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Terms:
+    """One side's half of an agreement."""
+
+    accept_drivers: bool = False
+    """Whether the other side's drivers may use this side's points."""
+    send_drivers: bool = False
+    """Whether this side's drivers may use the other's points, and this side pays for that."""
+    offline_cards_s: int = 0
+    """For how long after its last check a card is accepted while its home is down. The lower of both sides counts."""
+    time_zone: str = "UTC"
+    """Of the months of this side's bills."""
+    company: str | None = None
+    nodes: tuple[str, ...] = ()
+    """All nodes of this side's company."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Partner:
+    """Another node with which one side has stated terms, and how far the bills of both have been passed on."""
+
+    id: str
+    own: Terms | None = None
+    theirs: Terms | None = None
+    sent: int = 0
+    """How many bills and credits this node has issued to the partner."""
+    sent_key: str = ""
+    """The ``PartnerBill.id`` of the last of them."""
+    sent_month: str = ""
+    """The month that they count in at present. All earlier ones are closed."""
+    received: int = 0
+    """This and the following: the same for the partner's bills, as far as this node has them."""
+    received_key: str = ""
+    received_month: str = ""
+
+    @property
+    def accepts_drivers(self) -> bool:
+        """Whether the partner's drivers may use this node's points."""
+        return _fit(self.theirs, self.own)
+
+    @property
+    def sends_drivers(self) -> bool:
+        """Whether this node's drivers may use the partner's points."""
+        return _fit(self.own, self.theirs)
+
+    @property
+    def offline_cards_ms(self) -> int:
+        """See ``Terms.offline_cards_s``."""
+        return 1000 * min((side or Terms()).offline_cards_s for side in (self.own, self.theirs))
+
+    def is_of_company(self, other: "Partner") -> bool:
+        """Whether two partners are one company: each says so of the other."""
+        pairs = (self, other), (other, self)
+        return self.id == other.id or all(one.theirs and two.id in one.theirs.nodes for one, two in pairs)
+
+
+def missing_consent(home: str, of_home: Terms | None, owner: str, of_owner: Terms | None) -> str | None:
+    """Return why the drivers of ``home`` may not use the points of ``owner``, given the terms of each."""
+    if of_home is None or not of_home.send_drivers:
+        return f"{home} doesn't send its drivers to {owner}"
+    return None if _fit(of_home, of_owner) else f"{owner} doesn't accept the drivers of {home}"
+
+
+def _fit(of_home: Terms | None, of_owner: Terms | None) -> bool:
+    return bool(of_home and of_owner and of_home.send_drivers and of_owner.accept_drivers)

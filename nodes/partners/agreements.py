@@ -1,0 +1,95 @@
+"""A node's partners: in memory, and durable before anybody is told."""
+
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from datetime import datetime
+from typing import Any
+from zoneinfo import ZoneInfo
+
+from nodes.actors.node_actor import NodeActor
+from nodes.domain.partners.agreement import Partner, Terms, missing_consent
+from nodes.errors import NoAgreement, NodeBusy
+from nodes.ports import Clock
+from nodes.responses.answer import Answer
+from nodes.responses.problems import NOT_FOUND, is_problem
+
+PARTNERS_MAX = 2_000
+"""Of one node, with those that have only made an offer."""
+
+
+class Agreements:
+    """The terms of both sides, and what the last exchange with each partner has shown."""
+
+    def __init__(self, node_actor: NodeActor, clock: Clock, partners: Iterable[Partner]) -> None:
+        self.partners = {each.id: each for each in partners}
+        self.problems: dict[str, Answer | None] = {}
+        """By partner: why the last exchange has failed; None: it hasn't."""
+        self.doubled_cards: dict[str, str] = {}
+        """By partner: what its operator is told about the last card that another company has claimed, too."""
+        self.on_terms: Callable[[str], None] = lambda _node_id: None
+        """Called with a partner for which this node has new terms."""
+        self._node_actor = node_actor
+        self._node_id = node_actor.config.node_id
+        self._clock = clock
+
+    def put(self, node_id: str, **changes: Any) -> Partner:
+        """Change fields of this node's ``Terms``. New ones have the time zone of its first point."""
+        zone = next((each.spec.time_zone for each in self._node_actor.points() if each.spec.time_zone), "UTC")
+        terms = self.get(node_id).own or Terms(time_zone=zone)
+        partner = self.change(node_id, own=replace(terms, **changes))
+        self.on_terms(node_id)
+        return partner
+
+    def get(self, node_id: str) -> Partner:
+        """Return a partner; for any other node, one without terms."""
+        return self.partners.get(node_id) or Partner(id=node_id)
+
+    def change(self, node_id: str, **changes: Any) -> Partner:
+        """Change fields of a partner, in the journal's open transaction. Raises ``NodeBusy``."""
+        former = self.get(node_id)
+        partner = replace(former, **changes)
+        if partner != former:
+            if node_id not in self.partners and len(self.partners) >= PARTNERS_MAX:
+                raise NodeBusy(f"this node has {PARTNERS_MAX} partners, which is its limit")
+            self.partners[node_id] = partner
+            self._node_actor.journal.register(partner)
+        return partner
+
+    def running_month(self, node_id: str) -> str:
+        """Return the month that new bills for a partner count in, which closes all before it. It never goes back."""
+        partner = self.get(node_id)
+        now = datetime.fromtimestamp(self._clock.now_ms() // 1000, ZoneInfo((partner.own or Terms()).time_zone))
+        month = max(partner.sent_month, f"{now:%Y-%m}")
+        if partner.own is not None:
+            self.change(node_id, sent_month=month)
+        return month
+
+    def check_sends(self, owner: str) -> None:
+        """Raise ``NoAgreement`` unless this node's drivers may use the points of another."""
+        partner = self.get(owner)
+        if reason := missing_consent(self._node_id, partner.own, owner, partner.theirs):
+            raise NoAgreement(self.notes(owner)[0] if self.is_too_old(owner) else reason)
+
+    def check_accepts(self, home: str) -> None:
+        """Raise ``NoAgreement`` unless this node accepts the drivers of another. That the other sends one is its consent."""
+        if reason := missing_consent(home, Terms(send_drivers=True), self._node_id, self.get(home).own):
+            raise NoAgreement(reason)
+
+    def is_too_old(self, node_id: str) -> bool:
+        """Whether a partner doesn't know the route of partners' messages."""
+        problem = self.problems.get(node_id)
+        return problem is not None and is_problem(problem, NOT_FOUND)
+
+    def notes(self, node_id: str) -> list[str]:
+        """Return what an operator should know about a partner."""
+        if self.is_too_old(node_id):
+            return [f"{node_id} runs an older version, which takes no partner's drivers; its operator must upgrade it"]
+        partner, notes = self.get(node_id), []
+        if (problem := self.problems.get(node_id)) is not None:
+            detail = problem.json().get("detail")
+            notes.append(f"{node_id} doesn't respond, so its terms and bills may be outdated ({detail})")
+        sides = (self._node_id, partner.own or Terms()), (node_id, partner.theirs or Terms())
+        for (home, of_home), (owner, of_owner) in (sides, sides[::-1]):
+            if of_home.send_drivers != of_owner.accept_drivers:
+                notes.append(f"the agreement is one-sided: {missing_consent(home, of_home, owner, of_owner)}")
+        return [*notes, *filter(None, [self.doubled_cards.get(node_id)])]

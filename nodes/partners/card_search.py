@@ -1,0 +1,48 @@
+"""Finds out whether a partner has a card, without showing it the card (a private equality test, Meadows 1986).
+
+A card's id is a credential, and so short that its hash would give it away. So the id is hashed to a point of Curve25519, and
+each side multiplies by a random secret of its own: the products are equal only for the same card. The home learns which of
+4,096 groups the card is in. The owner learns how many of the home's cards are in that group, and can test one id per request.
+"""
+
+from collections.abc import Callable, Iterable
+from hashlib import sha256
+from zlib import crc32
+
+from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey, X25519PublicKey
+
+from nodes.partners.messages import CardsFound, FindCard
+
+_BUCKETS = 4_096
+
+
+def bucket_of(id_tag: str) -> int:
+    """Return the group of a card."""
+    return crc32(id_tag.encode()) % _BUCKETS
+
+
+class Blinding:
+    """One side's secret for one search. Its methods raise ``ValueError`` for a point that would equal every other."""
+
+    def __init__(self, random_bytes: Callable[[int], bytes]) -> None:
+        self._secret = X25519PrivateKey.from_private_bytes(random_bytes(32))
+
+    def question(self, id_tag: str) -> FindCard:
+        """Return what the owner asks."""
+        return FindCard(bucket=bucket_of(id_tag), blinded=self._times(_point_of(id_tag)))
+
+    def answer(self, question: FindCard, id_tags: Iterable[str]) -> CardsFound:
+        """Return what a home answers that has these cards in the question's group."""
+        cards = sorted(self._times(_point_of(each)) for each in id_tags)
+        return CardsFound(blinded=self._times(question.blinded), cards=cards)
+
+    def is_found(self, answer: CardsFound) -> bool:
+        """Whether the home has the card."""
+        return any(self._times(each) == answer.blinded for each in answer.cards)
+
+    def _times(self, point: str) -> str:
+        return self._secret.exchange(X25519PublicKey.from_public_bytes(bytes.fromhex(point))).hex()
+
+
+def _point_of(id_tag: str) -> str:
+    return sha256(f"recarga card {id_tag}".encode()).hexdigest()

@@ -1,0 +1,166 @@
+"""Cards at a partner's stations: ``GuestCards`` asks the partners, and ``HomeCards`` answers them."""
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
+from dataclasses import replace
+from functools import cached_property
+from itertools import islice
+
+from nodes.auth.rate_limits import RateLimit, RateLimiter
+from nodes.domain.history.erasure import UNKNOWN_DRIVER
+from nodes.domain.partners.contract import GuestCard, home_of, parent_of
+from nodes.domain.stations.station import Card, CardStatus
+from nodes.partners.agreements import PARTNERS_MAX, Agreements
+from nodes.partners.card_search import Blinding, bucket_of
+from nodes.partners.contracts import Contracts
+from nodes.partners.messages import BUCKET_CARDS_MAX, CardsFound, CardVouched, FindCard, VouchCard, send
+from nodes.ports import Clock
+from nodes.requests.request import Ask
+from nodes.responses.answer import Answer
+from nodes.responses.problems import NO_AGREEMENT, is_problem
+from nodes.store.journal import Journal
+
+CARD_CHECK_MS = 2_000
+"""Time limit of each of the two steps of a card's check. Stations wait for 10 seconds or more."""
+CARD_GRACE_MS = 900_000
+"""For that long after its check, a card's charge begins although its home is down, and a station may cache the card."""
+_CHECKS = RateLimit(per_s=40, burst=400)
+"""Messages about cards from one partner. It bounds how fast ids can be guessed."""
+_UNKNOWN = CardVouched(status=CardStatus.INVALID)
+
+
+class GuestCards:
+    """The partners' cards that have been shown at this node's stations."""
+
+    def __init__(
+        self,
+        journal: Journal,
+        clock: Clock,
+        ask: Ask,
+        random_bytes: Callable[[int], bytes],
+        agreements: Agreements,
+        cards: Iterable[GuestCard],
+    ) -> None:
+        self._cards = {each.id: each for each in cards}
+        self._journal = journal
+        self._clock = clock
+        self._ask = ask
+        self._random_bytes = random_bytes
+        self._agreements = agreements
+
+    def card(self, id_tag: str) -> Card | None:
+        """Return a card as its last ``check`` has left it. No partner pays for one that is refused."""
+        guest = self._cards.get(id_tag)
+        if guest is None or guest.status is CardStatus.INVALID:
+            return None
+        if guest.status is not CardStatus.ACCEPTED:
+            return Card(id_tag=id_tag, driver_id=UNKNOWN_DRIVER + id_tag, status=guest.status, created_ms=0)
+        cached_ms = self._clock.now_ms() + max(CARD_GRACE_MS, self._offline_ms(guest))
+        driver_id = guest.contract_id
+        return Card(id_tag=id_tag, driver_id=driver_id, expires_ms=cached_ms, parent=parent_of(driver_id), created_ms=0)
+
+    async def check(self, id_tag: str, has_begun: bool) -> None:
+        """Ask the partners about a card. ``has_begun``: its station has let it charge already."""
+        known = self._cards.get(id_tag)
+        vouched = await self._ask_all(id_tag, None if known is None else home_of(known.contract_id))
+        now_ms = self._clock.now_ms()
+        if vouched is not None and vouched.status is CardStatus.ACCEPTED and vouched.contract_id:
+            guest = GuestCard(id=id_tag, contract_id=vouched.contract_id, status=vouched.status, vouched_ms=now_ms)
+        elif vouched is not None and (known is not None or vouched.status is not CardStatus.INVALID):
+            guest = GuestCard(id=id_tag, contract_id="", status=vouched.status, vouched_ms=0)
+        elif known is not None:
+            is_valid = now_ms < known.vouched_ms + max(CARD_GRACE_MS * has_begun, self._offline_ms(known))
+            guest = replace(known, status=CardStatus.ACCEPTED if is_valid else CardStatus.INVALID)
+        else:
+            return
+        self._cards[id_tag] = guest
+        self._journal.register(guest)
+
+    async def _ask_all(self, id_tag: str, last_home: str | None) -> CardVouched | None:
+        """Return what the card's home says; None: it is down. All are asked each time, because two may claim a card."""
+        partners = [each for _, each in sorted(self._agreements.partners.items()) if each.accepts_drivers]
+        found = dict(
+            zip(partners, await asyncio.gather(*(self._has(each.id, id_tag) for each in partners)), strict=True)
+        )
+        homes = [partner for partner in partners if found[partner]]
+        if any(found[each] is None and each.id == last_home for each in partners):
+            return None
+        if not all(each.is_of_company(homes[0]) for each in homes):
+            note = (
+                f"{' and '.join(each.id for each in homes)} both claim the card ending in {id_tag[-4:]}; it is refused"
+            )
+            self._agreements.doubled_cards |= {each.id: note for each in homes}
+            return _UNKNOWN
+        if not homes:
+            return _UNKNOWN
+        vouched = await send(self._ask, homes[0].id, VouchCard(id_tag=id_tag), CardVouched, CARD_CHECK_MS)
+        if isinstance(vouched, Answer):
+            return None
+        is_theirs = vouched.status is not CardStatus.ACCEPTED or home_of(vouched.contract_id or "") == homes[0].id
+        return vouched if is_theirs else _UNKNOWN
+
+    async def _has(self, partner: str, id_tag: str) -> bool | None:
+        """Whether a partner has a card; None: it doesn't respond."""
+        blinding = Blinding(self._random_bytes)
+        found = await send(self._ask, partner, blinding.question(id_tag), CardsFound, CARD_CHECK_MS)
+        if isinstance(found, Answer):
+            return False if is_problem(found, NO_AGREEMENT) else None
+        with suppress(ValueError):
+            return blinding.is_found(found)
+        return False
+
+    def _offline_ms(self, guest: GuestCard) -> int:
+        return self._agreements.get(home_of(guest.contract_id) or "").offline_cards_ms
+
+
+class HomeCards:
+    """Answers partners about the cards of this node's drivers. Its methods raise ``RequestError``."""
+
+    def __init__(
+        self, clock: Clock, random_bytes: Callable[[int], bytes], agreements: Agreements, contracts: Contracts
+    ) -> None:
+        self.cards: Mapping[str, Card] = {}
+        """This and the following: the node sets them."""
+        self.is_blocked: Callable[[str], bool] = lambda _driver_id: False
+        self._clock = clock
+        self._random_bytes = random_bytes
+        self._agreements = agreements
+        self._contracts = contracts
+        self._rates = RateLimiter(clock, PARTNERS_MAX)
+
+    def on_saved(self, id_tag: str) -> None:
+        """A card is new, or has changed."""
+        if "_buckets" in vars(self):
+            self._buckets[bucket_of(id_tag)][id_tag] = None
+
+    def find(self, partner: str, question: FindCard) -> CardsFound:
+        """Answer a partner's search."""
+        self._admit(partner)
+        id_tags = (each for each in self._buckets.get(question.bucket, ()) if each in self.cards)
+        return Blinding(self._random_bytes).answer(question, islice(id_tags, BUCKET_CARDS_MAX))
+
+    async def vouch(self, partner: str, question: VouchCard) -> CardVouched:
+        """Return whether a card may charge at a partner's stations."""
+        self._admit(partner)
+        card, now_ms = self.cards.get(question.id_tag), self._clock.now_ms()
+        if card is None:
+            return _UNKNOWN
+        status = CardStatus.BLOCKED if self.is_blocked(card.driver_id) else card.at(now_ms).status
+        if status is not CardStatus.ACCEPTED:
+            return CardVouched(status=status)
+        contract, _ = await self._contracts.authorize(card.driver_id, partner, None, now_ms)
+        return CardVouched(status=status, contract_id=contract.id)
+
+    @cached_property
+    def _buckets(self) -> dict[int, dict[str, None]]:
+        """The cards of each group, deleted ones included. A node without partners never needs them."""
+        buckets: dict[int, dict[str, None]] = defaultdict(dict)
+        for id_tag in self.cards:
+            buckets[bucket_of(id_tag)][id_tag] = None
+        return buckets
+
+    def _admit(self, partner: str) -> None:
+        self._agreements.check_sends(partner)
+        self._rates.take(partner, _CHECKS)

@@ -1,0 +1,181 @@
+"""Keeps partners up to date with each other: terms, bills and disputes.
+
+There is one message, ``Sync``. A node sends it when it has something new, and until the partner has responded. A home that
+learns of new bills from it sends its own, whose response has them. So the home decides how far it has come, and whatever is
+sent twice counts once. While nothing changes, nothing is sent and no timer runs.
+"""
+
+import asyncio
+from collections import defaultdict
+from contextlib import suppress
+from dataclasses import replace
+from itertools import count
+
+from nodes.actors.node_actor import NodeActor
+from nodes.cluster.gossip.view import NodeView, View
+from nodes.domain.cluster import NodeState
+from nodes.domain.ids import owner_of
+from nodes.errors import PeerTimeout, StoreError, StoreUnreadable
+from nodes.partners import queries
+from nodes.partners.agreements import Agreements
+from nodes.partners.books import Books
+from nodes.partners.messages import PAGE, Entry, Sync, mismatch, send
+from nodes.ports import Clock
+from nodes.requests.request import Ask
+from nodes.responses.answer import Answer
+from nodes.responses.problems import error_answer
+from nodes.util.backoff import backoff
+from nodes.util.tasks import end
+
+_RETRY_S = (0.5, 10.0)
+"""The first and the longest pause."""
+_ANSWER_MS = 5_000
+
+
+class Exchange:
+    """One task for each partner with which something is to be exchanged."""
+
+    def __init__(
+        self, node_actor: NodeActor, view: View, clock: Clock, ask: Ask, agreements: Agreements, books: Books
+    ) -> None:
+        self._node_actor = node_actor
+        self._view = view
+        self._clock = clock
+        self._ask = ask
+        self._agreements = agreements
+        self._books = books
+        self._count = count()
+        self._heard: dict[str, tuple[int, int]] = {}
+        """By partner: the stamp of its latest message."""
+        self._asked: dict[str, tuple[int, int]] = {}
+        """The same of its requests alone, which carry its disputes."""
+        self._due: set[str] = set()
+        self._tasks: dict[str, asyncio.Task[None]] = {}
+        self._locks: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
+        self._is_running = False
+        agreements.on_terms = books.on_change = self.wake
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether nothing is being exchanged, or waits for a retry."""
+        return all(task.done() for task in self._tasks.values())
+
+    def start(self) -> None:
+        """Catch up with all partners."""
+        self._is_running = True
+        for node_id in self._agreements.partners:
+            self.wake(node_id)
+
+    def halt(self) -> None:
+        """Exchange nothing more."""
+        self._is_running = False
+        for task in self._tasks.values():
+            task.cancel()
+
+    async def stop(self) -> None:
+        """As ``halt``, and wait until the tasks have ended."""
+        self.halt()
+        for task in self._tasks.values():
+            await end(task)
+
+    def on_member_changed(self, node: NodeView) -> None:
+        """Catch up with a partner that is back."""
+        if node.state is NodeState.ALIVE:
+            self.wake(node.node_id)
+
+    def wake(self, node_id: str) -> None:
+        """Begin an exchange in the background, if this node has stated terms for the other."""
+        if self._is_running and self._agreements.get(node_id).own is not None:
+            self._due.add(node_id)
+            if node_id not in self._tasks or self._tasks[node_id].done():
+                self._tasks[node_id] = asyncio.create_task(self._run(node_id))
+
+    async def catch_up(self, node_id: str) -> None:
+        """Exchange now, for a limited time. ``Agreements.problems`` has the result."""
+        if self._agreements.get(node_id).own is None:
+            return
+        try:
+            async with asyncio.timeout(self._node_actor.config.limits.list_ms / 1000):
+                await self._exchange(node_id)
+        except TimeoutError:
+            self._agreements.problems[node_id] = error_answer(PeerTimeout(node_id, "the exchange takes long"))
+            self.wake(node_id)
+
+    async def answer(self, sender: str, message: Sync) -> Sync:
+        """Take a partner's message, and return this node's, with the bills that the partner lacks."""
+        self._hear(sender, message)
+        if message.stamp >= self._asked.get(sender, message.stamp):
+            self._asked[sender] = message.stamp
+            await self._books.note_disputes(sender, message.disputes, is_payable=False)
+        has_bills = message.sent_key not in ("", self._agreements.get(sender).received_key)
+        if has_bills or self._agreements.problems.get(sender):
+            self.wake(sender)
+        reply = self._message(sender)  # first: no bill that is read after it counts in an earlier month
+        rows = await self._books.read(queries.list_sent, sender, message.received, message.received_key, PAGE)
+        for row, (bill, tariff) in zip(rows, await self._books.documents(rows), strict=True):
+            reply.entries.append(Entry.model_validate({"sequence": row.sequence, "month": row.month, "bill": bill}))
+            reply.tariffs |= {} if tariff is None else {bill["tariff_id"]: tariff}
+        return reply
+
+    async def _run(self, node_id: str) -> None:
+        failures = 0
+        while node_id in self._due:
+            self._due.discard(node_id)
+            try:
+                with suppress(StoreUnreadable):
+                    if await self._exchange(node_id):
+                        continue
+            except StoreError as error:
+                return self._node_actor.journal.fail(error)
+            known = self._view.nodes.get(node_id)
+            is_up = known is not None and known.state in (NodeState.ALIVE, NodeState.SUSPECT)
+            if is_up and not self._agreements.is_too_old(node_id):  # otherwise its return wakes this again
+                self._due.add(node_id)
+                await self._clock.sleep_s(backoff(*_RETRY_S, failures))
+                failures += 1
+        return None
+
+    async def _exchange(self, node_id: str) -> bool:
+        """Send messages until neither side has anything new. Returns whether that has worked."""
+        async with self._locks[node_id]:
+            while (result := await self._round(node_id)) is True:
+                pass
+        self._agreements.problems[node_id] = result or None
+        return not result
+
+    async def _round(self, node_id: str) -> bool | Answer:
+        """Send one message, and take its response. Returns whether another is needed, or the problem."""
+        message = self._message(node_id)
+        untold = await self._books.read(queries.list_untold, node_id, PAGE)
+        message.disputes = {each.id: each.dispute for each in untold}
+        reply = await send(self._ask, node_id, message, Sync, _ANSWER_MS)
+        if isinstance(reply, Answer):
+            return reply
+        if any({owner_of(each.bill.id), owner_of(each.bill.point_id)} != {node_id} for each in reply.entries):
+            return mismatch(node_id)
+        self._hear(node_id, reply)
+        await self._books.note_disputes(node_id, message.disputes, is_payable=True)
+        for entry in reply.entries:
+            await self._books.take(node_id, entry, reply.tariffs.get(entry.bill.tariff_id or ""))
+        if not reply.entries:
+            month = max(reply.sent_month, self._agreements.get(node_id).received_month)
+            self._agreements.change(node_id, received_month=month)
+        return bool(reply.entries or untold)
+
+    def _message(self, node_id: str) -> Sync:
+        """Return this node's state. It is sent only after a read of the books, which waits until it is durable."""
+        month, partner = self._agreements.running_month(node_id), self._agreements.get(node_id)
+        return Sync(
+            stamp=(self._node_actor.epoch, next(self._count)),
+            terms=partner.own and replace(partner.own, company=self._node_actor.tariffs.company),
+            sent_key=partner.sent_key,
+            sent_month=month,
+            received=partner.received,
+            received_key=partner.received_key,
+        )
+
+    def _hear(self, node_id: str, message: Sync) -> None:
+        """Keep a partner's terms, unless a later message has overtaken this one."""
+        if message.stamp >= self._heard.get(node_id, message.stamp):
+            self._agreements.change(node_id, theirs=message.terms)
+            self._heard[node_id] = message.stamp

@@ -1,0 +1,131 @@
+"""What partners send each other. A partner may be dishonest, so all that is stored or shown is checked here."""
+
+import re
+from typing import Annotated, Any, Self, TypeVar
+
+from pydantic import BaseModel, ConfigDict, Field, model_validator
+
+from nodes.domain.amounts import CURRENCY_PATTERN
+from nodes.domain.billing.bill import BILL_ID_PATTERN, Bill, BillKind
+from nodes.domain.fields import MAX_NAME_CHARS, MS_MAX
+from nodes.domain.ids import is_point_id
+from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, Terms
+from nodes.domain.partners.contract import CONTRACT_PATTERN, home_of
+from nodes.domain.stations.station import ID_TAG_PATTERN, CardStatus
+from nodes.errors import PeerTimeout
+from nodes.requests.request import Ask, AskPartner, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import error_answer
+
+PAGE = 20
+"""Bills, or disputes, in one message."""
+BUCKET_CARDS_MAX = 128
+REASON_CHARS_MAX = 255
+_MINOR_MAX = 10**15
+
+_Count = Annotated[int, Field(ge=0, le=2**53)]
+_Text = Annotated[str, Field(max_length=REASON_CHARS_MAX, pattern=r"^[^\x00-\x1f]*$")]
+_Month = Annotated[str, Field(pattern=MONTH_PATTERN)]
+_CurvePoint = Annotated[str, Field(pattern=r"^[0-9a-f]{64}$")]
+
+
+class Message(BaseModel):
+    """The name of a request's class is part of its path. Members of later versions are ignored."""
+
+    model_config = ConfigDict(defer_build=True)
+
+
+class Entry(Message):
+    """A bill or credit, with its place in the owner's books."""
+
+    sequence: _Count
+    month: _Month
+    bill: Bill
+
+    @model_validator(mode="after")
+    def _can_be_stored(self) -> Self:
+        bill = self.bill
+        texts = bill.session_id, bill.reservation_id, bill.credits
+        if not (
+            re.fullmatch(BILL_ID_PATTERN, bill.id)
+            and bill.id.endswith(f".b{bill.number}")
+            and re.fullmatch(CURRENCY_PATTERN, bill.currency)
+            and is_point_id(bill.point_id)
+            and home_of(bill.driver_id)
+            and (bill.kind is BillKind.CREDIT) == bool(bill.credits)
+            and all(text is None or (text.isprintable() and len(text) < MAX_NAME_CHARS) for text in texts)
+            and all(0 <= each < MS_MAX // 2 for each in (bill.started_ms, bill.ended_ms, bill.issued_ms))
+            and all(abs(each) <= _MINOR_MAX for each in (bill.incl_minor, bill.excl_minor, bill.energy_wh))
+        ):
+            raise ValueError("expected a bill for a contract")
+        return self
+
+
+class Sync(Message):
+    """One side's state, in a request and in its response. The members are explained at ``Partner``."""
+
+    stamp: tuple[_Count, _Count]
+    """The sender's epoch, and a count: of two messages that overtake each other, the later one counts."""
+    terms: Terms | None
+    sent_key: _Text
+    sent_month: _Month
+    received: _Count
+    received_key: _Text
+    disputes: Annotated[dict[_Text, _Text | None], Field(max_length=PAGE)] = {}
+    """In a request: by ``PartnerBill.id``; None ends one."""
+    entries: Annotated[list[Entry], Field(max_length=PAGE)] = []
+    """In a response: those after ``received`` of the request."""
+    tariffs: dict[str, dict[str, Any]] = {}
+    """Those that the entries name."""
+
+    @model_validator(mode="after")
+    def _has_sound_terms(self) -> Self:
+        terms = self.terms or Terms()
+        if not 0 <= terms.offline_cards_s <= OFFLINE_CARDS_S_MAX or len(terms.company or "") > MAX_NAME_CHARS:
+            raise ValueError("expected terms within their limits")
+        return self
+
+
+class FindCard(Message):
+    """A blinded card, and the group of cards that it would be in (``nodes.partners.card_search``)."""
+
+    bucket: _Count
+    blinded: _CurvePoint
+
+
+class CardsFound(Message):
+    """The same card blinded once more, and the home's cards of that group."""
+
+    blinded: _CurvePoint
+    cards: Annotated[list[_CurvePoint], Field(max_length=BUCKET_CARDS_MAX)]
+
+
+class VouchCard(Message):
+    """A card that its home has shown to know."""
+
+    id_tag: Annotated[str, Field(pattern=ID_TAG_PATTERN)]
+
+
+class CardVouched(Message):
+    """Whether a card may charge; if so, for whom."""
+
+    status: CardStatus
+    contract_id: Annotated[str, Field(pattern=CONTRACT_PATTERN)] | None = None
+
+
+Reply = TypeVar("Reply", bound=Message)
+
+
+async def send(ask: Ask, partner: str, message: Message, reply: type[Reply], timeout_ms: int) -> Reply | Answer:
+    """Return a partner's response to a message, or its problem."""
+    action = AskPartner(type(message).__name__, message.model_dump(mode="json"))
+    answer = await ask(Request(partner, action, timeout_ms=timeout_ms))
+    try:
+        return reply.model_validate_json(answer.body) if answer.status == 200 else answer
+    except ValueError:
+        return mismatch(partner)
+
+
+def mismatch(partner: str) -> Answer:
+    """Return the problem that stands for a response that can't be used."""
+    return error_answer(PeerTimeout(partner, "its response doesn't match the request"))

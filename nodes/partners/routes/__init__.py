@@ -1,0 +1,1 @@
+"""The routes of partners and statements."""

@@ -1,0 +1,149 @@
+"""``/v1/partners``: agreements with other companies' nodes. ``/v1/roaming``: where a driver can book."""
+
+from functools import partial
+from typing import Annotated, Any
+
+from fastapi import APIRouter, Path, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.middleware.caller import caller_of
+from nodes.api.operations import ANY_TOKEN, NODES, OPERATORS, Operations
+from nodes.api.parameters import AskedNode, invalid
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.domain.ids import NODE_ID_PATTERN
+from nodes.node import Node
+from nodes.partners.schemas import MessageBody, PartnerAnswer, PartnerBody, PartnerList, RoamingAnswer
+from nodes.requests.request import AskPartner
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import UNKNOWN_NODE, problem
+from nodes.responses.record_json import Json
+from nodes.tariffs.routes.tariffs import at_owner, operator
+
+_PartnerPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["server2"])]
+
+
+def partners_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("partners", "/v1")
+    node, partners = handler.node, handler.node.partners
+
+    async def show(partner: str, _: str) -> Answer:
+        if partner not in partners.agreements.partners:
+            return unknown_partner(node, partner)
+        await partners.exchange.catch_up(partner)
+        return ok(_partner_json(node, partner))
+
+    @api.get("/partners", "listPartners", "List a node's partners", OPERATORS, PartnerList)
+    async def list_partners(http: HttpRequest, asked: AskedNode = None) -> Response:
+        """Also those that have only made an offer, and those whose agreement has ended."""
+
+        async def answer(_: str) -> Answer:
+            return ok({"items": [_partner_json(node, each) for each in sorted(partners.agreements.partners)]})
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+
+    @api.get("/partners/{id}", "getPartner", "Get an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
+    async def get_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
+        """The partner is asked for its terms first."""
+        return await at_owner(handler, http, f"{asked or node.id}.", partial(show, partner))
+
+    @api.put("/partners/{id}", "putPartner", "State this node's terms for a partner", OPERATORS, PartnerAnswer)
+    async def put_partner(
+        http: HttpRequest, partner: _PartnerPath, body: PartnerBody, asked: AskedNode = None
+    ) -> Response:
+        """Drivers can use the other's points once both sides' terms fit. A company with several nodes does this at each."""
+
+        async def answer(own: str) -> Answer:
+            caller = caller_of(http)
+            nodes = sorted((caller and caller.principal.nodes) or ())
+            if partner in (node.id, *nodes):
+                raise invalid("path", "id", "expected a node of another company", partner)
+            if partner not in node.view.nodes and partner not in partners.agreements.partners:
+                return problem(UNKNOWN_NODE, f"{node.id} knows no node {partner}; see /v1/nodes", node=partner)
+            if body.group is not None:
+                _put_in_group(node, partner, body.group, operator(http))
+            changes: dict[str, Any] = body.model_dump(exclude_none=True, exclude={"group"})
+            partners.agreements.put(partner, nodes=tuple(nodes), **changes)
+            return await show(partner, own)
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+
+    @api.delete("/partners/{id}", "endPartner", "End an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
+    async def end_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
+        """In both directions. What is booked can still be started, and is billed. The statements stay."""
+
+        async def answer(own: str) -> Answer:
+            if partner in partners.agreements.partners:
+                partners.agreements.put(partner, accept_drivers=False, send_drivers=False)
+            return await show(partner, own)
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+
+    _add_roaming(api, handler)
+    return api.router
+
+
+def _add_roaming(api: Operations, handler: RequestHandler) -> None:
+    node, partners = handler.node, handler.node.partners
+
+    @api.get("/roaming", "getRoaming", "Get the nodes at whose points the caller can book", ANY_TOKEN, RoamingAnswer)
+    async def get_roaming(http: HttpRequest) -> Response:
+        """With requests to this node. Only a node of the caller's own company can vouch for them at its partners."""
+
+        async def answer() -> Answer:
+            nodes = partners.vouching.usable_nodes(caller_of(http))
+            return ok({"nodes": nodes and sorted(nodes)})
+
+        return await handler.answer(http, answer)
+
+    @api.post(
+        "/partner-messages/{kind}",
+        "takePartnerMessage",
+        "Exchange terms, bills and disputes, or check a card (between nodes)",
+        NODES,
+        dict[str, Any],
+        "no-agreement",
+    )
+    async def take_message(
+        http: HttpRequest, kind: Annotated[str, Path(max_length=40, examples=["Sync"])], body: MessageBody
+    ) -> Response:
+        """`nodes/partners/messages.py` describes the messages."""
+        return await handler.send(http, node.id, AskPartner(kind, body.message))
+
+
+def unknown_partner(node: Node, partner: str) -> Answer:
+    """Return the problem that a node is no partner."""
+    known = ", ".join(sorted(node.partners.agreements.partners)[:10]) or "none"
+    return problem(PROBLEM_TYPES["unknown-partner"], f"{partner} is no partner of {node.id}, which has {known}")
+
+
+def _partner_json(node: Node, node_id: str) -> Json:
+    agreements = node.partners.agreements
+    partner = agreements.get(node_id)
+    return {
+        "node": node_id,
+        "company": partner.theirs and partner.theirs.company,
+        "own": partner.own,
+        "theirs": partner.theirs,
+        "group": next(iter(_groups_of(node, node_id)), None),
+        "accepts_drivers": partner.accepts_drivers,
+        "sends_drivers": partner.sends_drivers,
+        "is_reachable": agreements.problems[node_id] is None if node_id in agreements.problems else None,
+        "is_too_old": agreements.is_too_old(node_id),
+        "notes": agreements.notes(node_id),
+    }
+
+
+def _groups_of(node: Node, partner: str) -> list[str]:
+    return sorted(name for name, group in node.tariffs.catalog.groups.items() if f"@{partner}" in group)
+
+
+def _put_in_group(node: Node, partner: str, wanted: str, by: str | None) -> None:
+    """Make the entry that stands for a partner's drivers one of that group, and of no other."""
+    catalog, entry = node.tariffs.catalog, f"@{partner}"
+    if wanted and catalog.group(wanted) is None:
+        raise invalid("body", "group", f"{node.id} has no such group; create it, and give it a tariff", wanted)
+    for name in filter(None, [*_groups_of(node, partner), wanted]):
+        others = [each for each in catalog.groups[name].drivers or () if each != entry]
+        node.tariffs.put_group(name, [*others, entry] if name == wanted else others, by)

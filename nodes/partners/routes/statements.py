@@ -1,0 +1,159 @@
+"""``/v1/statements``: what partners owe each other for a month, its bills, and disputes; and a driver's own month."""
+
+from datetime import datetime, timedelta
+from functools import partial
+from typing import Annotated
+from zoneinfo import ZoneInfo
+
+import orjson
+from fastapi import APIRouter, Query, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.documentation import listed
+from nodes.api.middleware.caller import caller_of, driver_of
+from nodes.api.operations import DRIVERS, OPERATORS, Operations
+from nodes.api.parameters import AskedNode, invalid
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.api.routes.driver_bookings import linked
+from nodes.billing.csv_export import CsvFormat
+from nodes.billing.routes import BillPath, export_format
+from nodes.billing.schemas import CdrAnswer
+from nodes.cluster.fan_out import Question, api_get
+from nodes.domain.billing.bill import BillQuery
+from nodes.errors import Forbidden
+from nodes.node import Node
+from nodes.partners.books import tariff_from
+from nodes.partners.queries import Side
+from nodes.partners.routes.partners import unknown_partner
+from nodes.partners.schemas import (
+    DisputeBody,
+    StatementAnswer,
+    StatementBill,
+    StatementBillPage,
+    StatementBillsParameters,
+    StatementParameters,
+)
+from nodes.requests.principal import Caller
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import problem
+from nodes.responses.record_json import Json
+from nodes.tariffs.routes.tariffs import at_owner
+
+
+def statements_router(handler: RequestHandler) -> APIRouter:
+    """Return the routes."""
+    api = Operations("partners", "/v1/statements")
+    node, partners = handler.node, handler.node.partners
+    page = listed(StatementBillPage | list[CdrAnswer])
+    page[200]["content"] = {"text/csv": {"schema": {"type": "string"}}}
+
+    @api.get("", "getStatement", "Get what is owed for a month", DRIVERS, StatementAnswer, "unknown-partner")
+    async def get_statement(http: HttpRequest, asked: Annotated[StatementParameters, Query()]) -> Response:
+        """A bill counts in the month of its issue, in its issuer's time zone, so a closed month never changes. The running
+        month is as it stands. A driver gets the totals of their own bills, of all companies; `/v1/bills` has the bills.
+        """
+        if (driver_id := driver_of(http, None)) is not None:
+            return await handler.answer(http, partial(_of_driver, node, driver_id, caller_of(http), asked))
+        if (partner := asked.partner) is None:
+            raise invalid("query", "partner", "Field required", None)
+
+        async def answer(_: str) -> Answer:
+            if partner not in partners.agreements.partners:
+                return unknown_partner(node, partner)
+            return ok(await partners.statements.read(partner, asked.month))
+
+        return await at_owner(handler, http, f"{asked.node or node.id}.", answer)
+
+    @api.get("/bills", "listStatementBills", "List or export a statement's bills", OPERATORS, page, "unknown-partner")
+    async def list_bills(http: HttpRequest, asked: Annotated[StatementBillsParameters, Query()]) -> Response:
+        """`format=csv` and `format=ocpi` (an array of CDRs) have all bills that are owed. CDRs never name a driver."""
+        node_ids = [asked.node or node.id]
+        if asked.format == "json":
+            response = await handler.answer_of_nodes(http, node_ids, partial(_page, node, caller_of(http), asked))
+            return linked(response, http)
+        response = await handler.answer_of_nodes(http, node_ids, partial(_file, node, http, asked))
+        if response.status_code != 200:
+            return response
+        suffix, media_type = ("csv", "text/csv") if asked.format == "csv" else ("json", "application/json")
+        name = f"{asked.side}-{asked.partner}-{asked.month}.{suffix}"
+        return Response(response.body, 200, {"Content-Disposition": f'attachment; filename="{name}"'}, media_type)
+
+    async def set_dispute(bill_id: str, reason: str | None, _: str) -> Answer:
+        if (copy := await partners.books.dispute(bill_id, reason)) is None:
+            detail = f"{node.id} has no bill {bill_id} of a partner that is in force; it may have been credited"
+            return problem(PROBLEM_TYPES["unknown-bill"], detail)
+        await partners.exchange.catch_up(copy.partner)
+        return ok((await partners.statements.shown([copy]))[0][0])
+
+    @api.put("/disputes/{id}", "disputeBill", "Dispute a partner's bill", OPERATORS, StatementBill, "unknown-bill")
+    async def dispute(http: HttpRequest, bill_id: BillPath, body: DisputeBody, asked: AskedNode = None) -> Response:
+        """Both statements show it, and the bill stays owed. The dispute ends when the partner corrects or refunds the bill."""
+        answer = partial(set_dispute, bill_id, body.reason)
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+
+    @api.delete("/disputes/{id}", "withdrawDispute", "Withdraw a dispute", OPERATORS, StatementBill, "unknown-bill")
+    async def withdraw(http: HttpRequest, bill_id: BillPath, asked: AskedNode = None) -> Response:
+        """A bill that this node has refused is owed from then on, in the running month."""
+        return await at_owner(handler, http, f"{asked or node.id}.", partial(set_dispute, bill_id, None))
+
+    return api.router
+
+
+async def _page(node: Node, caller: Caller | None, asked: StatementBillsParameters) -> Answer:
+    """Return a page of the node that is asked for."""
+
+    async def own() -> Json | Answer:
+        if asked.partner not in node.partners.agreements.partners:
+            return unknown_partner(node, asked.partner)
+        side = Side(asked.partner, asked.side == "payable", asked.month)
+        found = await node.partners.statements.page(side, asked.cursor, asked.limit + 1)
+        return {
+            "items": [bill for bill, _ in found[: asked.limit]],
+            "tariffs": {bill["tariff_id"]: tariff for bill, tariff in found if tariff and bill["tariff_id"]},
+            "next_cursor": str(asked.cursor + asked.limit) if len(found) > asked.limit else None,
+        }
+
+    call = api_get("/v1/statements/bills", **asked.model_dump(include={"partner", "month", "side", "cursor", "limit"}))
+    page = await node.fan_out.ask(asked.node or node.id, Question(caller, own, call, lambda _, body: body, True))
+    return page if isinstance(page, Answer) else ok(page)
+
+
+async def _file(node: Node, http: HttpRequest, asked: StatementBillsParameters) -> Answer:
+    form, parts, cursor = export_format(http, asked), [], "0"
+    while cursor:
+        answer = await _page(node, caller_of(http), asked.model_copy(update={"cursor": int(cursor)}))
+        if answer.status != 200:
+            return answer
+        page = answer.json()
+        cursor, owed = page["next_cursor"], [bill for bill in page["items"] if not bill["is_refused"]]
+        if isinstance(form, CsvFormat):
+            parts.append(form.rows(owed))
+        else:
+            tariffs = {name: tariff_from(each) for name, each in page["tariffs"].items()}
+            nameless = (bill | {"driver_id": bill["contract_id"]} for bill in owed)
+            parts += (orjson.dumps(form.cdr(bill, tariffs.get(bill["tariff_id"]))) for bill in nameless)
+    if isinstance(form, CsvFormat):
+        return Answer(200, form.header() + b"".join(parts))
+    return Answer(200, b"[\n%b\n]\n" % b",\n".join(parts))
+
+
+async def _of_driver(node: Node, driver_id: str, caller: Caller | None, asked: StatementParameters) -> Answer:
+    if asked.partner is not None:
+        raise Forbidden("partner: only an operator reads the statement of a partner")
+    zone = ZoneInfo(asked.time_zone)
+    month = asked.month or f"{datetime.fromtimestamp(node.clock.now_ms() // 1000, zone):%Y-%m}"
+    first = datetime(int(month[:4]), int(month[5:]), 1, tzinfo=zone)
+    from_ms, until_ms = (1000 * int(each.timestamp()) for each in (first, (first + timedelta(31)).replace(day=1)))
+    node.check_history()
+    query = BillQuery(from_ms, until_ms, driver_id=driver_id)
+    if (answer := await node.billing.lists.page(query, node.fan_out.nodes_of(caller), caller)).status != 200:
+        return answer
+    page = answer.json()
+    payable = [
+        {"currency": each["currency"], "incl_minor": each["incl_minor"], "bills": each["bills"] + each["credits"]}
+        for each in page["totals"]
+    ]
+    notes = [f"the bills of {each['node']} are missing: {each['detail']}" for each in page["missing"]]
+    times = {"month": month, "from_ms": from_ms, "until_ms": until_ms}
+    return ok(times | {"receivable": [], "payable": payable, "notes": notes})

@@ -1,0 +1,135 @@
+"""Bodies and parameters of partners and statements."""
+
+from typing import Annotated, Any, Literal
+
+from pydantic import BaseModel, ConfigDict, Field, StrictBool
+
+from nodes.api.schemas.fields import Body, Currency, NodeId, Text, TimeZone
+from nodes.api.schemas.responses import AnswerModel
+from nodes.billing.schemas import BillAnswer, ExportParameters
+from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, Terms
+
+_Month = Annotated[str, Field(pattern=MONTH_PATTERN, examples=["2026-12"])]
+
+
+class PartnerBody(Body):
+    """This node's terms for a partner. An optional member that is left out stays as it is."""
+
+    accept_drivers: StrictBool = Field(description="whether the partner's drivers may use this node's points")
+    send_drivers: StrictBool = Field(description="whether this node's drivers may use the partner's, at its expense")
+    group: str | None = Field(
+        default=None,
+        max_length=64,
+        description="the group whose tariff the partner's drivers get; empty: the public one",
+    )
+    offline_cards_s: Annotated[int, Field(ge=0, le=OFFLINE_CARDS_S_MAX, strict=True)] | None = Field(
+        default=None,
+        description="for how long after its last check a card is accepted while its company is down; "
+        "the lower of both sides counts. At first 0: such a card is refused",
+    )
+    time_zone: TimeZone | None = Field(
+        default=None, description="of the months of this node's bills; at first that of its first point, or UTC"
+    )
+
+
+class PartnerAnswer(AnswerModel):
+    """An agreement, as this node knows it."""
+
+    node: NodeId
+    company: str | None
+    own: Terms | None = Field(description="null: the partner has made an offer, which this node hasn't answered")
+    theirs: Terms | None
+    group: str | None
+    accepts_drivers: bool = Field(description="whether the partner's drivers may use this node's points now")
+    sends_drivers: bool = Field(description="whether this node's drivers may use the partner's points now")
+    is_reachable: bool | None = Field(description="at the last exchange; null: there was none")
+    is_too_old: bool
+    notes: list[str] = Field(description="what the operator should know, in English")
+
+
+class PartnerList(AnswerModel):
+    """A node's partners."""
+
+    items: list[PartnerAnswer]
+
+
+class RoamingAnswer(AnswerModel):
+    """Where the caller can book."""
+
+    nodes: list[NodeId] | None = Field(description="those of their token, and partners; null: all")
+
+
+class MessageBody(Body):
+    """A message between partners."""
+
+    message: dict[str, Any]
+
+
+class StatementParameters(BaseModel):
+    """Which statement. An unknown parameter is an error."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    partner: NodeId | None = Field(default=None, description="required of operators")
+    month: _Month | None = Field(default=None, description="default: the running one")
+    time_zone: TimeZone = Field(default="UTC", description="of a driver's month")
+    node: NodeId | None = Field(default=None, description="the node to ask")
+
+
+class OwedAnswer(AnswerModel):
+    """Bills minus credits in one currency, with taxes."""
+
+    currency: Currency
+    incl_minor: int
+    bills: int = Field(description="how many bills and credits")
+
+
+class StatementAnswer(AnswerModel):
+    """What is owed for a month. A driver's has only `month`, `payable`, its times and `notes`."""
+
+    partner: NodeId | None = None
+    month: str
+    receivable: list[OwedAnswer] = Field(description="what the partner owes")
+    payable: list[OwedAnswer] = Field(description="what the caller owes; without bills that this node has refused")
+    disputed_receivable: list[OwedAnswer] = []
+    disputed_payable: list[OwedAnswer] = Field(default=[], description="with refused bills")
+    is_receivable_closed: bool = False
+    is_payable_closed: bool = Field(
+        default=False, description="whether the partner has closed it, and all bills have come"
+    )
+    from_ms: int | None = None
+    until_ms: int | None = None
+    notes: list[str]
+
+
+class StatementBillsParameters(ExportParameters):
+    """Which bills of a statement, and their form."""
+
+    partner: NodeId = Field(examples=["server2"])
+    month: _Month
+    side: Literal["receivable", "payable"] = Field(examples=["payable"])
+    cursor: int = Field(default=0, ge=0, le=10**9)
+    limit: int = Field(default=100, ge=1, le=200)
+    node: NodeId | None = Field(default=None, description="the node to ask")
+
+
+class StatementBill(BillAnswer):
+    """A bill between partners. At the driver's own company, `driver_id` is their name."""
+
+    contract_id: str
+    dispute: str | None = Field(description="its reason, while it is open")
+    is_refused: bool = Field(description="at the driver's company: it doesn't owe this")
+
+
+class StatementBillPage(AnswerModel):
+    """A page of a statement's bills, in the order of their issue."""
+
+    items: list[StatementBill]
+    tariffs: dict[str, dict[str, Any]] = Field(description="those that the bills name, in the form of OCPI 2.3.0")
+    next_cursor: str | None
+
+
+class DisputeBody(Body):
+    """Why a bill is disputed."""
+
+    reason: Annotated[Text, Field(max_length=255, pattern=r"\S", description="the partner reads it: name no driver")]

@@ -1,0 +1,77 @@
+"""What two partners owe each other for a month, and the copies of partners' bills as drivers see them."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+
+from nodes.domain.partners.bills import PartnerBill
+from nodes.partners import queries
+from nodes.partners.agreements import Agreements
+from nodes.partners.books import Books
+from nodes.partners.contracts import Contracts
+from nodes.partners.exchange import Exchange
+from nodes.partners.queries import Side
+from nodes.ports import Store
+from nodes.responses.record_json import Json
+
+
+class Statements:
+    """Reads the books."""
+
+    def __init__(
+        self, store: Store, agreements: Agreements, contracts: Contracts, books: Books, exchange: Exchange
+    ) -> None:
+        self._store = store
+        self._agreements = agreements
+        self._contracts = contracts
+        self._books = books
+        self._exchange = exchange
+
+    async def read(self, node_id: str, month: str | None) -> Json:
+        """Return a statement, after an exchange with the partner. No month: the running one."""
+        await self._exchange.catch_up(node_id)
+        running, partner = self._agreements.running_month(node_id), self._agreements.get(node_id)
+        month = month or running
+        statement: Json = {"partner": node_id, "month": month}
+        for name, open_month in (("receivable", running), ("payable", partner.received_month)):
+            rows = await self._books.read(queries.list_amounts, Side(node_id, name == "payable", month))
+            statement[name] = _totals(each[:2] for each in rows if not each.is_refused)
+            statement[f"disputed_{name}"] = _totals(each[:2] for each in rows if each.dispute is not None)
+            statement[f"is_{name}_closed"] = month < open_month
+        return statement | {"notes": self._agreements.notes(node_id)}
+
+    async def page(self, side: Side, offset: int, limit: int) -> list[tuple[Json, Json | None]]:
+        """Return some of a statement's bills, each with its tariff."""
+        return await self.shown(await self._books.read(queries.list_side, side, offset, limit))
+
+    async def of_driver(self, driver_id: str | None) -> list[tuple[Json, Json | None]]:
+        """Return the copies of a driver's bills, refused ones included, each with its tariff."""
+        contract_ids = [each.id for each in self._contracts.of(driver_id).values()]
+        return await self.shown(await self._store.read_long(queries.list_copies, contract_ids)) if contract_ids else []
+
+    async def find(self, bill_id: str) -> tuple[Json, Json | None] | None:
+        """Return the copy of a partner's bill, with its tariff."""
+        if (copy := await self._store.read(queries.find_copy, bill_id)) is None:
+            return None
+        rows = await self._store.read(queries.list_copies, [copy.contract_id], copy.point_id)
+        return (await self.shown(rows))[[each.id for each in rows].index(copy.id)]
+
+    async def shown(self, rows: Sequence[PartnerBill]) -> list[tuple[Json, Json | None]]:
+        """Return rows as bills with their tariffs. A copy has the name of its driver."""
+        documents = await self._books.documents(rows)
+        later = {bill["replaces"]: bill["id"] for bill, _ in documents}
+        for row, (bill, _) in zip(rows, documents, strict=True):
+            contract = self._contracts.by_id.get(row.contract_id)
+            bill["driver_id"] = row.contract_id if contract is None else contract.driver_id
+            bill |= {"contract_id": row.contract_id, "dispute": row.dispute, "is_refused": row.is_refused}
+            bill["replaced_by"] = later.get(row.bill_id)
+        return documents
+
+
+def _totals(amounts: Iterable[tuple[str, int]]) -> list[Json]:
+    by_currency: dict[str, list[int]] = defaultdict(list)
+    for currency, incl_minor in amounts:
+        by_currency[currency].append(incl_minor)
+    return [
+        {"currency": currency, "incl_minor": sum(each), "bills": len(each)}
+        for currency, each in sorted(by_currency.items())
+    ]

@@ -1,0 +1,192 @@
+"""A driver's requests about a partner's points: the home sends them under a contract id, and translates the responses back."""
+
+import re
+from collections.abc import Awaitable, Callable
+from typing import Any
+from urllib.parse import parse_qsl, urlencode
+
+import orjson
+
+from nodes.domain.commands import Cancel, MoveReservation, PlugIn, PrepareStop, Reserve, ReserveNow, StartReservation
+from nodes.domain.frozen import replaced
+from nodes.domain.ids import is_reservation_id, owner_of, point_of
+from nodes.domain.partners.contract import Contract, contract_id, home_of
+from nodes.errors import Forbidden, RequestError
+from nodes.partners.agreements import Agreements
+from nodes.partners.contracts import Contracts, caller_under
+from nodes.ports import Clock
+from nodes.requests.principal import Caller, Role
+from nodes.requests.request import CallApi, PlanTrip, Request, is_trip_action
+from nodes.responses.answer import Answer
+from nodes.responses.problems import MISDIRECTED, NO_AGREEMENT, error_answer, is_problem
+
+Send = Callable[[Request, str], Awaitable[Answer]]
+"""Sends a request to the given node. Raises ``RequestError``."""
+
+_BOOKINGS = (Reserve, ReserveNow, PlugIn, PrepareStop, MoveReservation)
+"""These need an agreement in force. Whatever else concerns a booking works after the agreement's end, too."""
+_READS = re.compile(r"/v1/(points/[^/]+/quote|sessions/[^/]+/(readings|signed-values)|bills(/[^/]+)?|charges)")
+_PERSONAL_FILTERS = {"id_tag", "driver_contains"}
+
+
+class Vouching:
+    """Both ends of a request under a contract."""
+
+    def __init__(self, node_id: str, clock: Clock, agreements: Agreements, contracts: Contracts, send: Send) -> None:
+        self.check_driver: Callable[[str], None] = lambda _driver_id: None
+        """Raises if a driver is blocked. The node sets it."""
+        self._node_id = node_id
+        self._clock = clock
+        self._agreements = agreements
+        self._contracts = contracts
+        self._send = send
+
+    def check_booking(self, request: Request, sender: str | None) -> None:
+        """At the owner: raise unless a booking under a contract comes from its home, and that is a partner."""
+        action = request.action
+        if isinstance(action, _BOOKINGS) and (home := home_of(action.driver_id or "")) is not None:
+            if home != sender:
+                raise Forbidden(f"{action.driver_id} is a contract of {home}, and only that node books under it")
+            self._agreements.check_accepts(home)
+
+    def usable_nodes(self, caller: Caller | None) -> frozenset[str] | None:
+        """Return the nodes at whose points a caller can book; None: all."""
+        if caller is None or (nodes := caller.principal.nodes) is None:
+            return None
+        partners = self._agreements.partners.values() if self._is_ours(caller) else ()
+        return nodes.union(each.id for each in partners if each.sends_drivers)
+
+    def nodes_with_bookings(self, caller: Caller | None, driver_id: str | None) -> list[str]:
+        """Return the partners at which a driver may have booked, here or through another node of the company."""
+        if caller is None or caller.principal.nodes is None or not self._is_ours(caller):
+            return []
+        agreed = (each.id for each in self._agreements.partners.values() if each.own is not None)
+        return list(agreed if len(caller.principal.nodes) > 1 else self._contracts.of(driver_id))
+
+    def with_coordinator(self, request: Request, plan: PlanTrip) -> Request:
+        """Return a trip that names a partner's point as one that the company's first node coordinates."""
+        caller = request.caller
+        if caller is None or caller.principal.nodes is None or not self._named_partners(caller, plan):
+            return request
+        return replaced(request, point_id=min(caller.principal.nodes))
+
+    def nodes_of_trip(self, caller: Caller, plan: PlanTrip) -> frozenset[str] | None:
+        """Return the nodes whose points a trip may have. A partner that it names can say why it refuses."""
+        nodes = caller.principal.nodes
+        if nodes is None or min(nodes) != self._node_id:
+            return nodes
+        return nodes.union(self.usable_nodes(caller) or (), self._named_partners(caller, plan))
+
+    def driver_of(self, request: Request, owner: str, sender: str | None) -> str | None:
+        """Return the driver for whom this node vouches in a request to another; None: it doesn't."""
+        caller, action = request.caller, request.action
+        if caller is None or owner not in self._agreements.partners or caller.principal.is_for(owner):
+            return None
+        if not self._is_ours(caller) or not caller.principal.is_for(sender or self._node_id) or is_trip_action(action):
+            return None
+        if isinstance(action, CallApi):
+            path, query = _path_and_query(action)
+            if action.method != "GET" or not _READS.fullmatch(path) or _PERSONAL_FILTERS & query.keys():
+                return None
+            named = query.get("driver_id")
+        elif hasattr(action, "driver_id"):
+            named = action.driver_id
+        else:
+            return None
+        return caller.principal.sub if caller.principal.role is Role.DRIVER else named
+
+    async def forward(self, request: Request, owner: str, driver_id: str, *, is_relayed: bool) -> Answer:
+        """Have a partner answer. The company's nodes are tried in the same order everywhere, so that a repeated request has
+        the same contract whichever node receives it.
+        """
+        assert request.caller is not None and request.caller.principal.nodes is not None
+        is_here = is_relayed or isinstance(request.action, PrepareStop)
+        homes, answers = [self._node_id] if is_here else sorted(request.caller.principal.nodes), []
+        for home in homes:
+            is_own = home == self._node_id
+            answer = await _answer_of(self._vouch(request, owner, driver_id) if is_own else self._send(request, home))
+            if len(homes) == 1 or not _may_know_better(request, answer):
+                return answer
+            answers.append((answer.status < 500, not is_own, answer))
+        return min(answers, key=lambda each: each[:2])[2]
+
+    def on_answer(self, request: Request, answer: Answer) -> None:
+        """Withdraw the authorization of a partner's reservation that was cancelled before it could cost anything."""
+        action = request.action
+        if (
+            isinstance(action, Cancel)
+            and answer.status == 200
+            and owner_of(request.point_id) in self._agreements.partners
+        ):
+            times = [answer.json().get(name) for name in ("released_ms", "start_ms")]
+            if all(type(each) is int for each in times) and times[0] <= times[1]:
+                self._contracts.withdraw(action.reservation_id)
+
+    async def _vouch(self, request: Request, owner: str, driver_id: str) -> Answer:
+        action = request.action
+        if self._agreements.get(owner).own is None or isinstance(action, _BOOKINGS):
+            self._agreements.check_sends(owner)
+        if isinstance(action, (*_BOOKINGS, StartReservation)):
+            self.check_driver(driver_id)
+        if not isinstance(action, _BOOKINGS):
+            if (contract := self._contracts.of(driver_id).get(owner)) is None:
+                # One that all drivers share who have never booked there. It gets the partner's price, and finds nothing.
+                shared = contract_id(bytes(12), self._node_id)
+                contract = Contract(id=shared, partner=owner, driver_id=driver_id, secret="", created_ms=0)
+            return await self._send_under(contract, request)
+        until_ms = getattr(action, "end_ms", None) or getattr(action, "start_ms", None) or self._clock.now_ms()
+        contract, authorization = await self._contracts.authorize(driver_id, owner, request.point_id, until_ms)
+        answer = await _answer_of(self._send_under(contract, request))
+        body = answer.json()
+        booked = str(body.get("reservation_id") or body.get("id"))
+        if answer.status < 300 and is_reservation_id(booked) and point_of(booked) == request.point_id:
+            self._contracts.bind(authorization, booked)
+        elif answer.status >= 400 and body.get("outcome") != "unknown":
+            self._contracts.withdraw(authorization.id)
+        return answer
+
+    async def _send_under(self, contract: Contract, request: Request) -> Answer:
+        action: Any = request.action
+        if isinstance(action, CallApi):
+            path, query = _path_and_query(action)
+            query.pop("driver_id", None)
+            action = CallApi("GET", f"{path}?{urlencode(query)}")
+        else:
+            action = replaced(action, driver_id=contract.id)
+        key = contract.key(request.key) if request.key and contract.secret else None
+        # Only nodes prepare stops.
+        caller = None if isinstance(action, PrepareStop) else caller_under(contract.id, contract.partner)
+        answer = await self._send(replaced(request, action=action, key=key, caller=caller), contract.partner)
+        name = orjson.dumps(contract.driver_id)[1:-1]
+        return replaced(answer, body=answer.body.replace(contract.id.encode(), name))
+
+    def _is_ours(self, caller: Caller) -> bool:
+        """Whether this node may vouch for a caller. A partner's driver isn't passed on to a third company."""
+        who = caller.principal
+        return who.role in (Role.DRIVER, Role.OPERATOR) and who.is_for(self._node_id) and home_of(who.sub) is None
+
+    def _named_partners(self, caller: Caller, plan: PlanTrip) -> list[str]:
+        owners = (owner_of(point_id) for stop in plan.stops for point_id in stop.points if self._is_ours(caller))
+        return [each for each in owners if each in self._agreements.partners and not caller.principal.is_for(each)]
+
+
+async def _answer_of(asking: Awaitable[Answer]) -> Answer:
+    try:
+        return await asking
+    except RequestError as error:
+        return error_answer(error)
+
+
+def _may_know_better(request: Request, answer: Answer) -> bool:
+    """Whether the company's next node is asked, whose contract the booking may have. A new booking doesn't pass a node that
+    is down, which may have made it.
+    """
+    if answer.status >= 500:
+        return not isinstance(request.action, _BOOKINGS)
+    is_nothing = answer.status == 404 or answer.json().get("items") == []
+    return is_nothing or is_problem(answer, MISDIRECTED) or is_problem(answer, NO_AGREEMENT)
+
+
+def _path_and_query(call: CallApi) -> tuple[str, dict[str, str]]:
+    path, _, query = call.path.partition("?")
+    return path, dict(parse_qsl(query))

@@ -1,0 +1,182 @@
+"""Both companies' books agree, and a home pays only for what it has vouched for."""
+
+from dataclasses import replace
+
+import pytest
+
+from nodes.billing import queries
+from nodes.domain.billing.bill import BillCause, BillQuery
+from nodes.domain.billing.rules import credit_of
+from nodes.partners import exchange
+from nodes.partners.messages import Entry
+from tests.nodes.drivers.companies import until
+from tests.nodes.partners.rivals import (
+    A,
+    B,
+    agree,
+    brl,
+    charge,
+    driver,
+    new_point,
+    ok,
+    operator,
+    statement,
+    statement_bills,
+)
+
+DAY_MS = 86_400_000
+
+
+@pytest.fixture
+async def bill(net):
+    """B's first bill, for 10 kWh of A's driver."""
+    await agree(net)
+    await charge(net, driver(net, "ana"), "server2.a")
+    return (await net.nodes[B].store.read(queries.list_bills, BillQuery()))[0][0]
+
+
+async def books(net, month=None):
+    """Return what B is owed and what A owes, each with what is disputed."""
+    of_home, of_owner = await statement(net, A, B, month), await statement(net, B, A, month)
+    assert of_owner["disputed_receivable"] == of_home["disputed_payable"]
+    return of_owner["receivable"], of_home["payable"], of_home["disputed_payable"]
+
+
+async def correct(net, bill_id, **changes):
+    body = {"reason": "why", **changes}
+    return await ok(operator(net, B).send("POST", f"/v1/bills/{bill_id}/corrections", body), 201)
+
+
+async def test_corrections_reach_a_home_that_was_down(net, bill, monkeypatch):
+    monkeypatch.setattr(exchange, "PAGE", 2)
+    await net.stop(A)
+    second = (await correct(net, bill.id, energy_wh=8_000))["bill"]
+    await correct(net, second["id"], refund_minor=12)
+    assert (await statement(net, B, A))["notes"]
+    await net.start(A)
+    await until(lambda: net.nodes[A].partners.agreements.get(B).received == 5)
+    assert await books(net) == (brl(1_500, 5), brl(1_500, 5), [])
+    ana = driver(net, "ana")
+    assert [each["cost_minor"] for each in (await ok(ana.get("/v1/charges")))["items"]] == [1_500]
+    assert (await ok(ana.get(f"/v1/bills/{bill.id}")))["replaced_by"] == second["id"]
+
+
+async def test_a_bill_that_is_moved_to_another_driver_is_credited(net, bill):
+    await correct(net, bill.id, driver_id="bob")
+    assert await books(net) == (brl(0, 2), brl(0, 2), [])
+    assert b"bob" not in b"".join(each.read_bytes() for each in net.folder.glob(f"{A}.db*"))
+
+
+async def test_a_closed_month_never_changes(net, bill, monkeypatch):
+    month, clock = (await statement(net, A, B))["month"], net.nodes[B].clock
+    assert not (await statement(net, A, B))["is_payable_closed"]
+    now_ms = clock.now_ms()
+    with monkeypatch.context() as later:  # not its tokens: they would be from the future
+        later.setattr(
+            net.nodes[B].partners.agreements, "_clock", type("Later", (), {"now_ms": lambda: now_ms + 31 * DAY_MS})
+        )
+        following = (await statement(net, B, A))["month"]
+    await correct(net, bill.id, refund_minor=90)  # the clock is back in the closed month
+    assert await books(net, month) == (brl(1_890, 1), brl(1_890, 1), [])
+    assert await books(net, following) == (brl(-90, 2), brl(-90, 2), [])
+    assert (await statement(net, A, B, month))["is_payable_closed"]
+    assert (await statement(net, B, A, month))["is_receivable_closed"]
+
+
+async def test_a_dispute_is_on_both_sides_until_it_is_withdrawn_or_credited(net, bill):
+    home, path = operator(net, A), f"/v1/statements/disputes/{bill.id}"
+    assert (await operator(net, B).send("PUT", path, {"reason": "own"})).problem == "unknown-bill"
+    await ok(home.send("PUT", path, {"reason": "Too dear"}))
+    assert await books(net) == (brl(1_890, 1),) * 3
+    (shown,) = (await statement_bills(net, B, A, "receivable"))["items"]
+    assert (shown["dispute"], shown["driver_id"]) == ("Too dear", bill.driver_id)
+    await ok(home.send("DELETE", path))
+    assert (await books(net))[2] == []
+    await ok(home.send("PUT", path, {"reason": "Still too dear"}))
+    await correct(net, bill.id, refund_minor=90)
+    assert await books(net) == (brl(1_800, 3), brl(1_800, 3), [])
+    assert (await home.send("PUT", path, {"reason": "again"})).problem == "unknown-bill"
+
+
+@pytest.mark.parametrize(
+    ("changes", "reason"),
+    [
+        ({}, "server2.b1 is for the same charge"),
+        ({"session_id": "server2.a.s9-9"}, "the driver's company hasn't vouched for it"),
+        ({"session_id": None, "point_id": "server2.b"}, "the driver's company hasn't vouched for it"),
+        ({"driver_id": f"C{'B' * 19}@{A}"}, "the driver's company has no such contract"),
+    ],
+)
+async def test_a_bill_that_the_home_has_not_vouched_for_is_not_owed(net, bill, changes, reason):
+    _, invented = net.nodes[B].billing.issuer.issue(replace(bill, **changes), BillCause.SESSION)
+    assert await books(net) == (brl(3_780, 2), brl(1_890, 1), brl(1_890, 1))
+    assert (await statement_bills(net, B, A, "receivable"))["items"][1]["dispute"] == reason
+    assert len((await ok(driver(net, "ana").get("/v1/bills")))["items"]) == 1
+    assert len(await statement_bills(net, A, B, "payable", "&format=ocpi")) == 1
+    await ok(operator(net, A).send("DELETE", f"/v1/statements/disputes/{invented.id}"))
+    assert await books(net) == (brl(3_780, 2), brl(3_780, 2), [])
+
+
+async def test_a_cancelled_or_refused_reservation_vouches_for_nothing(net, bill):
+    ana = driver(net, "ana")
+    held = await ok(ana.reserve("server2.a"), 201)
+    assert (await ana.reserve("server2.a")).status == 409
+    await ok(ana.send("DELETE", f"/v1/reservations/{held['id']}"))
+    net.nodes[B].billing.issuer.issue(replace(bill, session_id=None, reservation_id=held["id"]), BillCause.SESSION)
+    assert (await books(net))[1] == brl(1_890, 1)
+
+
+async def test_a_credit_for_less_does_not_make_room_for_another_bill(net, bill):
+    issuer = net.nodes[B].billing.issuer
+    issuer.issue(replace(credit_of(bill), incl_minor=-1), BillCause.CORRECTION)
+    issuer.issue(replace(bill), BillCause.CORRECTION)
+    assert (await books(net))[1] == brl(1_890, 1)
+
+
+async def test_a_bill_above_its_tariff_is_disputed(net, bill):
+    net.nodes[B].billing.issuer.issue(replace(bill, incl_minor=2_000), BillCause.CORRECTION, bill)
+    assert await books(net) == (brl(2_000, 3), brl(2_000, 3), brl(2_000, 1))
+    assert (await statement_bills(net, A, B, "payable"))["items"][2]["dispute"] == "its tariff gives 18.90 BRL"
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"session_id": "a\0"},
+        {"incl_minor": 2**63},
+        {"issued_ms": -1},
+        {"currency": "\0"},
+        {"driver_id": "ana"},
+        {"number": 7},
+    ],
+)
+async def test_a_bill_that_cannot_be_stored_is_no_entry(bill, changes):
+    assert Entry(sequence=1, month="2026-12", bill=bill)
+    with pytest.raises(ValueError, match="expected a bill for a contract"):
+        Entry(sequence=1, month="2026-12", bill=replace(bill, **changes))
+
+
+@pytest.mark.usefixtures("bill")
+async def test_a_home_that_has_lost_its_place_counts_nothing_twice(net):
+    await charge(net, driver(net, "ana"), await new_point(net))
+    net.nodes[A].partners.agreements.change(B, received=9, received_key="of a history that the owner has lost")
+    assert await books(net) == (brl(3_780, 2), brl(3_780, 2), [])
+    assert net.nodes[A].partners.agreements.get(B).received == 2
+
+
+async def test_a_statement_is_a_page_a_spreadsheet_and_cdrs(net, bill):
+    await charge(net, driver(net, "=ana"), await new_point(net))
+    first = await statement_bills(net, A, B, "payable", "&limit=1")
+    second = await statement_bills(net, A, B, "payable", f"&limit=1&cursor={first['next_cursor']}")
+    assert [each["driver_id"] for each in first["items"] + second["items"]] == ["ana", "=ana"]
+    assert second["next_cursor"] is None
+    rows = (await statement_bills(net, A, B, "payable", "&format=csv&limit=1")).splitlines()
+    assert len(rows) == 3 and ",'=ana," in rows[2]
+    cdrs = await statement_bills(net, A, B, "payable", "&format=ocpi")
+    assert cdrs == await statement_bills(net, B, A, "receivable", "&format=ocpi")
+    assert cdrs[0]["cdr_token"]["contract_id"] == bill.driver_id
+    month = (await statement(net, A, B))["month"]
+    elsewhere = net.operator(at=B).get(
+        f"/v1/statements/bills?partner={B}&month={month}&side=payable&format=ocpi&node={A}"
+    )
+    assert await ok(elsewhere) == cdrs
