@@ -65,6 +65,7 @@ nav:
           - Share a grid connection: guides/share_a_grid_connection.md
           - guides/write_a_tariff.md
           - guides/manage_bills.md
+          - guides/charge_at_partners.md
           - guides/receive_alerts.md
           - guides/erase_a_driver.md
       - Run servers:
@@ -97,6 +98,7 @@ nav:
           - reference/pricing_rules.md
           - reference/meter_readings.md
           - reference/stations_and_cards.md
+          - reference/partners.md
           - reference/security.md
           - reference/settings.md
       - Laboratory:

@@ -3,6 +3,7 @@
 import re
 import sys
 import time
+from json import dumps
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -81,16 +82,34 @@ def add(
 
 
 @keys.command()
+def public(file: KeyFilePath) -> None:
+    """Print the public halves of the keys that FILE can sign with, for another company's 'recarga keys trust'."""
+    with errors(json=False):
+        sys.stdout.write(dumps({"keys": _public_halves(file, only_own=True)}, indent=2) + "\n")
+
+
+@keys.command()
 def trust(
-    file: KeyFilePath, other: Annotated[Path, typer.Argument(metavar="OTHER", help="Another JWK Set, without secrets.")]
+    file: KeyFilePath,
+    other: Annotated[Path, typer.Argument(metavar="OTHER", help="Another JWK Set, without secrets.")],
+    node: Annotated[
+        list[str] | None,
+        typer.Option(help="Refuse OTHER if a key signs for more than this node; may be repeated. Use it for partners."),
+    ] = None,
 ) -> None:
     """Add the public halves of OTHER's keys to FILE: nodes then accept its tokens, within the keys' limits."""
     from nodes.auth.key_file import read_key_file, write_key_file
+    from nodes.auth.keys import read_keys
 
     with errors(json=False):
         jwks, revocations = read_key_file(file)
-        known = {jwk["kid"] for jwk in jwks}
-        new_ones = [half for half in _public_halves(other) if half["kid"] not in known]
+        known, halves = {jwk["kid"] for jwk in jwks}, _public_halves(other)
+        for key in read_keys(dumps({"keys": halves}), str(other)).keys if node else ():
+            if not key.is_limited_to(node or ()):
+                raise ConfigError(
+                    f"{other}: the key {key.kid!r} can act at your nodes, too; ask for one that is limited"
+                )
+        new_ones = [half for half in halves if half["kid"] not in known]
         write_key_file(file, [*jwks, *new_ones], revocations, is_new=False)
 
 
@@ -197,7 +216,7 @@ def _new_key(
     return new_key(algorithm, roles or (), sub, nodes or ())
 
 
-def _public_halves(file: Path) -> list[dict[str, Any]]:
+def _public_halves(file: Path, *, only_own: bool = False) -> list[dict[str, Any]]:
     from nodes.auth.key_file import read_key_file
     from nodes.auth.keys import public_half
 
@@ -205,7 +224,7 @@ def _public_halves(file: Path) -> list[dict[str, Any]]:
     halves = [half for jwk in jwks if (half := public_half(jwk)) is not None]
     if len(halves) < len(jwks):
         raise ConfigError(f"{file}: an HS256 secret has no public half: whoever has it can sign")
-    return halves
+    return [half for half, jwk in zip(halves, jwks, strict=True) if "d" in jwk or not only_own]
 
 
 def _revocation(

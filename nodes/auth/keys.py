@@ -50,6 +50,11 @@ class Key:
         is_within = self.nodes is None or (nodes is not None and nodes <= self.nodes)
         return role in self.roles and self.sub in (None, sub) and is_within
 
+    def is_limited_to(self, node_ids: Collection[str]) -> bool:
+        """Whether it signs only as one of these nodes, or only tokens that are for them."""
+        is_a_nodes = self.roles == {Role.NODE} and self.sub in node_ids
+        return is_a_nodes or (self.nodes is not None and self.nodes.issubset(node_ids))
+
 
 @dataclass(frozen=True, slots=True)
 class KeySet:

@@ -137,14 +137,12 @@ class Bills:
         path = f"/v1/stations/{quote(station.id, safe='')}/unassigned/{number}/assign"
         return await self._post(path, {"node": station.node}, assignment, review)
 
-    async def export(self, query: Query) -> AsyncIterator[bytes]:
+    async def export(self, query: Query, path: str = "/v1/bills") -> AsyncIterator[bytes]:
         """Yield a file. Raises ``Unreachable`` if it breaks off."""
         await self._client.ask("GET", "/v1/nodes")  # moves on to a node that answers
         url = self._client.url
         accept = "text/csv" if query["format"] == "csv" else "application/json"
-        async with await self._client.stream(
-            url, "/v1/bills" + query_text(query), {"Accept": accept}, _SILENCE_S
-        ) as got:
+        async with await self._client.stream(url, path + query_text(query), {"Accept": accept}, _SILENCE_S) as got:
             try:
                 async for chunk in got.content.iter_any():
                     yield chunk

@@ -21,7 +21,7 @@ from sim.charger.v201 import Dialect201
 from sim.errors import LaboratoryError
 
 DRIVERS = ("ana", "bruno", "carla", "davi", "elisa", "felipe", "gabi", "heitor")
-"""Each has a card with the same name."""
+"""Each has a card with the same name, unless they are a station's guest."""
 _CONNECTORS = 3
 _DRIVERS = 2
 """For each station, so that one connector is free."""
@@ -46,6 +46,16 @@ class StationPlan:
     drivers: tuple[str, ...]
     site_limit_w: int | None = None
     """Of a site that its points form. None: they form none."""
+    guest_url: str | None = None
+    """The node of another company, whose driver its last one is."""
+
+    @property
+    def cards(self) -> list[tuple[str, str, str]]:
+        """Each driver, their card, and the node that has it. A guest's card is unique, although names repeat."""
+        cards = [(name, name.upper(), self.node_url) for name in self.drivers]
+        if self.guest_url and len(cards) > 1:
+            cards[-1] = self.drivers[-1], f"{self.drivers[-1].upper()}-{self.id}", self.guest_url
+        return cards
 
 
 def plan_stations(urls: Mapping[str, str], points: Mapping[str, Sequence[tuple[str, int]]]) -> list[StationPlan]:
@@ -61,7 +71,8 @@ def plan_stations(urls: Mapping[str, str], points: Mapping[str, Sequence[tuple[s
             names = [DRIVERS[(number * _DRIVERS + at) % len(DRIVERS)] for at in range(min(_DRIVERS, count))]
             ids, powers = zip(*chosen, strict=True)
             limit_w = None if plans else max(min(powers), count * _RESERVED_W)
-            plans.append(StationPlan(f"DEMO-{number + 1}", url, ids, min(powers), tuple(names), limit_w))
+            guest_url = list(urls.values())[number - 1] if len(urls) > 1 else None
+            plans.append(StationPlan(f"DEMO-{number + 1}", url, ids, min(powers), tuple(names), limit_w, guest_url))
     return plans
 
 
@@ -87,7 +98,7 @@ async def _run(plan: StationPlan, number: int, tell: Callable[[str], None]) -> N
     station.configuration["MeterValueSampleInterval"] = str(_INTERVAL_S)
     client = Client(station, plan.node_url.replace("http", "ws", 1) + "/ocpp", lambda _: None)
     connecting = asyncio.ensure_future(client.run())
-    using = asyncio.ensure_future(_drive(station, plan.drivers))
+    using = asyncio.ensure_future(_drive(station, [each[1] for each in plan.cards]))
     try:
         done, _ = await asyncio.wait((connecting, using), return_when=asyncio.FIRST_COMPLETED)  # cancels neither
         for task in done:
@@ -104,10 +115,10 @@ async def _run(plan: StationPlan, number: int, tell: Callable[[str], None]) -> N
         await asyncio.gather(connecting, return_exceptions=True)
 
 
-async def _drive(station: Station, names: Sequence[str]) -> None:
+async def _drive(station: Station, cards: Sequence[str]) -> None:
     await station.until(lambda: station.uplink.is_online)
     random = Random()  # noqa: S311 - a simulation
-    drivers = (Driver(station, name.upper(), None, random).drive() for name in names)
+    drivers = (Driver(station, card, None, random).drive() for card in cards)
     await asyncio.gather(_drive_for_apps(station), *drivers)
 
 
@@ -145,18 +156,21 @@ async def _end_charges(station: Station) -> None:
 
 async def _register(plan: StationPlan) -> None:
     """Accept the station before it connects. Sessions that it began in an earlier start, if that was killed, end now."""
-    async with aiohttp.ClientSession(plan.node_url, timeout=aiohttp.ClientTimeout(total=10)) as session:
+    async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=10)) as session:
 
-        async def ask(method: str, path: str, body: Any = None) -> Any:
-            async with session.request(method, path, json=body, headers={"Idempotency-Key": uuid4().hex}) as response:
+        async def ask(method: str, path: str, body: Any = None, url: str = plan.node_url) -> Any:
+            async with session.request(
+                method, url + path, json=body, headers={"Idempotency-Key": uuid4().hex}
+            ) as response:
                 response.raise_for_status()
                 return await response.json()
 
-        for name in plan.drivers:
-            for charge in (await ask("GET", f"/v1/sessions?driver_id={name}&active=true"))["items"]:
+        for point_id in plan.point_ids:
+            for charge in (await ask("GET", f"/v1/sessions?point_id={point_id}&active=true"))["items"]:
                 if charge["station_id"] == plan.id:
-                    await ask("POST", f"/v1/sessions/{charge['id']}/stop", {"driver_id": name})
-            await ask("PUT", f"/v1/cards/{name.upper()}", {"driver_id": name})
+                    await ask("POST", f"/v1/sessions/{charge['id']}/stop", {"driver_id": charge["driver_id"]})
+        for name, card, url in plan.cards:
+            await ask("PUT", f"/v1/cards/{card}", {"driver_id": name}, url)
         connectors = {str(number): point_id for number, point_id in enumerate(plan.point_ids, 1)}
         await ask("PUT", f"/v1/stations/{plan.id}", {"registration": "ACCEPTED", "connectors": connectors})
         # A site of an earlier start stays as the operator has left it.

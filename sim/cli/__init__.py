@@ -123,6 +123,14 @@ _COMMANDS = {
         "nodes.clients.commands.bills:bills",
         "Bills: list, show and export them. Operators also correct and refund them, and assign energy.",
     ),
+    "partner": (
+        "nodes.clients.commands.partners:partner",
+        "Partners: other companies whose points your drivers use, and the other way round. For operators.",
+    ),
+    "statement": (
+        "nodes.clients.commands.partners:statement",
+        "What you and a partner owe each other for a month: its bills, and disputes. Also a driver's month.",
+    ),
     "tariff": (
         "nodes.clients.commands.tariffs:tariff",
         "Tariffs: what a charge would cost; and for operators, their versions and their points.",
@@ -144,7 +152,7 @@ _GROUPS = {
     "For planners: simulate sites and networks": "init scenarios validate show run sweep compare report",
     "For testers: find limits and bugs": "capacity calibrate explore replay audit trace",
     "For everybody: try a network, and use it": "up charger client version",
-    "For operators: run a charging company": "station card driver tariff group price bills site alerts",
+    "For operators: run a charging company": "station card driver tariff group price bills partner statement site alerts",
     "For administrators: run servers": "node web broker backup restore check keys token invite access dev-ca",
 }
 GROUP_OF = {name: group for group, names in _GROUPS.items() for name in names.split()}

@@ -98,6 +98,7 @@ async def _up(city: "City", port: int, data: Path, *, json: bool, has_stations: 
     charging = None
     try:
         await world.wait_until_ready()
+        await _make_partners(world.urls)
         with stop_signals() as stop:
             _say_where(world.urls, json=json, has_stations=has_stations)
             if has_stations:
@@ -118,6 +119,19 @@ async def _up(city: "City", port: int, data: Path, *, json: bool, has_stations: 
             say(event="stopped", exit_codes=codes)
         else:
             console().print("the network has stopped; nothing is left running")
+
+
+async def _make_partners(urls: dict[str, str]) -> None:
+    """Let all companies accept each other's drivers. Terms of an earlier start stay as the operator has left them."""
+    import aiohttp
+
+    async with aiohttp.ClientSession(raise_for_status=True) as session:
+        for node_id, url in urls.items():
+            async with session.get(f"{url}/v1/partners") as response:
+                stated = {each["node"] for each in (await response.json())["items"] if each["own"]}
+            for other in sorted(urls.keys() - {node_id, *stated}):
+                terms = {"accept_drivers": True, "send_drivers": True}
+                (await session.put(f"{url}/v1/partners/{other}", json=terms)).release()
 
 
 async def _charge(city: "City", urls: dict[str, str], *, json: bool) -> None:

@@ -161,8 +161,7 @@ async def _export(
     current: _Current = False,
 ) -> None:
     """Write all bills that fit the filters as CSV for a spreadsheet, or as OCPI CDRs."""
-    if file.suffix.lower() in (".xlsx", ".xls", ".ods", ".pdf"):
-        raise BadInput("bad.bills_suffix", file=file, csv=file.with_suffix(".csv"))
+    check_export_name(file)
     filters = _span(context, start, until, by_end, time_zone) | _filters(context, card, point, site, server)
     filters |= _scope(all_servers, name, current)
     if ocpi is not None or file.suffix.lower() == ".json":
@@ -175,6 +174,12 @@ async def _export(
     for line in list(_totals(context, page)) or [context.localizer("no_bills", nodes=plain(", ".join(page.nodes)))]:
         context.warn(line)
     await _name_other_nodes(context, filters, page)
+
+
+def check_export_name(file: Path) -> None:
+    """Raise ``BadInput`` if a file's name promises a format that exports don't have."""
+    if file.suffix.lower() in (".xlsx", ".xls", ".ods", ".pdf"):
+        raise BadInput("bad.bills_suffix", file=file, csv=file.with_suffix(".csv"))
 
 
 async def _write(file: Path, chunks: AsyncIterator[bytes]) -> None:

@@ -156,3 +156,25 @@ def test_invalid_options_are_reported(tmp_path: Path, more: list[str], words: st
     refused = run_command("token", "--keys", path, *more)
     assert (refused.code, refused.stdout) == (2, "")
     assert words in refused.stderr
+
+
+@pytest.mark.parametrize(
+    ("limits", "is_trusted"),
+    [
+        ("--role node --sub server2", True),
+        ("--role operator --role driver --node server2", True),
+        ("--role node", False),
+        ("--role node --sub server1", False),
+        ("--role node --role operator --sub server2", False),
+        ("--role driver --node server1 --node server2", False),
+    ],
+)
+def test_a_partners_keys_are_trusted_only_within_its_nodes(tmp_path, limits, is_trusted) -> None:
+    own, theirs, sent = (tmp_path / name for name in ("own.json", "theirs.json", "public.json"))
+    run_command("keys", "new", own)
+    run_command("keys", "new", theirs, *limits.split())
+    run_command("keys", "trust", theirs, own)
+    sent.write_text(run_command("keys", "public", theirs).stdout)
+    assert sent.read_text().count('"kid"') == 1 and '"d"' not in sent.read_text()
+    assert (run_command("keys", "trust", own, sent, "--node", "server2").code == 0) is is_trusted
+    assert own.read_text().count('"kid"') == 1 + is_trusted

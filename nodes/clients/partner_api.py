@@ -1,0 +1,13 @@
+"""Partners and statements, as clients read them."""
+
+from nodes.clients.objects import ApiObject
+from nodes.partners import schemas
+from nodes.responses.record_models import ClientModelOf
+
+
+class Partner(ApiObject, ClientModelOf[schemas.PartnerAnswer, "own", "theirs"]):
+    """An agreement, or half of one."""
+
+
+class Statement(ApiObject, ClientModelOf[schemas.StatementAnswer, "from_ms", "until_ms"]):
+    """What is owed for a month."""
