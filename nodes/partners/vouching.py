@@ -18,7 +18,7 @@ from nodes.ports import Clock
 from nodes.requests.principal import Caller, Role
 from nodes.requests.request import CallApi, PlanTrip, Request, is_trip_action
 from nodes.responses.answer import Answer
-from nodes.responses.problems import MISDIRECTED, NO_AGREEMENT, error_answer, is_problem
+from nodes.responses.problems import MISDIRECTED, error_answer, is_problem
 
 Send = Callable[[Request, str], Awaitable[Answer]]
 """Sends a request to the given node. Raises ``RequestError``."""
@@ -84,6 +84,8 @@ class Vouching:
             return None
         if not self._is_ours(caller) or not caller.principal.is_for(sender or self._node_id) or is_trip_action(action):
             return None
+        if sender is not None and self._agreements.get(owner).own is None:
+            return None  # so the sender learns that this node has never vouched there
         if isinstance(action, CallApi):
             path, query = _path_and_query(action)
             if action.method != "GET" or not _READS.fullmatch(path) or _PERSONAL_FILTERS & query.keys():
@@ -97,7 +99,7 @@ class Vouching:
 
     async def forward(self, request: Request, owner: str, driver_id: str, *, is_relayed: bool) -> Answer:
         """Have a partner answer. The company's nodes are tried in the same order everywhere, so that a repeated request has
-        the same contract whichever node receives it.
+        the same contract whichever node receives it. For the same reason a node that has ended the agreement isn't passed.
         """
         assert request.caller is not None and request.caller.principal.nodes is not None
         is_here = is_relayed or isinstance(request.action, PrepareStop)
@@ -105,7 +107,8 @@ class Vouching:
         for home in homes:
             is_own = home == self._node_id
             answer = await _answer_of(self._vouch(request, owner, driver_id) if is_own else self._send(request, home))
-            if len(homes) == 1 or not _may_know_better(request, answer):
+            has_no_terms = self._agreements.get(owner).own is None if is_own else is_problem(answer, MISDIRECTED)
+            if len(homes) == 1 or not (has_no_terms or _may_know_better(request, answer)):
                 return answer
             answers.append((answer.status < 500, not is_own, answer))
         return min(answers, key=lambda each: each[:2])[2]
@@ -183,8 +186,7 @@ def _may_know_better(request: Request, answer: Answer) -> bool:
     """
     if answer.status >= 500:
         return not isinstance(request.action, _BOOKINGS)
-    is_nothing = answer.status == 404 or answer.json().get("items") == []
-    return is_nothing or is_problem(answer, MISDIRECTED) or is_problem(answer, NO_AGREEMENT)
+    return answer.status == 404 or answer.json().get("items") == []
 
 
 def _path_and_query(call: CallApi) -> tuple[str, dict[str, str]]:

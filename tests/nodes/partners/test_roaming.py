@@ -125,3 +125,17 @@ async def test_erasure_at_home_drops_the_link_and_keeps_the_debt(net):
     await settled(net)
     assert b"rcia" not in stored(net, A)
     assert (await statement(net, A, B))["payable"] == brl(1_890, 1)
+
+
+async def test_a_repetition_gets_no_second_contract_when_only_the_first_node_has_ended_the_agreement(three):
+    body = {"accept_drivers": True, "send_drivers": True}
+    ana = three.caller(three.token(Role.DRIVER, "ana", A, C), C)
+    for node_id in (A, C):
+        await ok(operator(three, B).send("PUT", f"/v1/partners/{node_id}", body))
+    await ok(three.operator(A, C, at=C).send("PUT", f"/v1/partners/{B}", body))
+    await ok(ana.reserve("server2.a", 240), 201)  # the first node has only an offer, so the second vouches
+    await ok(three.operator(A, C, at=A).send("PUT", f"/v1/partners/{B}", body))
+    held = await ok(ana.reserve("server2.a", key="once"), 201)
+    await ok(three.operator(A, C, at=A).send("DELETE", f"/v1/partners/{B}"))
+    window = {name: held[name] for name in ("point_id", "start_ms", "end_ms")}
+    assert (await ana.send("POST", "/v1/reservations", window, Idempotency_Key="once")).problem == "no-agreement"
