@@ -308,6 +308,7 @@ def _bills(client: Client) -> None:
     client.ask("listBills as CSV", "GET", "/v1/bills?format=csv")
     client.ask("listBills as CDRs", "GET", "/v1/bills?format=ocpi")
     client.ask("listCharges", "GET", f"/v1/charges?{_PAGE}")
+    client.ask("listTotals", "GET", "/v1/totals")
     client.ask("getFigures", "GET", "/v1/figures?period=month")
 
 

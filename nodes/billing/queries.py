@@ -72,6 +72,16 @@ class Loaded(NamedTuple):
     due_bills: list[DueBill]
 
 
+class Subtotal(NamedTuple):
+    """The bills less the credits of one driver or point in one currency."""
+
+    id: str
+    currency: str
+    charges: int
+    energy_wh: int
+    incl_minor: int
+
+
 def load(start: Start) -> Loaded:
     """Return the last bill's number, and the sessions that wait for a bill."""
     last = start.connection.scalar(select(func.max(BillRow.number)))
@@ -104,6 +114,16 @@ def sum_bills(connection: Connection, query: BillQuery) -> list[BillTotals]:
         BillTotals(currency, count - credited, credited, *amounts)
         for currency, (count, credited, *amounts) in _by_currency(connection, totals, BillRow.currency)
     ]
+
+
+def sum_bills_by(connection: Connection, name: str, query: BillQuery, limit: int) -> list[Subtotal]:
+    """Return the first totals of the bills that fit, by the column ``name`` and the currency, in the order of these."""
+    keys = getattr(BillRow, name), _CURRENCY
+    charges = func.sum(case((col(BillRow.kind) == BillKind.CREDIT.value, -1), else_=1))
+    totals = select(*keys, charges, func.sum(BillRow.energy_wh), func.sum(BillRow.incl_minor))
+    # A driver whose only bill was corrected to somebody else has no charge left.
+    totals = totals.where(*_bill_conditions(query)).group_by(*keys).having(charges != 0).order_by(*keys).limit(limit)
+    return [Subtotal(key, currency, *map(int, sums)) for key, currency, *sums in connection.execute(totals)]
 
 
 def _by_currency(connection: Connection, sums: Select[*tuple[Any, ...]], currency: Any) -> list[tuple[str, list[int]]]:

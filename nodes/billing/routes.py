@@ -1,4 +1,4 @@
-"""``/v1/bills``, ``/v1/charges`` and ``/v1/figures``: lists, exports, corrections and totals."""
+"""``/v1/bills``, ``/v1/charges``, ``/v1/totals`` and ``/v1/figures``: lists, exports, corrections and totals."""
 
 import re
 from collections.abc import AsyncIterator
@@ -40,7 +40,10 @@ from nodes.billing.schemas import (
     Filters,
     IssuedAnswer,
     ReceiptAnswer,
+    SubtotalList,
+    TotalsParameters,
 )
+from nodes.billing.totals import read_totals
 from nodes.domain.billing.bill import BILL_ID_PATTERN, BillQuery, Correction
 from nodes.domain.billing.charges import ChargeQuery
 from nodes.domain.ids import owner_of
@@ -129,9 +132,7 @@ def bills_router(handler: RequestHandler) -> APIRouter:
 
 async def _list(handler: RequestHandler, http: HttpRequest, asked: BillsParameters) -> Response:
     node, caller, query = handler.node, caller_of(http), _query(handler, http, asked)
-    node_ids = (
-        node.billing.lists.nodes_of(query, caller, of_all=asked.all_nodes) if asked.node is None else [asked.node]
-    )
+    node_ids = _chosen(asked, node.billing.lists.nodes_of(query, caller, of_all=asked.all_nodes))
     parts = node.billing.export(query, node_ids, caller, export_format(http, asked))
     first: list[bytes] = []
 
@@ -155,6 +156,13 @@ async def _list(handler: RequestHandler, http: HttpRequest, asked: BillsParamete
     suffix, media_type = ("csv", "text/csv") if asked.format == "csv" else ("json", "application/json")
     name = f"bills-{node_ids[0]}.{suffix}" if len(node_ids) == 1 else f"bills.{suffix}"
     return StreamingResponse(file(), 200, {"Content-Disposition": f'attachment; filename="{name}"'}, media_type)
+
+
+def _chosen(asked: Filters | FiguresParameters, concerned: list[str]) -> list[str]:
+    """Return the node that a request names, or else those of the ``concerned`` that it doesn't leave out."""
+    if asked.node is not None:
+        return [asked.node]
+    return [node_id for node_id in concerned if asked.among is None or node_id in asked.among.split(",")]
 
 
 def _query(handler: RequestHandler, http: HttpRequest, asked: BillsParameters) -> BillQuery:
@@ -216,9 +224,19 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler) -> None:
         """
         bills, caller = filtered(handler, http, asked, is_by_end=True), caller_of(http)
         query = ChargeQuery(bills, node.clock.now_ms(), asked.running, asked.totals)
-        node_ids = node.billing.lists.nodes_of(bills, caller, of_all=True) if asked.node is None else [asked.node]
+        node_ids = _chosen(asked, node.billing.lists.nodes_of(bills, caller, of_all=True))
         page = partial(node.billing.charges.page, query, node_ids, caller, asked.cursor)
         return linked(await handler.answer_of_nodes(http, node_ids, page), http)
+
+    @api.get("/totals", "listTotals", "Add up bills per driver or point", OPERATORS, SubtotalList)
+    async def list_totals(http: HttpRequest, asked: Annotated[TotalsParameters, Query()]) -> Response:
+        """Of all nodes that the token is for, by the end of the charges. Each currency has a row of its own. Charges
+        without a bill don't count. At most 2,000 rows are returned: narrow the filters if `has_more` is true.
+        """
+        bills, caller = filtered(handler, http, asked, is_by_end=True), caller_of(http)
+        node_ids = _chosen(asked, node.billing.lists.nodes_of(bills, caller, of_all=True))
+        read = partial(read_totals, node.actor, node.store, node.fan_out, asked.by, bills, node_ids, caller)
+        return await handler.answer_of_nodes(http, node_ids, read)
 
     @api.get("/figures", "getFigures", "Get revenue, energy and utilisation", OPERATORS, ComparisonAnswer)
     async def get_figures(http: HttpRequest, asked: Annotated[FiguresParameters, Query()]) -> Response:
@@ -231,7 +249,7 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler) -> None:
             query.periods()
         except ValueError as error:
             raise invalid("query", "date", str(error), str(asked.date)) from None
-        node_ids = node.fan_out.nodes_of(caller) if asked.node is None else [asked.node]
+        node_ids = _chosen(asked, node.fan_out.nodes_of(caller))
         return await handler.answer_of_nodes(
             http, node_ids, partial(node.billing.figures.read, query, node_ids, caller)
         )

@@ -23,7 +23,7 @@ from nodes.billing.periods import PeriodKind
 from nodes.domain.billing.bill import BILL_ID_PATTERN, Bill, BillTotals
 from nodes.domain.billing.charges import Charge, ChargeTotals
 from nodes.domain.fields import Member
-from nodes.domain.ids import SESSION_ID_PATTERN
+from nodes.domain.ids import NODE_ID_PATTERN, SESSION_ID_PATTERN
 from nodes.domain.stations.station import ID_TAG_PATTERN
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, PARTY_PATTERN
 from nodes.responses.record_models import ModelOf
@@ -35,6 +35,14 @@ _Reason = Annotated[
 
 _Preview = Annotated[StrictBool, Field(description="true: issue nothing, and respond with 200 and the bill's draft")]
 _CHARGE_CURSOR = rf"^[0-9]{{1,16}}_(?:{BILL_ID_PATTERN[1:-1]}|{SESSION_ID_PATTERN[1:-1]})$"
+_Among = Annotated[
+    str | None,
+    Field(
+        max_length=2_000,
+        pattern=rf"^{NODE_ID_PATTERN[1:-1]}(,{NODE_ID_PATTERN[1:-1]})*$",
+        description="leave out the nodes that aren't among these, such as those of other companies: `server1,server3`",
+    ),
+]
 _FIRST_DAY = dt.date(2000, 1, 1)
 _FIRST_MS, _LAST_MS = 946_684_800_000, 7_258_118_400_000
 """The years 2000 and 2200."""
@@ -112,6 +120,7 @@ class Filters(BaseModel):
     site_id: PointId | None = None
     session_id: SessionId | None = None
     node: NodeId | None = Field(default=None, description="only this node's")
+    among: _Among = None
     limit: int | None = Field(default=None, ge=1, description="of a page; default: 100")
     totals: bool = True
 
@@ -223,6 +232,31 @@ class ChargePage(AnswerModel):
     missing: list[MissingAnswer] = Field(description="nodes that did not respond; items and totals lack theirs")
 
 
+class TotalsParameters(Filters):
+    """Which bills to add up, and by what. `limit` and `totals` have no effect."""
+
+    by: Literal["driver", "point"] = "driver"
+
+
+class SubtotalAnswer(AnswerModel):
+    """The bills less the credits of one driver or point in one currency."""
+
+    id: str = Field(description="of the driver or point")
+    currency: Currency
+    charges: int = Field(description="bills in force")
+    energy_wh: int
+    incl_minor: int
+
+
+class SubtotalList(AnswerModel):
+    """Totals in the order of their ids."""
+
+    items: list[SubtotalAnswer]
+    has_more: bool = Field(description="whether later ids are left out; the items are complete all the same")
+    nodes: list[NodeId]
+    missing: list[MissingAnswer] = Field(description="nodes that did not respond; the totals lack their bills")
+
+
 class FiguresParameters(BaseModel):
     """Which figures. An unknown parameter is an error, so that a filter that doesn't exist isn't ignored."""
 
@@ -232,6 +266,7 @@ class FiguresParameters(BaseModel):
     date: dt.date | None = Field(default=None, ge=_FIRST_DAY, description="a day of the period; default: today")
     time_zone: TimeZone = Field(default="UTC", description="of days and hours")
     node: NodeId | None = Field(default=None, description="only this node's")
+    among: _Among = None
     now_ms: int | None = Field(default=None, ge=_FIRST_MS, le=_LAST_MS, description="what counts as the present")
 
 

@@ -12,7 +12,7 @@ IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s
 ORDER = """
 createPoint criarPonto listPoints getPoint changePoint getCalendar listarPontos reservar
 reserve getReservation moveReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
-getReadings getSignedValues listBills listCharges getBill correctBill getFigures
+getReadings getSignedValues listBills listCharges getBill correctBill listTotals getFigures
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
 listNodes ping removeNode getAttested getJournal getSnapshot
 putStation listAllStationEvents listStationEvents listStationMessages getStationUptime getConfiguration changeConfiguration

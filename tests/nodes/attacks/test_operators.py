@@ -67,6 +67,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "assignUnassigned": ("POST", "/v1/stations/CP1/unassigned/1/assign?node=server2", {"reason": "why", **ANA}),
     "listBills": ("GET", "/v1/bills?node=server2", None),
     "listCharges": ("GET", "/v1/charges?node=server2", None),
+    "listTotals": ("GET", "/v1/totals?node=server2", None),
     "getFigures": ("GET", "/v1/figures?node=server2", None),
     "getBill": ("GET", "/v1/bills/server2.b1", None),
     "correctBill": ("POST", "/v1/bills/server2.b1/corrections", {"reason": "why", "refund_all": True}),

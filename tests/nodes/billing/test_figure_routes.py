@@ -1,4 +1,4 @@
-"""``/v1/figures``: sums by hour and day, over two nodes."""
+"""``/v1/figures`` and ``/v1/totals``: sums by hour, day, driver and point, over two nodes."""
 
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack
@@ -129,3 +129,39 @@ async def test_nodes_are_added_up_and_those_that_are_away_are_named(two: tuple[C
     await of_second.aclose()
     assert await summary() == (["server1"], ["server2"], 100)
     assert (await first.get("/v1/figures?node=server2")).problem == "owner-unreachable"
+
+
+async def test_among_leaves_out_the_nodes_of_other_companies(two: tuple[Client, Client, AsyncExitStack]) -> None:
+    first, _, _ = two
+    for path in ("/v1/figures?", "/v1/charges?", "/v1/totals?", "/v1/bills?all_nodes=true&"):
+        assert (await first.get(f"{path}among=server2,server9")).body["nodes"] == ["server2"]
+        assert (await first.get(f"{path}among=server9")).body["nodes"] == []
+        assert (await first.get(f"{path}among=server2,")).status == 422
+
+
+async def test_totals_add_up_nodes_and_corrections_but_no_currencies(
+    two: tuple[Client, Client, AsyncExitStack], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    first, second, of_second = two
+    await first.create(price_per_kwh_minor=100)
+    await second.create(price_per_kwh_minor=200)
+    await second.create("euro", price_per_kwh_minor=30, currency="EUR")
+    await charge(first, "server1.centro-01", "ana", 1_000)
+    await charge(first, "server2.centro-01", "ana", 2_000)
+    await charge(first, "server2.euro", "ana", 3_000)
+    wrong = await charge(first, "server2.centro-01", "abel", 4_000)
+    await first.post(f"/v1/bills/{wrong['id']}/corrections", {"reason": "Wrong card", "driver_id": "rui"})
+
+    async def totals(**query: object) -> tuple[list[tuple[Any, ...]], bool]:
+        body = (await first.get("/v1/totals", params=query)).body
+        return [tuple(row.values()) for row in body["items"]], body["has_more"]
+
+    of_drivers = [("ana", "BRL", 2, 3_000, 500), ("ana", "EUR", 1, 3_000, 90), ("rui", "BRL", 1, 4_000, 800)]
+    assert await totals() == (of_drivers, False)
+    assert await totals(by="point", driver_id="rui") == ([("server2.centro-01", "BRL", 1, 4_000, 800)], False)
+    assert await totals(from_ms=wrong["ended_ms"] + 1) == ([], False)
+    for most in (1, 2):  # the rows that remain are still complete
+        monkeypatch.setattr("nodes.billing.totals.MAX_TOTALS", most)
+        assert await totals() == (of_drivers[:most], True)
+    await of_second.aclose()
+    assert [each["node"] for each in (await first.get("/v1/totals")).body["missing"]] == ["server2"]

@@ -77,7 +77,7 @@ def test_the_table_is_readable_and_usable_on_a_phone(
     page = user.open(network.client_1.url, "/#/operator/points", width=width, language=language)
     page.wait_for_selector("tbody tr >> nth=15")
     assert page.evaluate(NARROW) == []
-    assert page.evaluate("document.querySelector('.scrolls').scrollWidth") <= width
+    assert page.evaluate("document.querySelector('.points-table').scrollWidth") <= width
     rows = page.get_by_role("row")  # what is drawn as cards is read as a table
     assert rows.filter(has=page.get_by_role("rowheader", name="Farol um")).get_by_role("switch").count() == 1
 

@@ -84,6 +84,31 @@ def test_a_new_network_gets_first_steps_then_figures_and_charges_that_can_be_sto
     page.get_by_text("Nobody is charging at the moment.").wait_for()
 
 
+def test_a_running_charge_shows_its_present_power_and_state_of_charge(url: str, user: BrowserUser) -> None:
+    point = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 150, "connector": "IEC_62196_T2"}
+    ask(f"{url}/v1/points", "POST", point)
+    ask(f"{url}/v1/stations/CP1", "PUT", {"connectors": {"1": "server1.a"}})
+    ask(f"{url}/v1/cards/TAG1", "PUT", {"driver_id": "Ana"})
+    now = datetime.now(UTC)
+    with connect(f"{url.replace('http', 'ws')}/ocpp/CP1", subprotocols=["ocpp1.6"]) as connection:
+        began = (now - timedelta(minutes=20)).isoformat()
+        started = call(connection, "StartTransaction", connectorId=1, idTag="TAG1", meterStart=0, timestamp=began)
+        sampled = [
+            {"value": "2000"},
+            {"value": "10500", "measurand": "Power.Active.Import", "unit": "W"},
+            {"value": "64", "measurand": "SoC", "unit": "Percent"},
+        ]
+        values = [{"timestamp": now.isoformat(), "sampledValue": sampled}]
+        call(connection, "MeterValues", connectorId=1, transactionId=started["transactionId"], meterValue=values)
+        session_id = ask(f"{url}/v1/points/server1.a").json["session_id"]
+        for path in ("mine", f"operator/charges/{session_id}"):
+            page = user.open(url, f"/ui/#/{path}", width=390)
+            page.locator("div:has(> dt:text-is('Power now'))", has_text="10.5 kW").wait_for()
+            page.locator("div:has(> dt:text-is('Battery'))", has_text="64 %").wait_for()
+            assert not page.get_by_text("Average power").is_visible()
+            assert_accessible(page)
+
+
 def test_a_new_network_shows_no_map_on_a_phone_until_a_point_has_a_position(url: str, user: BrowserUser) -> None:
     point = {"id": "a", "name": "A", "max_power_w": 22_000, "price_per_kwh_minor": 150, "connector": "IEC_62196_T2"}
     assert ask(f"{url}/v1/points", "POST", point).status == 201

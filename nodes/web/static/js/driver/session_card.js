@@ -1,4 +1,4 @@
-// Card of a running charging session: energy, cost and time left.
+// Card of a running charging session: energy, cost, time left, power and state of charge.
 
 import { readEnergy } from "../core/amounts.js";
 import { get } from "../core/api.js";
@@ -21,6 +21,7 @@ import { ago, clock, countdown, energy, money, power, rate } from "../core/forma
 import { t } from "../core/i18n.js";
 import { driver, identity } from "../core/identity.js";
 import { nameOfPoint, points } from "../core/point_store.js";
+import { presentValues } from "../core/readings.js";
 import { now } from "../core/server_time.js";
 import { zoneOf } from "../core/zones.js";
 import { storeBooking } from "./bookings.js";
@@ -29,6 +30,7 @@ import { sessionPower } from "./session_power.js";
 
 const RING = 2 * Math.PI * 52;
 const COST_MS = 10_000; // between two reads of a cost that may rise with time alone
+const READINGS_MS = 10_000; // neither lists nor events have the power and the state of charge
 
 /** Return `{element, show, tick}`. `show(session, reservation)` updates the data; call `tick()` every second. */
 export function sessionCard(first) {
@@ -36,6 +38,8 @@ export function sessionCard(first) {
   let reservation = null;
   let priced = null; // the session as last read by itself; lists have only the cost at its last report
   let pricedMs = 0;
+  let readings = [];
+  let readingsMs = 0;
   const tariff = h("p", { class: "soft small", hidden: !first.tariff_id });
   const title = h("h3", {}, h("a", {}));
   const ring = s("circle", { r: 52, class: "ring-value", transform: "rotate(-90)", "stroke-dasharray": `0 ${RING}` });
@@ -43,7 +47,7 @@ export function sessionCard(first) {
   const figures = h(
     "dl",
     { class: "figures" },
-    ...["cost", "price", "left", "power"].map((name) => definition(t(`charge.${name}`))),
+    ...["cost", "price", "left", "power", "power_now", "soc"].map((name) => definition(t(`charge.${name}`))),
   );
   const metered = smallText();
   const share = sessionPower(first);
@@ -127,9 +131,16 @@ export function sessionCard(first) {
     draw();
   }
 
+  async function readReadings() {
+    if (!reportsItself || document.hidden || Date.now() < readingsMs + READINGS_MS) return;
+    readingsMs = Date.now();
+    readings = (await get(`/v1/sessions/${session.id}/readings`).catch(() => null))?.readings ?? readings;
+    draw();
+  }
+
   function draw() {
     const point = points.get(session.point_id);
-    const [cost, price, left, mean] = [...figures.children].map((each) => each.lastChild);
+    const [cost, price, left, mean, present, battery] = [...figures.children].map((each) => each.lastChild);
     setLink(title.firstChild, `#/point/${session.point_id}`, nameOfPoint(session.point_id));
     setText(big, energy(session.energy_wh).replace(/\s*kWh$/, ""));
     setText(
@@ -156,6 +167,12 @@ export function sessionCard(first) {
         ? `≤ ${power(session.max_power_w)}`
         : power(Math.round(session.energy_wh / hours / 100) * 100),
     );
+    const { powerW, soc } = presentValues(session.started_ms, readings);
+    mean.parentElement.hidden = powerW !== undefined;
+    present.parentElement.hidden = powerW === undefined;
+    setText(present, power(powerW));
+    battery.parentElement.hidden = soc === undefined;
+    setText(battery, `${soc} %`);
     share.draw(session, zoneOf(point));
     const endMs = reservation?.end_ms ?? null;
     extend.hidden = endMs === null;
@@ -180,6 +197,7 @@ export function sessionCard(first) {
     },
     tick() {
       readCost();
+      readReadings();
       draw();
     },
   };

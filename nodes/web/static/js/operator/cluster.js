@@ -21,7 +21,8 @@ export const present = () => known.filter(({ state }) => ["ALIVE", "SUSPECT"].in
 /** Return the ids of the user's nodes that have crashed, whose data is missing. */
 export const down = () => known.filter(({ id, state }) => state === "DEAD" && mayManage(id)).map(({ id }) => id);
 
-async function read() {
+/** Read the nodes now. */
+export async function readNodes() {
   try {
     ({ items: known } = await get("/v1/nodes"));
   } catch {
@@ -34,7 +35,7 @@ async function read() {
 export function followNodes(listener) {
   const unsubscribe = changed.subscribe(listener);
   if (followers++ === 0)
-    ends = [poll(read, POLL_MS), onEvent(({ type }) => /^node\.(state|birth|death)$/.test(type) && read())];
+    ends = [poll(readNodes, POLL_MS), onEvent(({ type }) => /^node\.(state|birth|death)$/.test(type) && readNodes())];
   return () => {
     if (unsubscribe() && --followers === 0) for (const end of ends) end();
   };

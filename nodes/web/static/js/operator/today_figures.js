@@ -48,15 +48,15 @@ const revenueIn = (currency, isOneOfSeveral) => ({
   text: (amount) => money(Math.round(amount * 10 ** decimals(currency)), currency),
 });
 
-/** Return the figures of `day` or `month` in the browser's time zone; in UTC if the server doesn't know that. */
-export async function readFigures(period) {
+/** Return the figures of `day` or `month` in the browser's time zone; in UTC if the server doesn't know that. `filter` names nodes. */
+export async function readFigures(period, filter) {
   const asked = zone;
   try {
-    return await get("/v1/figures", { period, time_zone: asked });
+    return await get("/v1/figures", { ...filter, period, time_zone: asked });
   } catch (error) {
     if (!(error instanceof Problem) || error.status !== 422 || asked === "UTC") throw error;
     zone = "UTC";
-    return readFigures(period);
+    return readFigures(period, filter);
   }
 }
 

@@ -5,7 +5,6 @@ import { actionButton, cardBody, elementsOf, h, linkTo, setChildren, setText } f
 import { capital, duration, energy, moment, money } from "../core/format.js";
 import { language, t } from "../core/i18n.js";
 import { icon } from "../core/icons.js";
-import { mayManage } from "../core/identity.js";
 import { addStyles } from "../core/lazy_view.js";
 import {
   address,
@@ -22,6 +21,7 @@ import { nameOfPoint, onPoints, points } from "../core/point_store.js";
 import { now } from "../core/server_time.js";
 import { alertList } from "./alerts/alert_list.js";
 import { stopButton } from "./billing/stop_charge.js";
+import { companyFilter } from "./company_filter.js";
 import { figuresSection, readFigures } from "./today_figures.js";
 
 await addStyles("today.css");
@@ -33,12 +33,15 @@ const ROWS_FIRST = 8;
 const ROWS_MOST = 200;
 const PERIODS = ["day", "month"];
 
-const ownPoints = () => points.all().filter(({ node }) => mayManage(node));
-const runningIds = () => ownPoints().flatMap(({ session_id: id }) => id ?? []);
-const signature = () => `${ownPoints().length} ${runningIds()}`;
-
 /** Show the page; returns a function that ends it. */
 export function view(root) {
+  const company = companyFilter(() => {
+    readRunning();
+    readAllFigures();
+  });
+  const ownPoints = () => points.all().filter(({ node }) => company.nodes().includes(node));
+  const runningIds = () => ownPoints().flatMap(({ session_id: id }) => id ?? []);
+  const signature = () => `${ownPoints().length} ${runningIds()}`;
   const note = statusNote();
   const alerts = h("div", {});
   const start = firstSteps();
@@ -49,7 +52,14 @@ export function view(root) {
   const date = h("span", {});
   const dateFormat = new Intl.DateTimeFormat(language(), { weekday: "long", day: "numeric", month: "long" });
   const parts = [running.element, ...elementsOf(figures), basis];
-  setChildren(root, pageHeader({ title: t("page.today"), lead: date }), note.element, start.element, alerts, parts);
+  setChildren(
+    root,
+    pageHeader({ title: t("page.today"), lead: date, actions: [company.element] }),
+    note.element,
+    start.element,
+    alerts,
+    parts,
+  );
 
   let month = null;
   let timer = null;
@@ -59,8 +69,9 @@ export function view(root) {
 
   /** Read one part. If that fails, the page keeps what it has, and says so. */
   async function read(name, request, show) {
+    const asked = String(company.nodes());
     const result = await request.catch((error) => error);
-    if (isOver) return;
+    if (isOver || asked !== String(company.nodes())) return;
     results[name] = result;
     if (!(result instanceof Error)) show(result);
     const failure = Object.values(results).find((each) => each instanceof Error);
@@ -73,13 +84,15 @@ export function view(root) {
   }
 
   const readRunning = () =>
-    read("running", get("/v1/charges", { running: true, totals: false, limit: ROWS_MOST }), ({ items }) =>
-      running.show(items),
+    read(
+      "running",
+      get("/v1/charges", { ...company.query(), running: true, totals: false, limit: ROWS_MOST }),
+      ({ items }) => running.show(items),
     );
   const readAllFigures = () =>
     Promise.all(
       PERIODS.map((period, at) =>
-        read(period, readFigures(period), (found) => {
+        read(period, readFigures(period, company.query()), (found) => {
           figures[at].show(found);
           setText(basis, t("today.basis", { zone: found.time_zone.replaceAll("_", " ") }));
           if (period === "month") month = found;
@@ -109,7 +122,7 @@ export function view(root) {
       );
     start.show(isUnused && runningIds().length === 0, hasPoints);
     for (const part of parts) part.hidden = !hasPoints && (month === null || isUnused);
-    running.count();
+    running.count(runningIds().length, ownPoints().length);
   }
 
   function onPointsChanged() {
@@ -121,6 +134,7 @@ export function view(root) {
 
   draw();
   const ends = [
+    company.end,
     alertList(alerts),
     poll(readRunning, RUNNING_MS),
     poll(readAllFigures, FIGURES_MS),
@@ -134,7 +148,7 @@ export function view(root) {
   };
 }
 
-/** Return `{element, show(charges), count()}`: the charges that are running, newest first. */
+/** Return `{element, show(charges), count(used, all)}`: the charges that are running, newest first. */
 function runningSection(onStopped) {
   let charges = [];
   let rows = ROWS_FIRST;
@@ -198,8 +212,7 @@ function runningSection(onStopped) {
       charges = items;
       draw();
     },
-    count: () =>
-      setText(share, points.isLoaded ? t("today.in_use", { used: runningIds().length, n: ownPoints().length }) : ""),
+    count: (used, n) => setText(share, points.isLoaded ? t("today.in_use", { used, n }) : ""),
   };
 }
 

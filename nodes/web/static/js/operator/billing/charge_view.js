@@ -9,6 +9,7 @@ import { t } from "../../core/i18n.js";
 import { emptyState } from "../../core/icons.js";
 import { address, factList, figureTile, pageHeader, poll, section, statusNote, tiles } from "../../core/page_parts.js";
 import { zoneAt } from "../../core/point_store.js";
+import { powers, presentValues } from "../../core/readings.js";
 import { zoneOf } from "../../core/zones.js";
 import { chart } from "../chart.js";
 import { correctionButtons } from "./bill_dialogs.js";
@@ -24,6 +25,7 @@ export function view(root, id, listAddress) {
   let isFinal = false;
   const status = statusNote();
   const figures = ["energy", "duration", "peak", "amount"].map((name) => figureTile(t(`charges.${name}`)));
+  const [powerNow, battery] = ["power_now", "soc"].map((name) => figureTile(t(`charge.${name}`)));
   const curve = chart({
     label: t("charges.curve"),
     series: [{ label: t("charges.power"), kind: "steps", color: "charging", fill: true }],
@@ -37,7 +39,7 @@ export function view(root, id, listAddress) {
   const content = h(
     "div",
     { class: "charge-results", hidden: true },
-    tiles(figures),
+    tiles([...figures, powerNow, battery]),
     section(t("charges.curve"), {}, card(curve.element, noCurve)),
     h("div", { class: "charge-columns" }, section(t("charges.details"), {}, card(facts)), bill),
   );
@@ -76,7 +78,13 @@ export function view(root, id, listAddress) {
         charge.bill_id && get(`/v1/bills/${charge.bill_id}`),
       ]);
       status.clear();
-      draw(charge, powers(charge.started_ms, measured?.readings ?? []), receipt, measured?.archived);
+      const readings = measured?.readings ?? [];
+      draw(charge, powers(charge.started_ms, readings), receipt, measured?.archived);
+      const { powerW, soc } = presentValues(charge.started_ms, charge.status === "running" ? readings : []);
+      powerNow.element.hidden = powerW === undefined;
+      powerNow.show(power(powerW));
+      battery.element.hidden = soc === undefined;
+      battery.show(`${soc} %`);
     } catch (error) {
       status.failed(error);
     }
@@ -132,21 +140,4 @@ export function view(root, id, listAddress) {
     endPolling();
     curve.end();
   };
-}
-
-/** Return `[time, watts]` in order: the meter's own values; before or without them, the mean from each reading of energy to the next. */
-function powers(startMs, readings) {
-  const counted = [
-    { at_ms: startMs, energy_wh: 0 },
-    ...readings.filter((each) => each.energy_wh !== null && each.at_ms > startMs),
-  ];
-  const means = counted
-    .slice(1)
-    .map((next, at) => [
-      counted[at].at_ms,
-      Math.max(0, ((next.energy_wh - counted[at].energy_wh) * 3_600_000) / (next.at_ms - counted[at].at_ms)),
-    ]);
-  const measured = readings.filter((each) => each.power_w !== null).map((each) => [each.at_ms, each.power_w]);
-  if (measured.length > 1) return [...means.filter(([ms]) => ms < measured[0][0]), ...measured];
-  return means.length === 0 ? [] : [...means, [counted.at(-1).at_ms, means.at(-1)[1]]];
 }

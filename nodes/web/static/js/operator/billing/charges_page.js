@@ -1,6 +1,6 @@
 // The operator's list of all charges of the network, with filters, totals and export.
 
-import { apiUrl, Problem, query, Unreachable } from "../../core/api.js";
+import { Problem } from "../../core/api.js";
 import {
   amounts,
   chargeList,
@@ -16,16 +16,16 @@ import {
   stateTag,
   sum,
 } from "../../core/charge_parts.js";
-import { h, saveFile, setChildren, setText, smallText } from "../../core/dom.js";
+import { h, setChildren, setText, smallText } from "../../core/dom.js";
+import { downloadButton } from "../../core/download.js";
 import { endAll } from "../../core/emitter.js";
 import { joinWords, quantity } from "../../core/format.js";
 import { language, t } from "../../core/i18n.js";
-import { emptyState, icon } from "../../core/icons.js";
+import { emptyState } from "../../core/icons.js";
 import { mayManage } from "../../core/identity.js";
 import { lazyView } from "../../core/lazy_view.js";
 import {
   address,
-  busyButton,
   dataTable,
   figureTile,
   filterBar,
@@ -39,12 +39,12 @@ import {
   twoLines,
 } from "../../core/page_parts.js";
 import { onPoints, points } from "../../core/point_store.js";
-import { explain } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
-import { toast } from "../../core/toast.js";
 import { localText, midnight, OWN_ZONE, zoneOf } from "../../core/zones.js";
 import { followNodes, present } from "../cluster.js";
+import { companyFilter } from "../company_filter.js";
 import { readSites } from "../sites/sites.js";
+import { totalsTable } from "./totals_table.js";
 
 const REFRESH_MS = 20_000;
 const PERIODS = ["today", "month", "last_month", "all", "range"];
@@ -64,6 +64,8 @@ function listView(root, asked) {
   const select = (name, options, initial) => ({ name, label: t(`charges.${name}`), options, initial });
   const any = (name) => [["", t(`charges.any_${name}`)]];
   const isOfSomething = ["driver", "card", "point", "site"].some((name) => asked[name]);
+  // A link to the charges of a driver or card means all of them. A point or site says itself whose it is.
+  const company = companyFilter(read, asked.company ?? (isOfSomething ? "" : undefined));
   const period = PERIODS.includes(asked.period)
     ? asked.period
     : asked.from || asked.until
@@ -89,6 +91,10 @@ function listView(root, asked) {
       select("point", any("point")),
       select("site", any("site")),
       select("zone", [["", OWN_ZONE]]),
+      select(
+        "by",
+        ["", "driver", "point"].map((each) => [each, t(`charges.by_${each || "charge"}`)]),
+      ),
     ],
     { ...asked, period },
     read,
@@ -115,15 +121,23 @@ function listView(root, asked) {
   const older = olderButton(async () => (await list.older()) && draw());
   const status = statusNote();
   const basis = smallText();
-  const results = h("div", { class: "charge-results charge-list" }, tiles(figures), basis, table.element, older);
-  const onFailed = (error) => toast(`${t("charges.export_failed")} ${explain(error)}`, "bad");
-  const save = busyButton([icon("download"), t("charges.export")], download, { class: "primary" }, onFailed);
-  setChildren(root, pageHeader({ title: t("page.charges"), actions: [save] }), bar.element, status.element, results);
+  const each = h("div", { class: "charge-results charge-list" }, table.element, older);
+  const sums = h("div", {});
+  const results = h("div", { class: "charge-results" }, tiles(figures), basis, each, sums);
+  const save = downloadButton(t("charges.export"), exported, { class: "primary" });
+  setChildren(
+    root,
+    pageHeader({ title: t("page.charges"), actions: [company.element, save] }),
+    bar.element,
+    status.element,
+    results,
+  );
 
   function filters() {
     const { driver, match, card, point, site } = bar.values();
     return {
       ...span(bar.values(), zone()),
+      ...(!point && !site && company.query()),
       [match === "whole" ? "driver_id" : "driver_contains"]: driver.trim(),
       id_tag: card.trim(),
       point_id: point,
@@ -144,15 +158,24 @@ function listView(root, asked) {
     for (const [name, isShown] of Object.entries(shown)) bar.field(name).closest("label").hidden = !isShown;
   }
 
+  let turn = 0;
   async function read() {
-    setQuery({ period: bar.values().period }); // also the default: without it, an address with a filter means all time
+    const mine = ++turn;
+    // Also the defaults: without them, an address with a filter means all time and all companies.
+    setQuery({ period: bar.values().period, company: company.name() });
     listAddress = location.hash;
     showFields();
     const wanted = filters();
     try {
       if (wanted.until_ms <= wanted.from_ms) throw new Problem(422, { detail: t("charges.backwards") }, null);
       if (/[^ -~]|.{37}/.test(wanted.id_tag)) throw new Problem(422, { detail: t("charges.bad_card") }, null);
-      if (await list.first(wanted)) draw();
+      const { by } = bar.values();
+      const values = { ...bar.values(), company: company.name() };
+      const [isLatest, totals] = await Promise.all([list.first(wanted), by && totalsTable(by, wanted, values)]);
+      if (!isLatest || mine !== turn) return;
+      each.hidden = by !== "";
+      setChildren(sums, totals || null);
+      draw();
     } catch (error) {
       results.hidden = true; // they are of other filters
       status.failed(error);
@@ -178,12 +201,9 @@ function listView(root, asked) {
     older.hidden = list.cursor === null;
   }
 
-  async function download() {
-    const spreadsheet = navigator.languages.find((each) => each.slice(0, 2) === language().slice(0, 2)) ?? language();
-    const file = await fetchFile(
-      `/v1/bills${query({ ...filters(), all_nodes: true, time: "ended", current: true, format: "csv", language: spreadsheet, time_zone: zone() })}`,
-    );
-    saveFile(file, fileName(filters(), zone()));
+  function exported() {
+    const values = { ...filters(), all_nodes: true, time: "ended", current: true, format: "csv", time_zone: zone() };
+    return { path: "/v1/bills", values, name: fileName(filters(), zone()) };
   }
 
   let offered = 0;
@@ -207,8 +227,15 @@ function listView(root, asked) {
     showFields();
   }
 
+  // Reading again would drop older pages, or the focus in the totals.
+  const isSettled = () => list.pages > 1 || sums.firstChild !== null;
   offerPoints();
-  return endAll([poll(() => list.pages > 1 || read(), REFRESH_MS), onPoints(offerPoints), followNodes(offerSites)]);
+  return endAll([
+    company.end,
+    poll(() => isSettled() || read(), REFRESH_MS),
+    onPoints(offerPoints),
+    followNodes(offerSites),
+  ]);
 }
 
 /** Return the options of points or sites. Equal names get their ids. */
@@ -240,15 +267,4 @@ function span({ period, from, until }, zone) {
 function fileName({ from_ms: fromMs, until_ms: untilMs }, zone) {
   const days = [fromMs, untilMs - 1].filter(Number.isFinite).map((ms) => localText(ms, zone).slice(0, 10));
   return `${[t("charges.file"), ...new Set(days)].join("_")}.csv`;
-}
-
-/** Return a whole file. A link would save an error, or a part, under its name. */
-async function fetchFile(path) {
-  try {
-    const response = await fetch(apiUrl(path), { cache: "no-store", redirect: "error" });
-    if (!response.ok) throw new Problem(response.status, await response.json().catch(() => ({})), null);
-    return await response.blob();
-  } catch (error) {
-    throw error instanceof Problem ? error : new Unreachable(error.message);
-  }
 }

@@ -22,6 +22,7 @@ import { fillRow, newRow } from "./point_row.js";
 
 await addStyles("points.css");
 
+const ROWS_FIRST = 25; // so that sites and the company stay within reach
 const ROWS_MOST = 200;
 const COMPANY_FIELDS = [
   { name: "name", key: "new.name", maxlength: 200 },
@@ -36,6 +37,16 @@ export function view(root, { id, query }) {
   let searched = query.q ?? "";
   const rows = h("tbody", { role: "rowgroup" });
   const count = statusText();
+  let most = ROWS_FIRST;
+  const more = actionButton(
+    t("list.more"),
+    () => {
+      most = ROWS_MOST;
+      draw();
+      rows.children[ROWS_FIRST]?.querySelector("a").focus();
+    },
+    { class: "older" },
+  );
   const search = searchInput(t("filter.text"), {
     value: searched,
     oninput: () => {
@@ -49,7 +60,7 @@ export function view(root, { id, query }) {
   );
   const table = h(
     "table",
-    { class: "table", role: "table" },
+    { class: "table", role: "table", "aria-label": t("operator.points") },
     h("thead", { role: "rowgroup" }, h("tr", { role: "row" }, columns)),
     rows,
   ); // explicit roles: on phones, CSS shows the rows as cards, which removes the implicit ones
@@ -74,8 +85,9 @@ export function view(root, { id, query }) {
     section(
       t("operator.points"),
       { actions: [h("div", { class: "search" }, icon("search"), search)] },
-      h("div", { class: "scrolls", tabindex: 0, role: "group", "aria-label": t("operator.points") }, table),
+      h("div", { class: "card points-table" }, table),
       count,
+      more,
     ),
     retiredPart,
     sites.element,
@@ -89,11 +101,12 @@ export function view(root, { id, query }) {
       count,
       all.length === 0
         ? t(!points.isLoaded ? "list.loading" : searched === "" ? "points.empty" : "operator.none")
-        : all.length > ROWS_MOST
-          ? t("operator.most", { shown: ROWS_MOST, all: all.length })
+        : all.length > most
+          ? t("operator.most", { shown: most, all: all.length })
           : "",
     );
-    keyed(rows, all.slice(0, ROWS_MOST), (point) => point.id, newRow, fillRow);
+    more.hidden = all.length <= most || most === ROWS_MOST;
+    keyed(rows, all.slice(0, most), (point) => point.id, newRow, fillRow);
     const gone = wanted(points.retired());
     retiredPart.hidden = gone.length === 0;
     retired.show(gone.slice(0, ROWS_MOST));

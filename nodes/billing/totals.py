@@ -1,0 +1,56 @@
+"""Totals of bills per driver or per point, added up over the nodes of a network."""
+
+from collections.abc import Sequence
+from itertools import chain, groupby
+from operator import attrgetter
+
+from pydantic import TypeAdapter
+
+from nodes.actors.node_actor import NodeActor
+from nodes.billing import queries
+from nodes.cluster.fan_out import FanOut, Question, api_get
+from nodes.domain.billing.bill import BillQuery
+from nodes.ports import Store
+from nodes.requests.principal import Caller
+from nodes.responses.answer import Answer
+
+MAX_TOTALS = 2_000
+"""Rows in a response of ``/v1/totals``, one per driver or point and currency: about 200 kB."""
+
+_ROWS = TypeAdapter(list[queries.Subtotal])
+_KEY = attrgetter("id", "currency")
+_FILTERS = ("from_ms", "until_ms", "driver_id", "driver_contains", "id_tag", "point_id", "site_id", "session_id")
+
+
+async def read_totals(
+    node_actor: NodeActor,
+    store: Store,
+    fan_out: FanOut,
+    by: str,
+    query: BillQuery,
+    node_ids: Sequence[str],
+    caller: Caller | None,
+) -> Answer:
+    """Return these nodes' totals ``by`` driver or point.
+
+    Each node gives its first rows in the order of their ids. So the rows that are returned are exact even if there are
+    more. The largest rows of each node would not add up to the largest of all.
+    """
+
+    async def own() -> tuple[list[queries.Subtotal], bool]:
+        with node_actor.count_request():
+            return await store.read_long(queries.sum_bills_by, f"{by}_id", query, MAX_TOTALS + 1), False
+
+    call = api_get("/v1/totals", by=by, **{name: getattr(query, name) for name in _FILTERS})
+    question = Question(
+        caller, own, call, lambda _, body: (_ROWS.validate_python(body["items"]), body["has_more"]), is_slow=True
+    )
+    gathered = await fan_out.gather(node_ids, question)
+    parts = gathered.parts.values()
+    rows = sorted(chain.from_iterable(rows for rows, _ in parts))
+    items = [
+        queries.Subtotal(*key, *map(sum, zip(*(row[2:] for row in same), strict=True)))._asdict()
+        for key, same in groupby(rows, _KEY)
+    ]
+    has_more = len(items) > MAX_TOTALS or any(is_cut for _, is_cut in parts)
+    return gathered.answer({"items": items[:MAX_TOTALS], "has_more": has_more})
