@@ -84,7 +84,7 @@ class Dispatcher:
         """Answers about a session with its share of a site's power. The node sets it."""
         self.check_driver: Callable[[Request], None] = lambda _request: None
         """Raises if a request books or starts for a blocked driver. The node sets it."""
-        self.partners: Partners
+        self.partners: Partners | None = None
         """The node sets it."""
         self._node_id = config.node_id
         self._limits = config.limits
@@ -106,8 +106,9 @@ class Dispatcher:
         it is not forwarded again.
         """
         self._fencing.check()
-        if type(request.action) is PlanTrip and forwarded_by is None:
-            request = self.partners.vouching.with_coordinator(request, request.action)
+        partners = self.partners
+        if type(request.action) is PlanTrip and forwarded_by is None and partners is not None:
+            request = partners.vouching.with_coordinator(request, request.action)
         node_id, action, forked = self._node_id, request.action, self._rollback_detector.forked
         owner = owner_of(request.point_id)
         if isinstance(action, Ping) and owner == node_id:
@@ -125,12 +126,11 @@ class Dispatcher:
             return self._replication.attested(action)  # about another node, so valid even if this database is outdated
         if forked is not None:
             raise Forked(node_id, forked)
-        if isinstance(action, (FindPoints, ReadJournal, ReadSnapshot, ReadBookings)):
-            return await self._answer_query(action)
-        if type(action) is AskPartner:
-            return await self.partners.answer(action, forwarded_by)
+        if isinstance(action, (FindPoints, ReadJournal, ReadSnapshot, ReadBookings, AskPartner)):
+            return await self._answer_query(action, forwarded_by)
+        if partners is not None:
+            partners.vouching.check_booking(request, forwarded_by)
         self.check_driver(request)
-        self.partners.vouching.check_booking(request, forwarded_by)
         if isinstance(action, PrepareStop) and not self._membership.can_ask(asker := owner_of(action.trip_id)):
             # A prepared stop is only released by its coordinator's decision, for which this node must be able to ask.
             return problem(
@@ -175,8 +175,13 @@ class Dispatcher:
         if self._metering is Metering.CHARGERS and principal.role is Role.DRIVER and reports_energy(action):
             raise EnergyForbidden("only a charger or an operator reports energy; a driver stops without energy_wh")
 
-    async def _answer_query(self, query: FindPoints | ReadJournal | ReadSnapshot | ReadBookings) -> Answer:
+    async def _answer_query(
+        self, query: FindPoints | ReadJournal | ReadSnapshot | ReadBookings | AskPartner, sender: str | None
+    ) -> Answer:
         match query:
+            case AskPartner():
+                assert self.partners is not None, "only a whole node has partners"
+                return await self.partners.answer(query, sender)
             case FindPoints():
                 return await self._replication.find(query)
             case ReadJournal():
@@ -188,8 +193,8 @@ class Dispatcher:
 
     async def _forward(self, request: Request, owner: str, forwarded_by: str | None) -> Answer:
         """Have the owner of the point answer."""
-        vouching = self.partners.vouching
-        if (driver_id := vouching.driver_of(request, owner, forwarded_by)) is not None:
+        vouching = None if self.partners is None else self.partners.vouching
+        if vouching is not None and (driver_id := vouching.driver_of(request, owner, forwarded_by)) is not None:
             self.check_history()
             answer = await vouching.forward(request, owner, driver_id, is_relayed=forwarded_by is not None)
         elif forwarded_by is not None:
@@ -197,7 +202,8 @@ class Dispatcher:
             return problem(MISDIRECTED, detail, owner=owner)
         else:
             answer = await self.send(request, owner)
-        vouching.on_answer(request, answer)
+        if vouching is not None:
+            vouching.on_answer(request, answer)
         return answer
 
     async def send(self, request: Request, owner: str) -> Answer:

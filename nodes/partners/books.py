@@ -55,6 +55,11 @@ class Books:
         await self._journal.flushed()
         return await self._store.read(query, *arguments)
 
+    async def read_long(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
+        """As ``read``, for a query that may take long."""
+        await self._journal.flushed()
+        return await self._store.read_long(query, *arguments)
+
     def enter(self, bill: Bill) -> None:
         """Enter a bill or credit of this node if it is for a partner's driver, in the bill's own transaction."""
         home = home_of(bill.driver_id)

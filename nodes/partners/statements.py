@@ -33,7 +33,7 @@ class Statements:
         month = month or running
         statement: Json = {"partner": node_id, "month": month}
         for name, open_month in (("receivable", running), ("payable", partner.received_month)):
-            rows = await self._books.read(queries.list_amounts, Side(node_id, name == "payable", month))
+            rows = await self._books.read_long(queries.list_amounts, Side(node_id, name == "payable", month))
             statement[name] = _totals(each[:2] for each in rows if not each.is_refused)
             statement[f"disputed_{name}"] = _totals(each[:2] for each in rows if each.dispute is not None)
             statement[f"is_{name}_closed"] = month < open_month
@@ -41,7 +41,7 @@ class Statements:
 
     async def page(self, side: Side, offset: int, limit: int) -> list[tuple[Json, Json | None]]:
         """Return some of a statement's bills, each with its tariff."""
-        return await self.shown(await self._books.read(queries.list_side, side, offset, limit))
+        return await self.shown(await self._books.read_long(queries.list_side, side, offset, limit))
 
     async def of_driver(self, driver_id: str | None) -> list[tuple[Json, Json | None]]:
         """Return the copies of a driver's bills, refused ones included, each with its tariff."""

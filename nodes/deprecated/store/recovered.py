@@ -106,10 +106,12 @@ def add_released_fields(ports: Any) -> None:
         fields = {name: given.pop(name) for name in _FIELDS if name in given}
         if "loaded" not in given:
             fields = {name: _FIELDS[name][1]() for name in _LOADED} | fields
+            partners = resolve_name("nodes.partners.queries")  # no released store has any
+            given["loaded"] = {partners.load: partners.Loaded([], [], [])}
         elif fields:  # from ``dataclasses.replace``, which must leave the original as it is
             given["loaded"] = dict(given["loaded"])
             fields = {"groups": given["catalog"].groups.values()} | fields
-        present(recovered, **{"catalog": ports.Catalog(), "loaded": {}} | given)
+        present(recovered, **{"catalog": ports.Catalog()} | given)
         for name, value in fields.items():
             _set_field(recovered, name, value)
 

@@ -141,6 +141,7 @@ def test_every_problem_type_has_a_translation(language: str) -> None:
                 "group-in-use",
                 "bill-replaced",
                 "not-assignable",
+                "unknown-partner",
             )
         ), kind.slug
 

@@ -31,7 +31,7 @@ QUICK = Limits(history_step_rows=2, history_pause_ms=1)
 
 IN_MEMORY = """
 alert.details charging_point.fault driver_notice.driver_id station.pending station.unassigned station.app_tags
-card_withdrawal.id webhook_message.body erasure.name erasure.cards erasure.secret
+card_withdrawal.id webhook_message.body erasure.name erasure.cards erasure.secret contract.driver_id contract.secret
 """
 """Erased by changing the record that is written there."""
 DELETED = ("card", "invitation", "signed_value")
@@ -44,7 +44,7 @@ bill: periods lines taxes place
 bill_due: id
 charging_point: id name address connector connector_label currency terms file_digest time_zone station_state tariff
 charging_point: tariff_id company
-company: id name file_name
+company: id name file_name address tax_number
 driver_group: name created_by
 driver_notice: id subject nodes text
 erasure: id card_digests
@@ -52,6 +52,11 @@ idempotency_key: location
 journal: node point_id type
 node: id
 old_charge: point_id currency
+contract: id partner
+guest_card: id contract_id status
+partner: id own theirs sent_key sent_month received_key received_month
+partner_authorization: id contract_id point_id
+partner_bill: id partner month bill_id contract_id point_id booking_id credits currency document tariff spent dispute
 reading: session_id
 reservation: point_id status trip_id trip_points currency reason tariff_id time_zone
 retention: id file
@@ -65,7 +70,7 @@ tariff: id name definition groups short_form created_by file_digest
 trip: status wanted stops reason outcomes
 webhook_message: id receiver
 """
-"""Columns of text that hold no driver's name and no card."""
+"""Columns of text that hold no name and no card of this node's drivers."""
 
 
 def test_every_column_of_text_is_erased_or_known_to_be_impersonal() -> None:

@@ -20,15 +20,15 @@ async def test_two_operators_agree_settle_and_dispute(net, tmp_path):
     assert "no partners" in await recarga(A, "partner list")
     assert "one-sided" in await recarga(A, f"partner agree {B} --offline-cards 2h")
     assert "its drivers charge here" in await recarga(B, f"partner agree {A} --no-send")
-    assert json.loads(await recarga(B, "partner list --json"))["theirs"]["offline_cards_s"] == 7_200
+    assert json.loads((await recarga(B, "partner list --json")).splitlines()[0])["theirs"]["offline_cards_s"] == 7_200
     await charge(net, driver(net, "ana"), "server2.a")
     assert "you owe R$18.90 (1)" in (await recarga(A, "statement show", role=Role.DRIVER)).replace("R$ ", "R$")
     await recarga(A, "statement dispute server2.b1 --reason", "[bold]Too dear")
-    owed, owing = (await recarga(B, f"statement show {A}")).splitlines()
+    owed, owing = (await recarga(B, f"statement show {A}")).splitlines()[-2:]
     assert "you are owed" in owed and owed.count("18.90") == 2 and owing.endswith("you owe 0")
     assert "[bold]Too dear" in await recarga(B, f"statement bills {A} --side receivable")
     await recarga(A, "statement withdraw server2.b1")
-    assert json.loads(await recarga(A, f"statement bills {B} --json"))["dispute"] is None
+    assert json.loads((await recarga(A, f"statement bills {B} --json")).splitlines()[-1])["dispute"] is None
     for name in ("owed.csv", "owed.json"):
         await recarga(A, f"statement export {B}", str(tmp_path / name))
         assert "server2.b1" in (tmp_path / name).read_text()
