@@ -12,7 +12,7 @@ from uuid import uuid4
 from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser
 from tests.nodes.web.network import Process, ask, node
-from tests.nodes.web.test_authentication import recarga, sign_in
+from tests.nodes.web.test_authentication import recarga
 
 SOL, LUA = "Sol", "Lua <b>&</b> Cia"
 NODES = {"sol": ("server1", "server3"), "lua": ("server2",), "network": ()}
@@ -47,7 +47,8 @@ class Companies:
         """Sign in at the company's first node."""
         options.setdefault("expects", lambda text: "401" in text)
         page = user.open(self.url(key), f"/ui/#/{path}", waits_for="dialog[open]", **options)
-        sign_in(page, self.tokens[key, role])
+        page.locator("#token").fill(self.tokens[key, role])
+        page.keyboard.press("Enter")
         page.wait_for_selector(".light.live")
         return page
 

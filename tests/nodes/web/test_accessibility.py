@@ -52,7 +52,15 @@ def company_day(url: str) -> list[str]:
     send("PUT", "stations/BOX", registration="ACCEPTED")
     charge_without_a_point(url, "BOX")
     details = {"charges": ended, "points": "server1.farol", "stations": "BOX", "drivers": "Ana"}
-    pages = [*details, "points/new", "cards", "tariffs", "servers", *(f"{name}/{one}" for name, one in details.items())]
+    pages = [
+        *details,
+        "points/new",
+        "cards",
+        "tariffs",
+        "partners",
+        "servers",
+        *(f"{name}/{one}" for name, one in details.items()),
+    ]
     return ["operator", *(f"operator/{name}" for name in pages), "charges", f"receipt/{ended}"]
 
 

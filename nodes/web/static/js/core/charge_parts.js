@@ -1,10 +1,10 @@
 // What the operator's and the driver's lists of charges share: reading pages, periods, and the cells of a row.
 
 import { get, missingNodes } from "./api.js";
-import { duration, energy, money } from "./format.js";
+import { capital, duration, energy, money } from "./format.js";
 import { language, t } from "./i18n.js";
 import { addStyles } from "./lazy_view.js";
-import { tag } from "./page_parts.js";
+import { filterBar, tag } from "./page_parts.js";
 import { points } from "./point_store.js";
 import { now } from "./server_time.js";
 import { localText, midnight, offsetMs } from "./zones.js";
@@ -12,6 +12,7 @@ import { localText, midnight, offsetMs } from "./zones.js";
 await addStyles("charges.css");
 
 const PAGE = 50;
+const MONTHS = 24; // that a statement offers; the address may name an earlier one
 const TONES = { running: "busy", waiting: "warn", invalid: "bad" };
 
 /** Return a list that is read page by page. Each read resolves to whether it still counts: a later one overrides it. */
@@ -67,6 +68,21 @@ export function monthSpan(month, zone) {
   const fromMs = dayStart(`${month}-01`, zone);
   return { from_ms: fromMs, until_ms: dayStart(`${monthOf(fromMs, zone, 1)}-01`, zone) };
 }
+
+/** Return the name of a month such as 2026-11. */
+export const monthName = (month) =>
+  capital(new Date(monthSpan(month).from_ms).toLocaleDateString(language(), { month: "long", year: "numeric" }));
+
+/** Return a `filterBar` with the `month` of a statement; at first the present one. */
+export function monthFilter(query, onChange) {
+  const months = Array.from({ length: MONTHS }, (_, back) => monthOf(now(), undefined, -back));
+  const options = months.map((month) => [month, monthName(month)]);
+  return filterBar([{ name: "month", label: t("statement.month"), options, initial: months[0] }], query, onChange);
+}
+
+/** Return a statement's amounts, one for each currency. */
+export const owedText = (totals) =>
+  totals.map((each) => money(each.incl_minor, each.currency)).join(" + ") || t("statement.nothing");
 
 export const count = (number) => number.toLocaleString(language());
 export const sum = (totals, name) => totals.reduce((all, each) => all + each[name], 0);

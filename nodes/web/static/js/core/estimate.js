@@ -4,7 +4,7 @@ import { get, query } from "./api.js";
 import { setText } from "./dom.js";
 import { energy, money, rate } from "./format.js";
 import { language, t } from "./i18n.js";
-import { driver, identity } from "./identity.js";
+import { driver, identity, mayUse } from "./identity.js";
 
 const TYPICAL_WH = 40_000; // about 10 to 80 % of a car's battery
 const KEPT_MS = 120_000; // a driver's group may change without an event
@@ -37,10 +37,21 @@ export async function showWhenKnown(element, subject, meanwhile, promise) {
   if (element.promise === promise) setText(element, text);
 }
 
+const offer = (point) => remembered(`${point.tariff_id} ${driver()}`, quotePath(point));
+
+/** Show this driver's present price per kWh at a point: the public one, or their group's. */
+export function showPrice(element, point) {
+  const publicPrice = money(point.price_per_kwh_minor, point.currency);
+  const quoted = Promise.resolve(point.tariff_id && mayUse(point) ? offer(point) : null);
+  const price = quoted.then((quote) => (quote?.group ? money(quote.price_per_kwh_minor, quote.currency) : publicPrice));
+  showWhenKnown(element, publicPrice, publicPrice, price);
+  return element;
+}
+
 /** Resolve to the line of the tariff that this driver would get at a point. */
 export async function offerLine(point) {
-  if (!point.tariff_id) return rateOf(point);
-  const quote = await remembered(`${point.tariff_id} ${driver()}`, quotePath(point));
+  if (!point.tariff_id || !mayUse(point)) return bookedLine(point);
+  const quote = await offer(point);
   if (quote === null) return t("tariff.away", { rate: rateOf(point) });
   return quote.group === null
     ? tariffLine(quote)
@@ -50,8 +61,14 @@ export async function offerLine(point) {
 /** Resolve to the line of the tariff by which a reservation or a session is priced. */
 export async function bookedLine(item) {
   if (!item.tariff_id) return rateOf(item);
-  const version = await readTariff(item.tariff_id);
+  const version = (await readTariff(item.tariff_id)) ?? (await quotedVersion(item));
   return version === null ? t("tariff.away", { rate: rateOf(item) }) : tariffLine(version);
+}
+
+/** A partner doesn't show the tariff of its group to other companies' drivers, but it quotes it while it is in force. */
+async function quotedVersion({ point_id: id, tariff_id: tariffId }) {
+  const quote = id && (await offer({ id, tariff_id: tariffId }));
+  return quote?.tariff_id === tariffId ? quote : null;
 }
 
 const rateOf = (item) => rate(item.price_per_kwh_minor, item.currency);
@@ -66,6 +83,7 @@ export async function estimate(point, startMs, lengthMs, wantedWh = TYPICAL_WH) 
     const costMinor = Math.round((energyWh * point.price_per_kwh_minor) / 1000);
     return { currency: point.currency, energy_wh: energyWh, cost_minor: costMinor, staying_cost_minor: costMinor };
   }
+  if (!mayUse(point)) return null;
   const path = quotePath(point, {
     start_ms: startMs,
     duration_s: Math.ceil(lengthMs / 1000),

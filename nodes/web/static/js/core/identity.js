@@ -9,7 +9,7 @@ import { explain } from "./problems.js";
 import { change, setting } from "./settings.js";
 import { toast } from "./toast.js";
 
-/** `isRead`: whether a node has told the rest. `authentication`: whether the nodes require tokens. `nodes`: those that the token is limited to; null: all. `reportsEnergy`: whether the user may report meter readings. */
+/** `isRead`: whether a node has told the rest. `authentication`: whether the nodes require tokens. `nodes`: those that the token is limited to; null: all. `usable`: the same with the partners of their company. `reportsEnergy`: whether the user may report meter readings. */
 export const identity = {
   isRead: false,
   authentication: false,
@@ -17,6 +17,7 @@ export const identity = {
   sub: null,
   expiresMs: null,
   nodes: null,
+  usable: null,
   reportsEnergy: true,
 };
 
@@ -35,6 +36,11 @@ export const isOperator = () => !identity.authentication || identity.role === "o
 
 /** Whether the user may change that node's points, as far as their token's limit goes. */
 export const mayManage = (node) => identity.nodes === null || identity.nodes.includes(node);
+
+/** Whether the user can reserve and charge at a point: it is their company's, or a partner's. */
+export const mayUse = (point) => identity.usable === null || identity.usable.includes(point.node);
+
+const signature = () => `${identity.role} ${identity.sub} ${identity.usable}`;
 
 /** Set the driver's name; only without authentication. */
 export function setDriver(name) {
@@ -62,18 +68,18 @@ export async function signOut() {
     toast(`${explain(error)} ${t("session.still_in")}`, "bad");
     return;
   }
-  Object.assign(identity, { role: null, sub: null, expiresMs: null, nodes: null });
+  Object.assign(identity, { role: null, sub: null, expiresMs: null, nodes: null, usable: null });
   changed.emit();
   await signIn();
 }
 
-/** Read the identity again: another tab of this browser may have signed in as somebody else. */
+/** Read the identity again: another tab of this browser may have signed in as somebody else, and partners change. */
 async function recheck() {
   if (document.hidden || !identity.authentication || identity.sub === null || signInDialog !== null || isLooking)
     return;
   isLooking = true;
   try {
-    await readIdentity(false, `${identity.role} ${identity.sub}`);
+    await readIdentity(false, signature());
   } catch (error) {
     if (error instanceof Problem && error.status === 401) signIn();
   } finally {
@@ -85,7 +91,9 @@ async function recheck() {
 async function readIdentity(signsIn, known = null) {
   try {
     const found = await get("/v1/session", {}, { signsIn });
+    const usable = found.nodes ? await readUsable(found.nodes) : null;
     Object.assign(identity, {
+      usable,
       authentication: found.authentication === true,
       role: found.role ?? null,
       sub: found.sub ?? null,
@@ -99,8 +107,15 @@ async function readIdentity(signsIn, known = null) {
     identity.authentication = false; // a node whose version has no authentication
   }
   identity.isRead = true;
-  if (`${identity.role} ${identity.sub}` !== known) changed.emit();
+  if (signature() !== known) changed.emit();
 }
+
+/** Return the nodes at which a token for `own` can book. If that can't be learned now, nothing is withheld: the nodes decide. */
+const readUsable = (own) =>
+  get("/v1/roaming", {}, { signsIn: false }).then(
+    ({ nodes }) => nodes,
+    (error) => (error.status === 404 ? own : null), // an older node has no partners
+  );
 
 /** Show the sign-in dialog until a token is accepted. The page behind it keeps its state. */
 function signIn(why = "") {

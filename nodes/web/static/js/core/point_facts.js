@@ -2,6 +2,7 @@
 
 import { folded } from "./format.js";
 import { t } from "./i18n.js";
+import { mayUse } from "./identity.js";
 import { isOutOfService, shown } from "./status.js";
 
 const CONNECTORS = {
@@ -44,6 +45,10 @@ export function whyOut({ status, fault = null, station_state: stationState = nul
   if (status === "UNAVAILABLE" && stationState === "OFFLINE") return t("out.offline");
   return shown(status) === "OUTOFORDER" && fault ? t("out.fault", { fault }) : t(`out.${shown(status)}`);
 }
+
+/** Return why the driver can't book a point at any time; empty if they can. */
+export const whyNotTheirs = (point) =>
+  mayUse(point) ? "" : t("out.no_agreement", { company: point.company ?? point.node });
 
 /** Return the distance in metres by the haversine formula; infinite if one of the places is not known. */
 export function metresBetween(from, to) {

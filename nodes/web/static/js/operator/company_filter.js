@@ -12,9 +12,10 @@ await Promise.all([readNodes(), points.isLoaded || refreshPoints()]);
 
 /**
  * Return `{element, name(), nodes(), query(), end}`: a select, hidden unless the user manages several companies. `wanted`: a
- * company's name; empty for all. The default is the last choice, or else the company of the node that responds.
+ * company's name; empty for all, if the page `hasAll`. The default is the last choice, or else the company of the node
+ * that responds.
  */
-export function companyFilter(onChange, wanted = recall("company", null)) {
+export function companyFilter(onChange, { wanted = recall("company", null), hasAll = true } = {}) {
   let chosen = [];
   let isAll = true;
   const select = h("select", {
@@ -31,9 +32,9 @@ export function companyFilter(onChange, wanted = recall("company", null)) {
     const own = nodes().filter(({ id, state }) => mayManage(id) && state !== "REMOVED");
     const names = [...new Set(own.map(({ id }) => companyOf(id)))];
     if (needsRedraw(select, JSON.stringify(names)))
-      setOptions(select, [...names.map((name) => [name, name]), ["", t("company.all")]]);
+      setOptions(select, [...names.map((name) => [name, name]), ...(hasAll ? [["", t("company.all")]] : [])]);
     element.hidden = names.length < 2;
-    isAll = element.hidden || wanted === "";
+    isAll = element.hidden || (hasAll && wanted === "");
     if (!isAll && !names.includes(wanted)) wanted = companyOf((own.find(({ self }) => self) ?? own[0]).id);
     select.value = wanted;
     chosen = own.map(({ id }) => id).filter((id) => isAll || companyOf(id) === wanted);

@@ -19,6 +19,7 @@ const PAGES = new Map([
   ["drivers", { symbol: "person", load: () => import("./drivers/drivers_page.js") }],
   ["cards", { symbol: "card", load: () => import("./drivers/cards_page.js") }],
   ["tariffs", { symbol: "tag", load: () => import("./tariffs/tariffs_page.js") }],
+  ["partners", { symbol: "link", load: () => import("./partners/partners_page.js") }],
   ["servers", { symbol: "server", load: () => import("./servers_page.js") }],
 ]);
 

@@ -3,14 +3,15 @@
 
 import { needsRedraw, s, setChildren, setProps } from "../dom.js";
 import { t } from "../i18n.js";
+import { mayUse } from "../identity.js";
 import { mark, STATUSES, shown } from "../status.js";
 
 /** Draw a point. `stop`: its index in the trip, or -1. */
 export function drawPoint(group, point, { isSelected, stop }) {
   const look = `${shown(point.status)} ${isSelected} ${stop}`;
   setProps(group, {
-    class: `point${isSelected ? " selected" : ""}${point.stale ? " stale" : ""}`,
-    "aria-label": `${point.name}: ${t(`status.${shown(point.status)}`)}`,
+    class: `point${isSelected ? " selected" : ""}${point.stale || !mayUse(point) ? " stale" : ""}`,
+    "aria-label": `${point.name}: ${t(mayUse(point) ? `status.${shown(point.status)}` : "list.no_agreement")}`,
   });
   if (!needsRedraw(group, look)) return;
   setChildren(

@@ -1,4 +1,4 @@
-// All charges of the driver, month by month, with each month's totals.
+// All charges of the driver, month by month, with each month's totals and statement.
 
 import { get, missingNodes } from "../../core/api.js";
 import {
@@ -7,29 +7,35 @@ import {
   costOf,
   dateTime,
   energyOf,
+  monthFilter,
+  monthName,
   monthOf,
   monthSpan,
+  owedText,
   pointName,
   stateTag,
   sum,
 } from "../../core/charge_parts.js";
-import { h, keyed, setChildren, setText, softText } from "../../core/dom.js";
+import { cardBody, h, keyed, setChildren, setText, smallText, softText } from "../../core/dom.js";
+import { downloadButton } from "../../core/download.js";
 import { exportButton } from "../../core/driver_export.js";
-import { capital, energy } from "../../core/format.js";
-import { language, t } from "../../core/i18n.js";
+import { energy, joinFacts } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
 import { emptyState } from "../../core/icons.js";
 import { driver, onIdentity } from "../../core/identity.js";
-import { olderButton, pageHeader, statusNote } from "../../core/page_parts.js";
-import { zoneAt } from "../../core/point_store.js";
+import { olderButton, pageHeader, section, statusNote } from "../../core/page_parts.js";
+import { companyOf, zoneAt } from "../../core/point_store.js";
 import { now } from "../../core/server_time.js";
+import { OWN_ZONE } from "../../core/zones.js";
 
 const summary = (totals) =>
   [t("charges.n", { n: sum(totals, "charges") }), energy(sum(totals, "energy_wh")), amounts(totals)].join(" · ");
 
-export function view(root) {
+export function view(root, { query }) {
   const list = chargeList();
   const status = statusNote();
   const total = softText();
+  const statement = monthlyStatement(query, status);
   const months = h("div", { class: "charge-results" });
   const empty = h("div", { hidden: true }, emptyState("bolt", t("charges.none_yet")));
   const older = olderButton(async () => (await list.older()) && draw());
@@ -42,6 +48,7 @@ export function view(root) {
       pageHeader({ title: t("charges.mine"), back: ["#/mine", t("mine.title")] }),
       total,
       status.element,
+      statement.element,
       empty,
       months,
       older,
@@ -52,9 +59,14 @@ export function view(root) {
   async function read() {
     months.replaceChildren();
     exporting.hidden = driver() === "";
+    statement.element.hidden = true;
     setText(total, driver() === "" ? t("mine.nobody") : "");
     try {
-      if (driver() !== "" && (await list.first({ driver_id: driver() }))) draw();
+      if (driver() !== "" && (await list.first({ driver_id: driver() }))) {
+        draw();
+        statement.element.hidden = !empty.hidden;
+        statement.read();
+      }
     } catch (error) {
       status.failed(error);
     }
@@ -94,11 +106,10 @@ export function view(root) {
       setText(line, summary(page.totals));
       if (page.missing.length > 0) status.missing(missingNodes(page));
     }, status.failed);
-    const name = capital(new Date(span.from_ms).toLocaleDateString(language(), { month: "long", year: "numeric" }));
     return h(
       "section",
       { class: "charge-month" },
-      h("div", { class: "split" }, h("h2", {}, name), line),
+      h("div", { class: "split" }, h("h2", {}, monthName(month)), line),
       h("ul", { class: "points past-list" }),
     );
   }
@@ -107,13 +118,48 @@ export function view(root) {
   return onIdentity(read);
 }
 
+/**
+ * Return `{element, read}`: the bills and credits that were issued in a month, at all companies. `/v1/statements` has the
+ * same sum, but only for a driver with a token.
+ */
+function monthlyStatement(query, status) {
+  const bar = monthFilter(query, read);
+  const amount = h("strong", { class: "owed", role: "status" });
+  const filters = () => ({ driver_id: driver(), ...monthSpan(bar.values().month) });
+  const save = downloadButton("CSV", () => ({
+    path: "/v1/bills",
+    values: { ...filters(), format: "csv", time_zone: OWN_ZONE },
+    name: `${t("charges.file")}_${bar.values().month}.csv`,
+  }));
+
+  function read() {
+    const { month } = bar.values();
+    setText(amount, "…");
+    get("/v1/bills", { ...filters(), limit: 1 }).then((page) => {
+      if (month === bar.values().month) setText(amount, owedText(page.totals));
+      if (page.missing.length > 0) status.missing(missingNodes(page));
+    }, status.failed);
+  }
+
+  const content = cardBody(
+    bar.element,
+    h("div", { class: "split" }, amount, save),
+    smallText(t("statement.mine_basis")),
+  );
+  return { element: section(t("statement.mine"), {}, h("div", { class: "card" }, content)), read };
+}
+
 function newRow(charge) {
   const href = charge.bill_id !== null ? `#/receipt/${charge.bill_id}` : charge.status === "running" ? "#/mine" : null;
   const what = h(
     "span",
     { class: "what" },
     h("strong", {}, pointName(charge)),
-    h("small", {}, dateTime(charge.started_ms, zoneAt(charge.point_id))),
+    h(
+      "small",
+      {},
+      joinFacts([dateTime(charge.started_ms, zoneAt(charge.point_id)), companyOf(charge.point_id.split(".")[0])]),
+    ),
   );
   const cost = h(
     "span",

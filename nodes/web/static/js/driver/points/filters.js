@@ -13,6 +13,7 @@ import {
 } from "../../core/dom.js";
 import { t } from "../../core/i18n.js";
 import { icon } from "../../core/icons.js";
+import { mayUse } from "../../core/identity.js";
 import { CONNECTOR_IDS, connectorTypeName, matches } from "../../core/point_facts.js";
 import { companyOf } from "../../core/point_store.js";
 import { STATUSES, shown } from "../../core/status.js";
@@ -37,7 +38,7 @@ const POWERS_KW = [7, 11, 22, 50, 100, 150, 350];
 export function isWanted(point) {
   const { text, free, status, connector, node, power } = filters;
   return (
-    (!free || point.status === "AVAILABLE") &&
+    (!free || (point.status === "AVAILABLE" && mayUse(point))) &&
     (status === "" || shown(point.status) === status) &&
     (connector === "" || point.connector === connector) &&
     (node === "" || point.node === node) &&

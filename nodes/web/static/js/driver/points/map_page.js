@@ -2,6 +2,7 @@
 
 import { h, setChildren, setText } from "../../core/dom.js";
 import { t } from "../../core/i18n.js";
+import { mayUse } from "../../core/identity.js";
 import { createMap } from "../../core/map/map.js";
 import { onPoints, points } from "../../core/point_store.js";
 import { now } from "../../core/server_time.js";
@@ -45,7 +46,7 @@ export function mapPage() {
     form.offer(all);
     list.show(wanted, selected);
     list.element.classList.toggle("loading", !points.isLoaded);
-    const free = wanted.filter(({ status }) => status === "AVAILABLE").length;
+    const free = wanted.filter((point) => point.status === "AVAILABLE" && mayUse(point)).length;
     setText(count, points.isLoaded ? t("list.found", { n: wanted.length, free }) : t("list.loading"));
   }
 

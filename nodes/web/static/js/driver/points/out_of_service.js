@@ -1,16 +1,19 @@
-// What drivers are told about a point that is out of service: why, and which other points they can use.
+// What drivers are told about a point that is out of service, or not for them: why, and which other points they can use.
 
 import { h, setChildren, setText } from "../../core/dom.js";
 import { t } from "../../core/i18n.js";
 import { warningNote } from "../../core/icons.js";
-import { isUnusable, metresBetween, whyOut } from "../../core/point_facts.js";
+import { mayUse } from "../../core/identity.js";
+import { isUnusable, metresBetween, whyNotTheirs, whyOut } from "../../core/point_facts.js";
 import { points } from "../../core/point_store.js";
 import { shown } from "../../core/status.js";
 import { drawRows } from "./point_list.js";
 
 const OTHERS = 3;
 
-/** Return `{element, draw}`: a warning, and the nearest points with the same connector; empty while the point is in service. */
+const isUsable = (point) => mayUse(point) && !isUnusable(point);
+
+/** Return `{element, draw}`: a warning, and the nearest points with the same connector; empty while the driver can use the point. */
 export function outOfServiceNote() {
   const why = h("p", {});
   const others = h("ul", { class: "points" });
@@ -20,12 +23,12 @@ export function outOfServiceNote() {
   return {
     element,
     draw(point) {
-      if (!isUnusable(point)) {
+      if (isUsable(point)) {
         setChildren(element);
         return;
       }
       if (element.firstChild === null) setChildren(element, warning, nearby);
-      setText(why, whyOut(point));
+      setText(why, whyNotTheirs(point) || whyOut(point));
       const found = alternatives(point);
       nearby.hidden = found.length === 0;
       drawRows(others, found, { from: point.location });
@@ -36,7 +39,7 @@ export function outOfServiceNote() {
 function alternatives({ connector, location }) {
   const usable = points
     .all()
-    .filter((each) => each.connector === connector && !isUnusable(each) && shown(each.status) !== "UNKNOWN");
+    .filter((each) => each.connector === connector && isUsable(each) && shown(each.status) !== "UNKNOWN");
   return usable
     .map((point) => ({ point, metres: metresBetween(location, point.location) }))
     .sort((a, b) => a.metres - b.metres)

@@ -1,10 +1,10 @@
 // List of points, sorted by distance if a position is set, else by status.
 
 import { actionButton, h, keyed, needsRedraw, setChildren, setProp, setText } from "../../core/dom.js";
-import { offerLine, showWhenKnown } from "../../core/estimate.js";
-import { clock, compareTexts, day, distance, moment, money, power } from "../../core/format.js";
+import { offerLine, showPrice, showWhenKnown } from "../../core/estimate.js";
+import { clock, compareTexts, day, distance, joinFacts, moment, power } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { isOperator } from "../../core/identity.js";
+import { isOperator, mayUse } from "../../core/identity.js";
 import { connectorName, metresBetween } from "../../core/point_facts.js";
 import { now } from "../../core/server_time.js";
 import { badge, STATUSES, shown } from "../../core/status.js";
@@ -41,7 +41,7 @@ export function pointList() {
   return { element, show };
 }
 
-/** Update a list's rows. With the place `from`, they show the distance to it instead of the company. */
+/** Update a list's rows. With the place `from`, they also show the distance to it. */
 export function drawRows(items, points, { selected = null, from = null }) {
   keyed(
     items,
@@ -68,21 +68,22 @@ function fill(element, point, selected, from) {
   const link = element.firstChild;
   const [sign, what, when, tariff] = link.children;
   setProp(link, "aria-current", point.id === selected ? "true" : null);
-  link.classList.toggle("stale", point.stale);
+  link.classList.toggle("stale", point.stale || !mayUse(point));
   if (needsRedraw(sign, point.status)) setChildren(sign, badge(point.status));
   setText(what.firstChild, point.name);
   const metres = from === null ? Infinity : metresBetween(from, point.location);
-  const place = metres === Infinity ? (point.company ?? point.node) : distance(metres);
-  setText(what.lastChild, [power(point.max_power_w), connectorName(point), place].join(" · "));
-  setText(when.firstChild.firstChild, money(point.price_per_kwh_minor, point.currency));
+  const facts = [metres < Infinity && distance(metres), power(point.max_power_w), connectorName(point)];
+  setText(what.lastChild, joinFacts([...facts, point.company ?? point.node]));
+  showPrice(when.firstChild.firstChild, point);
   tariff.hidden = !point.tariff_id;
   if (point.tariff_id) showWhenKnown(tariff, point.tariff_id, "", offerLine(point));
   setText(when.lastChild, availability(point));
-  when.lastChild.className = shown(point.status);
+  when.lastChild.className = mayUse(point) ? shown(point.status) : "";
 }
 
-/** Return a point's status, or when it is free next. */
+/** Return a point's status, when it is free next, or that the driver can't use it. */
 export function availability(point) {
+  if (!mayUse(point)) return t("list.no_agreement");
   const status = shown(point.status);
   const fromMs = point.next_free?.start_ms ?? null;
   if ((status === "RESERVED" || status === "CHARGING") && fromMs !== null && fromMs > now()) {
@@ -97,6 +98,7 @@ export function availability(point) {
 }
 
 function order(a, b) {
+  if (mayUse(a) !== mayUse(b)) return mayUse(a) ? -1 : 1;
   if (filters.near !== null) return metresBetween(filters.near, a.location) - metresBetween(filters.near, b.location);
   return STATUSES.indexOf(shown(a.status)) - STATUSES.indexOf(shown(b.status)) || compareTexts(a.name, b.name);
 }

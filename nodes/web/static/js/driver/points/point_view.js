@@ -19,7 +19,7 @@ import { estimate, estimateText, offerLine, readTariff, showWhenKnown } from "..
 import { ago, duration, joinFacts, moment, power, rate } from "../../core/format.js";
 import { language, t } from "../../core/i18n.js";
 import { backLink, icon, warningNote } from "../../core/icons.js";
-import { driver, isOperator, mayManage, promptForName } from "../../core/identity.js";
+import { driver, isOperator, mayManage, mayUse, promptForName } from "../../core/identity.js";
 import { submit } from "../../core/outbox.js";
 import { directionsTo } from "../../core/outside_links.js";
 import { connectorName } from "../../core/point_facts.js";
@@ -65,7 +65,7 @@ export function pointView(place, id, { onReady }) {
     }
     outOfService.draw(point);
     charge.draw(point);
-    rest.hidden = Boolean(point.retired_ms);
+    rest.hidden = Boolean(point.retired_ms) || !mayUse(point);
     drawRunning(running, point);
     if (form === null) {
       form = bookingForm(point, {
@@ -134,7 +134,7 @@ function drawHead(head, point) {
   setChildren(
     line,
     statusChip(point.status),
-    shown(point.status) !== "AVAILABLE" &&
+    (shown(point.status) !== "AVAILABLE" || !mayUse(point)) &&
       availability(point) !== t(`status.${shown(point.status)}`) &&
       h("span", { class: "soft" }, availability(point)),
     unused !== "" && h("span", { class: "soft small" }, unused),
@@ -230,7 +230,7 @@ function plugIn() {
       }
       point = next;
       plugged.hidden = point.status !== "BLOCKED";
-      element.hidden = point.status !== "AVAILABLE" && plugged.hidden;
+      element.hidden = !mayUse(point) || (point.status !== "AVAILABLE" && plugged.hidden);
       showEnd();
     },
   };

@@ -2,9 +2,11 @@
 
 import { openDialog } from "../../core/dialog.js";
 import { actionButton, h, keyed, searchInput, setText } from "../../core/dom.js";
-import { money, power } from "../../core/format.js";
+import { showPrice } from "../../core/estimate.js";
+import { power } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { icon } from "../../core/icons.js";
+import { mayUse } from "../../core/identity.js";
 import { connectorName, matches } from "../../core/point_facts.js";
 import { onPoints, points } from "../../core/point_store.js";
 import { badge, isOutOfService, STATUSES, shown } from "../../core/status.js";
@@ -33,13 +35,16 @@ export async function pickPoint() {
       .all()
       .filter((point) => matches(point, search.value.trim()))
       .sort(
-        (a, b) => STATUSES.indexOf(shown(a.status)) - STATUSES.indexOf(shown(b.status)) || a.name.localeCompare(b.name),
+        (a, b) =>
+          Number(mayUse(b)) - Number(mayUse(a)) ||
+          STATUSES.indexOf(shown(a.status)) - STATUSES.indexOf(shown(b.status)) ||
+          a.name.localeCompare(b.name),
       );
     none.hidden = found.length > 0;
     keyed(
       list,
       found.slice(0, MOST),
-      ({ id, status }) => `${id} ${status}`,
+      (point) => `${point.id} ${point.status} ${mayUse(point)}`,
       row,
       (line, point) => setText(line.querySelector(".when").lastChild, availability(point)),
     );
@@ -61,12 +66,12 @@ export async function pickPoint() {
           h(
             "span",
             { class: "when" },
-            h("span", {}, h("b", {}, money(point.price_per_kwh_minor, point.currency)), h("small", {}, " / kWh")),
-            h("small", { class: shown(point.status) }),
+            h("span", {}, showPrice(h("b", {}), point), h("small", {}, " / kWh")),
+            h("small", { class: mayUse(point) && shown(point.status) }),
           ),
         ],
         choose,
-        { class: "row", disabled: isOutOfService(point.status) },
+        { class: "row", disabled: !mayUse(point) || isOutOfService(point.status) },
       ),
     );
   }

@@ -24,8 +24,8 @@ import { t } from "../../core/i18n.js";
 import { emptyState, icon, iconButton, warningNote } from "../../core/icons.js";
 import { driver, driverInput, identity, onIdentity, setDriver } from "../../core/identity.js";
 import { markReported, openRequests, submit, unreported } from "../../core/outbox.js";
-import { connectorName, whyOut } from "../../core/point_facts.js";
-import { nameOfPoint, onPoints, points, zoneAt } from "../../core/point_store.js";
+import { connectorName, whyNotTheirs, whyOut } from "../../core/point_facts.js";
+import { companyOf, nameOfPoint, onPoints, points, zoneAt } from "../../core/point_store.js";
 import { alternative, explain } from "../../core/problems.js";
 import { showProgress } from "../../core/progress.js";
 import { now } from "../../core/server_time.js";
@@ -91,7 +91,7 @@ export function tripView(place) {
     reserve.disabled = stops.length === 0 || overlap >= 0 || stops.some(isOut) || openRequests("trip").length > 0;
     form.lastChild.hidden = stops.length === 0;
     const charging = stops.reduce((sum, { startMs, endMs }) => sum + endMs - startMs, 0);
-    const nodes = new Set(stops.map(({ point_id: id }) => id.split(".")[0]));
+    const nodes = new Set(stops.map(({ point_id: id }) => companyOf(id.split(".")[0])));
     total.hidden = stops.length === 0;
     setText(
       total.firstChild,
@@ -180,13 +180,7 @@ export function tripView(place) {
   }
 
   function drawFlaw(flaw, stop, at, overlap) {
-    const look = isOut(stop)
-      ? whyOut(points.get(stop.point_id))
-      : overlap === at
-        ? "overlap"
-        : refusal?.at === at
-          ? "refused"
-          : "";
+    const look = whyRefused(stop) || (overlap === at ? "overlap" : refusal?.at === at ? "refused" : "");
     if (!needsRedraw(flaw, look)) return;
     if (isOut(stop)) setChildren(flaw, icon("warn"), h("p", {}, `${look} ${t("out.choose")}`));
     else if (look === "overlap") setChildren(flaw, icon("warn"), h("p", {}, t("trip.overlap")));
@@ -289,7 +283,14 @@ export function tripView(place) {
   return endAll(unsubscribes);
 }
 
-const isOut = ({ point_id: id }) => isOutOfService(points.get(id)?.status);
+/** Return why a stop's point can't be reserved; empty if it can. */
+function whyRefused({ point_id: id }) {
+  const point = points.get(id);
+  if (point === undefined) return "";
+  return whyNotTheirs(point) || (isOutOfService(point.status) ? whyOut(point) : "");
+}
+
+const isOut = (stop) => whyRefused(stop) !== "";
 
 const estimateOf = ({ point_id: id, startMs, endMs }) =>
   points.get(id) === undefined ? null : estimate(points.get(id), startMs, endMs - startMs);

@@ -65,7 +65,7 @@ function listView(root, asked) {
   const any = (name) => [["", t(`charges.any_${name}`)]];
   const isOfSomething = ["driver", "card", "point", "site"].some((name) => asked[name]);
   // A link to the charges of a driver or card means all of them. A point or site says itself whose it is.
-  const company = companyFilter(read, asked.company ?? (isOfSomething ? "" : undefined));
+  const company = companyFilter(read, { wanted: asked.company ?? (isOfSomething ? "" : undefined) });
   const period = PERIODS.includes(asked.period)
     ? asked.period
     : asked.from || asked.until

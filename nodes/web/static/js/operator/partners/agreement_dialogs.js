@@ -1,0 +1,75 @@
+// The dialogs that make, change and end an agreement, at all nodes of the operator's company.
+
+import { call, get, Problem, query } from "../../core/api.js";
+import { askForFields, confirm } from "../../core/dialog.js";
+import { formField } from "../../core/form_field.js";
+import { duration } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { explain } from "../../core/problems.js";
+
+const OFFLINE_CARDS_S = [0, 3_600, 86_400, 604_800];
+
+/**
+ * Send a request about a partner to each node. If one fails, the others are still changed, and the error names it. The
+ * requests are idempotent, so the operator can repeat them all.
+ */
+async function atEach(nodes, method, partner, body) {
+  const failures = [];
+  for (const node of nodes) {
+    await call(method, `/v1/partners/${partner}${query({ node })}`, { body }).catch((error) => {
+      if (error.kind === "unknown-partner") return; // this node has no agreement to end
+      if (nodes.length === 1) throw error;
+      const why = error.isPassing ? t("partners.try_again") : (error.body?.errors?.[0].message ?? explain(error));
+      failures.push(`${node}: ${why}`);
+    });
+  }
+  if (failures.length > 0) throw new Problem(503, { detail: t("partners.not_all", { why: failures.join(" ") }) }, null);
+  return true;
+}
+
+/** Ask for the terms, beginning with those of the node `at`, and state them at all `nodes`. */
+export async function editAgreement(partner, name, nodes, at) {
+  const [partners, groups] = await Promise.all(["partners", "groups"].map((kind) => get(`/v1/${kind}`, { node: at })));
+  const { own = null, theirs = null, group = null } = partners.items.find(({ node }) => node === partner) ?? {};
+  const field = (id, options, value, check) => formField({ id, label: t(`partners.${id}`), options, value, check });
+  // A new agreement begins with what the partner has offered, or else with both directions.
+  const proposed = [own, theirs && { send_drivers: theirs.accept_drivers, accept_drivers: theirs.send_drivers }].find(
+    (terms) => terms?.send_drivers || terms?.accept_drivers,
+  );
+  const consent = (id) =>
+    field(
+      id,
+      ["true", "false"].map((each) => [each, t(`partners.${each}`)]),
+      proposed?.[id] ?? true,
+      (text) => ({ value: text === "true" }),
+    );
+  const offlineS = own?.offline_cards_s ?? 0;
+  const fields = {
+    send_drivers: consent("send_drivers"),
+    accept_drivers: consent("accept_drivers"),
+    group: field(
+      "group",
+      [["", t("partners.public")], ...groups.items.map((each) => [each.name, each.name])],
+      group ?? "",
+    ),
+    offline_cards_s: field(
+      "offline_cards_s",
+      [...new Set([...OFFLINE_CARDS_S, offlineS])].map((seconds) => [
+        seconds,
+        seconds === 0 ? t("partners.refuse") : t("partners.accept_for", { span: duration(seconds * 1000) }),
+      ]),
+      offlineS,
+      (text) => ({ value: Number(text) }),
+    ),
+  };
+  const hint = t("partners.hint", { nodes: nodes.join(", "), partner });
+  await askForFields(t("partners.with", { name }), hint, fields, t("save"), (body) =>
+    atEach(nodes, "PUT", partner, body),
+  );
+}
+
+/** End an agreement at all `nodes`, if the operator confirms it. */
+export async function endAgreement(partner, name, nodes) {
+  if (await confirm(t("partners.end_ask", { name }), t("partners.end"), t("cancel"), null, "danger"))
+    await atEach(nodes, "DELETE", partner);
+}

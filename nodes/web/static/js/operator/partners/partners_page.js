@@ -1,0 +1,131 @@
+// Operator's page of partners: every node of another company, with the state of the agreement.
+
+import { get } from "../../core/api.js";
+import { caption, h, setChildren } from "../../core/dom.js";
+import { endAll } from "../../core/emitter.js";
+import { joinFacts } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { identity } from "../../core/identity.js";
+import {
+  address,
+  busyButton,
+  dataTable,
+  pageHeader,
+  poll,
+  statusNote,
+  tableColumn,
+  tag,
+  twoLines,
+} from "../../core/page_parts.js";
+import { companyOf } from "../../core/point_store.js";
+import { nodes } from "../cluster.js";
+import { companyFilter } from "../company_filter.js";
+import { editAgreement, endAgreement } from "./agreement_dialogs.js";
+import { statementView } from "./statement_view.js";
+
+const REFRESH_MS = 5_000;
+/** The states of an agreement in the order of the list, each with its colour. */
+const STATES = { offer: "busy", too_old: "bad", down: "bad", one_sided: "warn", agreed: "good", ended: "", none: "" };
+const SHOWN_NOTE = /^\S+ (doesn't respond|runs an older version)|^the agreement is one-sided/; // the state says these
+
+const isWilling = (terms) => Boolean(terms?.accept_drivers || terms?.send_drivers);
+
+/** Show the page; returns a function that ends it. */
+export function view(root, { id, query }) {
+  if (id !== null) return statementView(root, id, query);
+  const company = companyFilter(read, { hasAll: false });
+  // A limited token says which nodes are the company's, whatever their names.
+  const ownNodes = () => identity.nodes ?? company.nodes();
+  const status = statusNote();
+  const table = dataTable({
+    label: t("page.partners"),
+    columns: [
+      tableColumn("partners.partner", (pair) =>
+        twoLines(pair.name, joinFacts([pair.node, ownNodes().length > 1 && t("partners.at", { node: pair.at })])),
+      ),
+      tableColumn("charges.state", stateCell, { wide: true }),
+      { label: "", wide: true, cell: actions },
+    ],
+    key: (pair) => `${pair.node} ${pair.at}`,
+    empty: t("partners.alone"),
+  });
+  const header = pageHeader({
+    title: t("page.partners"),
+    lead: t("partners.lead"),
+    actions: identity.nodes === null ? [company.element] : [],
+  });
+  setChildren(root, header, status.element, table.element);
+
+  function actions(pair) {
+    // The table keeps a button while it looks the same, so the dialogs read the present terms themselves.
+    const button = (key, dialog) =>
+      busyButton(t(key), () => dialog(pair.node, pair.name, ownNodes(), pair.at).finally(read), {
+        class: key === "partners.answer" && "primary",
+      });
+    return h(
+      "div",
+      { class: "buttons" },
+      button(
+        isWilling(pair.own) ? "partners.change" : pair.state === "offer" ? "partners.answer" : "partners.agree",
+        editAgreement,
+      ),
+      isWilling(pair.own) && button("partners.end", endAgreement),
+      pair.own &&
+        h("a", { class: "button", href: address("partners", pair.node, { node: pair.at }) }, t("statement.title")),
+    );
+  }
+
+  async function read() {
+    const own = ownNodes();
+    const lists = await Promise.all(own.map((node) => get("/v1/partners", { node }).catch((error) => error)));
+    if (String(own) !== String(ownNodes())) return;
+    const failures = lists.filter((list) => list instanceof Error);
+    if (failures.length === own.length) status.failed(failures[0]);
+    else status.missing(own.filter((_, at) => failures.includes(lists[at])));
+    const pairs = lists.flatMap(({ items }, at) => (items ? pairsOf(own[at], items, own) : []));
+    const rank = ({ state }) => Object.keys(STATES).indexOf(state);
+    table.show(pairs.sort((a, b) => rank(a) - rank(b) || a.node.localeCompare(b.node)));
+  }
+
+  return endAll([company.end, poll(read, REFRESH_MS)]);
+}
+
+/** Return what the own node `at` has agreed with its partners, and an entry for every other node that could be one. */
+function pairsOf(at, partners, own) {
+  const known = new Set([...own, ...partners.map(({ node }) => node)]);
+  const others = nodes().filter(({ id, state }) => !known.has(id) && state !== "REMOVED");
+  return [...partners, ...others.map(({ id }) => ({ node: id, notes: [] }))].map((partner) => ({
+    ...partner,
+    at,
+    name: partner.company ?? companyOf(partner.node),
+    state: stateOf(partner),
+  }));
+}
+
+function stateOf({ own, theirs, is_too_old: isTooOld, is_reachable: isReachable }) {
+  if (!own) return isWilling(theirs) ? "offer" : "none";
+  if (!isWilling(own)) return "ended";
+  if (isTooOld) return "too_old";
+  if (isReachable === false) return "down";
+  const fits =
+    own.send_drivers === Boolean(theirs?.accept_drivers) && own.accept_drivers === Boolean(theirs?.send_drivers);
+  return fits ? "agreed" : "one_sided";
+}
+
+/** Return the state, and for each direction whether drivers can charge, or which side doesn't allow it. */
+function stateCell({ state, own, theirs, notes }) {
+  const direction = (name, isOurs, isTheirs) =>
+    (isOurs || isTheirs) && t(`partners.${name}.${isOurs ? (isTheirs ? "both" : "own") : "theirs"}`);
+  const lines = [
+    ["too_old", "down"].includes(state) && t(`partners.why.${state}`),
+    state !== "too_old" && direction("send", own?.send_drivers, theirs?.accept_drivers),
+    state !== "too_old" && direction("accept", own?.accept_drivers, theirs?.send_drivers),
+    ...notes.filter((note) => !SHOWN_NOTE.test(note)),
+  ];
+  return h(
+    "div",
+    { class: "agreement" },
+    tag(t(`partners.state.${state}`), STATES[state]),
+    lines.filter(Boolean).map((line) => caption(line)),
+  );
+}
