@@ -47,6 +47,15 @@ def test_a_bill_is_shown_corrected_refunded_and_exported(
     assert sorted(each.name for each in tmp_path.iterdir()) == ["bills.csv", "cdrs.json"]
 
 
+def test_a_receipt_has_the_sellers_address_and_tax_number(nodes: tuple[NodeProcess, NodeProcess]) -> None:
+    client, bills = CommandRunner(nodes[:1]), CommandRunner(nodes[:1], "bills")
+    company = {"name": "Sol", "address": "Rua 1", "tax_number": "12.345"}
+    assert ask(f"{nodes[0].url}/v1/company?node=server2", "PUT", company).status == 200
+    session = client.one("start", "server2.a")
+    client.run("stop", session["id"], "--kwh", "0")
+    assert "Sol · Rua 1 · Tax number 12.345\n" in bills.run("show", session["id"]).stdout
+
+
 def test_a_report_that_fits_no_charge_is_assigned_once(nodes: tuple[NodeProcess, NodeProcess]) -> None:
     bills, assign = CommandRunner(nodes[1:], "bills"), ("assign", "STRAY", "1", "--reason", "Seen on camera")
     assert ask(f"{nodes[0].url}/v1/stations/STRAY", "PUT", {"registration": "ACCEPTED"}).status == 200

@@ -53,13 +53,13 @@ def test_rivals_are_added_up_only_on_request(companies: Companies, user: Browser
 
 def test_totals_per_driver_and_point_lead_to_their_charges(companies: Companies, user: BrowserUser) -> None:
     page = companies.open(user, "sol", "operator", "operator/charges?by=driver", width=390)
-    rows = page.get_by_role("table", name="Totals per driver").locator("tbody tr")
+    rows = page.get_by_role("table", name="Per driver").locator("tbody tr")
     rows.first.wait_for()
     assert rows.all_text_contents() == [f"{RUI}14.00 kWhR$7.56", "ana23.00 kWhR$5.67"]
     assert not page.get_by_label("Company").is_visible()
     assert_accessible(page)
     page.get_by_label("Show").select_option("point")
-    page.get_by_role("table", name="Totals per point").get_by_role("link", name="Largo").click()
+    page.get_by_role("table", name="Per point").get_by_role("link", name="Largo").click()
     page.locator(".tile .figure:text-is('6 kWh')").wait_for()
     assert page.get_by_role("table", name="Charges").locator("tbody tr").count() == 2
 

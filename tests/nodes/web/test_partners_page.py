@@ -153,6 +153,18 @@ def test_a_charge_at_a_partner_is_in_all_statements_and_can_be_disputed(
     assert_accessible(driver)
 
 
+def test_an_older_partner_and_a_doubled_card_are_explained(companies: Companies, user: BrowserUser) -> None:
+    set_terms(companies, BOTH_WAYS)
+    old, other = companies.send("lua", "GET", "partners")["items"]
+    old |= {"is_too_old": True, "is_reachable": False, "theirs": None, "notes": ["server1 runs an older version"]}
+    other |= {"notes": ["server2 and server3 both claim the card ending in B2C3"]}
+    page = companies.open(user, "lua", "operator", "operator")
+    page.route("**/v1/partners?*", lambda route: route.fulfill(json={"items": [old, other]}))
+    page.get_by_role("link", name="Partners").click()
+    page.get_by_role("row").filter(has_text="Older version").get_by_text("Ask its operator to upgrade it").wait_for()
+    page.get_by_role("row").filter(has_text="Agreed").get_by_text("both claim the card").wait_for()
+
+
 def test_a_partner_and_an_own_node_that_are_down_are_named(companies: Companies, user: BrowserUser) -> None:
     set_terms(companies, BOTH_WAYS)
     companies.nodes["server3"].kill()

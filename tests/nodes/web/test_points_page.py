@@ -1,13 +1,18 @@
 """An operator corrects and retires a point and names the company; a driver of another node sees it."""
 
 import time
+from pathlib import Path
 
 import pytest
 
-from tests.nodes.web.browser_user import BrowserUser, press_and_confirm
-from tests.nodes.web.network import Network, ask
+from tests.nodes.web.browser_user import BrowserUser, press_and_confirm, wait_until_stable
+from tests.nodes.web.network import Network, ask, node
+from tests.nodes.web.test_sites_view import assert_accessible
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+SIDEWAYS = """[...document.querySelectorAll('main, .panel, .points-table, .data-table')]
+    .filter((box) => box.scrollWidth > box.clientWidth).map((box) => box.className || box.tagName)"""
 
 
 def create(network: Network, slug: str, **more: object) -> str:
@@ -35,6 +40,36 @@ def test_a_correction_changes_only_what_was_typed_and_swapped_coordinates_get_a_
     kept = ("max_power_w", "connector", "time_zone", "terms", "price_per_kwh_minor")
     assert [after[name] for name in kept] == [before[name] for name in kept]
     assert ask(url, "PATCH", {"retired": True}).status == 200
+
+
+@pytest.mark.parametrize("width", [390, 1280])
+def test_points_scroll_with_the_page_and_long_names_dont_widen_it(
+    tmp_path: Path, user: BrowserUser, width: int
+) -> None:
+    long = "W" * 100
+    server = node(tmp_path, "server1", {"a": long * 2} | {f"p{number}": f"Point {number}" for number in range(29)})
+    try:
+        company = {"name": long * 2, "address": long * 3, "tax_number": "1" * 60}
+        assert ask(f"{server.url}/v1/company", "PUT", company).status == 200
+        started = [
+            ask(f"{server.url}/v1/points/server1.{slug}/start", "POST", {"driver_id": long}, Idempotency_Key=slug).json
+            for slug in ("a", "p1")
+        ]
+        ask(f"{server.url}/v1/sessions/{started[1]['id']}/stop", "POST", {"energy_wh": 0})
+        page = user.open(server.url, "/ui/#/operator/points", width=width, driver=long)
+        page.get_by_role("button", name="Show more").click()
+        page.locator(".points-table tbody tr").nth(29).wait_for()
+        assert page.locator(".points-table").evaluate("(box) => box.scrollHeight <= box.clientHeight")
+        paths = ("operator/points", "operator", "operator/charges?by=driver", "", "point/server1.a", "mine", "charges")
+        for path in (*paths, "receipt/server1.b1"):
+            page.goto(f"{server.url}/ui/#/{path}")
+            page.locator("main").get_by_text(long).filter(visible=True).first.wait_for()
+            wait_until_stable(page, "document.querySelectorAll('main *').length")
+            assert page.evaluate(SIDEWAYS) == [], path
+            assert_accessible(page)
+        page.close()
+    finally:
+        server.stop()
 
 
 def test_a_driver_sees_the_company_and_is_told_of_a_retirement(network: Network, user: BrowserUser) -> None:

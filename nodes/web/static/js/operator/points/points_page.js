@@ -132,10 +132,14 @@ function companyList() {
     label: t("points.company"),
     columns: [
       tableColumn("operator.node", (node) => node),
-      tableColumn("new.name", (node) =>
-        companies.has(node) ? (companies.get(node).name ?? t("points.no_company")) : "–",
+      tableColumn(
+        "new.name",
+        (node) => {
+          const company = companies.get(node);
+          return company ? twoLines(company.name ?? t("points.no_company"), company.address) : "–";
+        },
+        { wide: true },
       ),
-      tableColumn("new.address", (node) => companies.get(node)?.address),
       tableColumn("receipt.tax_number", (node) => companies.get(node)?.tax_number),
       {
         label: "",
