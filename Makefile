@@ -116,13 +116,14 @@ docs: $(VENV)/.docs ## build the manual as a site with search, in build/site; a 
 explore: $(VENV)/.run ## run 2,000 seeds with random faults (or SEEDS=A..B), on all cores
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds $(SEEDS)
 
-nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power, tariffs and takeovers, every planted bug, 200 seeds twice, long queueing tests
+nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power, tariffs, takeovers and companies, every planted bug, 200 seeds twice, long queueing tests
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/stations.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/power_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/takeovers.yaml --seeds $(SEEDS)
+	$(BIN)/recarga explore scenarios/companies_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/exploration.yaml --planted all
@@ -131,6 +132,7 @@ nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power
 	$(BIN)/recarga explore scenarios/power_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/takeovers.yaml --planted all
+	$(BIN)/recarga explore scenarios/companies_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds 1..200 --twice
 	RECARGA_QUEUEING_VEHICLES=8000 $(BIN)/python -m pytest -q tests/sim/queueing/test_formulae.py
 

@@ -57,6 +57,7 @@ nav:
           - guides/measure_capacity.md
           - guides/load_test_running_nodes.md
           - guides/load_test_with_stations.md
+          - guides/simulate_companies.md
           - guides/find_bugs.md
       - Run a company:
           - guides/operate_in_the_browser.md

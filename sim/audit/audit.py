@@ -20,6 +20,7 @@ from sim.audit.p10_bounds import check_bounds
 from sim.audit.p11_energy import check_energy
 from sim.audit.p12_privacy import check_privacy
 from sim.audit.p13_power import check_power
+from sim.audit.p14_partners import check_partners
 from sim.audit.run_metadata import has_nodes, mode_of
 from sim.audit.trimmed import TrimmedFindings
 from sim.audit.verdicts import Findings, PromiseResult, Verdict
@@ -41,6 +42,7 @@ CHECKS: dict[str, Check] = {
     "P11": check_energy,
     "P12": check_privacy,
     "P13": check_power,
+    "P14": check_partners,
 }
 """The check function of every promise."""
 

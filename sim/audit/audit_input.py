@@ -5,6 +5,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from sim.audit.bill_rows import Books
+from sim.audit.companies import Companies, read_companies, without_searches
 from sim.audit.databases import Database, read_databases
 from sim.audit.erasures import with_names
 from sim.audit.history import History, OnLine, Operation, read_operations
@@ -26,6 +28,10 @@ class AuditInput:
     """What the charging stations measured; None: there were none."""
     sites: list[Site] = field(default_factory=list)
     """Those with a limit, and what flowed at them."""
+    companies: Companies | None = None
+    """None: there were none. Otherwise ``databases`` have the names of partners' drivers, in place of their contract ids."""
+    raw_books: dict[str, Books] = field(default_factory=dict)
+    """By node, as they are stored."""
     requests: list[Request] = field(init=False)
     callers: Callers = field(init=False)
     logs: dict[str, PointLog] = field(init=False)
@@ -96,8 +102,17 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
             raise AuditError(
                 f"{folder / 'nodes' / owner}.db: missing, but {where} is a request about {operation.point}"
             )
+    raw_books = {node_id: found.books for node_id, found in databases.items()}
+    if (companies := read_companies(folder)) is not None:
+        databases = {node_id: companies.revealed(without_searches(found)) for node_id, found in databases.items()}
+        history.metadata.copied = dict.fromkeys(companies.revealed(list(history.metadata.copied)))
+        for operation in history.operations:
+            if companies.is_search(operation):
+                operation.key = None
     databases = {node_id: with_names(found, history, folder) for node_id, found in databases.items()}
-    if history.metadata.mode == "remote":  # elsewhere nodes have no keys, and know a client's as it was sent
+    # In other runs clients have no tokens, and nodes know a key as it was sent.
+    if history.metadata.mode == "remote" or companies is not None:
         sent = {operation.key for operation in history.operations if operation.key is not None}
         databases = {node_id: under_clients_keys(found, sent) for node_id, found in databases.items()}
-    return AuditInput(history, databases, read_stations(folder), read_sites(folder, history.metadata.civil_start_ms))
+    sites = read_sites(folder, history.metadata.civil_start_ms)
+    return AuditInput(history, databases, read_stations(folder), sites, companies, raw_books)

@@ -7,6 +7,7 @@ A line of that file has a ``type``:
 ``tariff``      ``id`` of a version that was acknowledged; ``ver``, the head of its node's journal by then
 """
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -79,6 +80,24 @@ class DueRow(NamedTuple):
     awaits_station: bool
 
 
+class PartnerBillRow(NamedTuple):
+    """A bill or credit for a partner's driver: the owner's entry in its feed, or, ``is_payable``, the home's copy."""
+
+    id: str
+    partner: str
+    is_payable: bool
+    sequence: int
+    month: str
+    bill_id: str
+    contract_id: str
+    point_id: str
+    credits: str | None
+    currency: str
+    incl_minor: int
+    is_refused: bool
+    dispute: str | None
+
+
 class Books(NamedTuple):
     """What a node's database has of tariffs and bills."""
 
@@ -88,6 +107,7 @@ class Books(NamedTuple):
     bills: list[BillRow] | None
     """By number. None: the node is of a version that issues none."""
     due: dict[str, DueRow]
+    partner_bills: Sequence[PartnerBillRow] = ()
 
 
 def parsed(name: str, text: str | None) -> Any:

@@ -4,7 +4,7 @@ One pseudonym stands for one name, so a row that went to the wrong driver is sti
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -35,18 +35,26 @@ def with_names(database: Database, history: History, folder: Path) -> Database:
     for identifier, name in _witnessed(database, history, folder):
         if identifier in pseudonyms and not _PSEUDONYM.fullmatch(name):
             names.setdefault(pseudonyms[identifier], name)
+    named: Database = substituted(database, _PSEUDONYM, names)
+    return named
+
+
+def substituted(whole: Any, pattern: re.Pattern[str], originals: Mapping[str, str]) -> Any:
+    """Return a database, rows or JSON data with the original of each match of the pattern, if it has one."""
 
     def named(value: Any) -> Any:
         if isinstance(value, str):
-            return _PSEUDONYM.sub(lambda found: names.get(found[0], found[0]), value)
+            return pattern.sub(lambda found: originals.get(found[0], found[0]), value)
         if isinstance(value, dict):
             return {key: named(each) for key, each in value.items()}
         if isinstance(value, list):
             return list(map(named, value))
         return type(value)(*map(named, value)) if hasattr(value, "_fields") else value
 
+    if not isinstance(whole, Database):
+        return named(whole)
     tables = ("reservations", "sessions", "trips", "journal", "answers", "books")
-    return replace(database, **{name: named(getattr(database, name)) for name in tables})
+    return replace(whole, **{name: named(getattr(whole, name)) for name in tables})
 
 
 def _witnessed(database: Database, history: History, folder: Path) -> Iterator[tuple[str | None, str]]:

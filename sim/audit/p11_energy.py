@@ -64,11 +64,26 @@ def check_energy(audit_input: AuditInput, findings: Findings) -> None:
         if _billed_wh(row):
             message = f"{_described(row)}, but its station charged nothing then"
             findings.violated("never-charged", row.point_id, message, rows=[row], events=_events(audit_input, row))
+    if unvouched := sum(_is_unvouched(audit_input, row) for row in sessions):
+        findings.notes.append(f"no partner vouched for the card of {unvouched} of the transactions")
     forgotten = sum(each.is_forgotten for each in stations.transactions)
     if forgotten:
         findings.notes.append(f"stations lost their memory before they had reported {forgotten} of the transactions")
     if without_stop := sum(each.stop != "sent" for each in stations.transactions):
         findings.notes.append(f"firmware withheld the stop, or may have lost it, in {without_stop} of the transactions")
+
+
+def _is_unvouched(audit_input: AuditInput, row: SessionRow) -> bool:
+    """Whether a partner's card has charged although its home was down or the agreement had ended, so that no driver is known."""
+    companies, stations = audit_input.companies, audit_input.stations
+    if (
+        companies is None
+        or stations is None
+        or row.driver_id != f"card:{row.id_tag}"
+        or row.id_tag not in stations.cards
+    ):
+        return False
+    return companies.homes[stations.cards[row.id_tag]] != companies.nodes[companies.cards[row.id_tag]]
 
 
 def sessions_by_transaction(audit_input: AuditInput) -> dict[Transaction, list[SessionRow]]:
@@ -130,7 +145,7 @@ def _check(
         violated("billed-less" if rows else "not-billed", f"but {billed_wh or 'no'} Wh are billed")
     driver = stations.driver_of(transaction)
     for row in paying:
-        if driver is not None and row.driver_id != driver:
+        if driver is not None and row.driver_id != driver and not _is_unvouched(audit_input, row):
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")
 
 

@@ -4,7 +4,7 @@ Everything that drivers, readers and the public feed received is searched as tex
 a name, a card or a trip is taken from the requests, the stations and the nodes' tables.
 
 Nodes forward drivers' requests to each other, but no credentials: no card, and no token that isn't for the receiver. A
-simulated token names its node.
+simulated token names its node. Between companies, ``sim.audit.p12_partners`` says who may know what.
 """
 
 import re
@@ -15,6 +15,7 @@ from string import ascii_letters, digits
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
+from sim.audit.p12_partners import Confined, confined_words, stored_texts
 from sim.audit.received import FILE, Received, read_received
 from sim.audit.verdicts import Findings
 
@@ -27,7 +28,7 @@ _CHANNELS = {
     b"replay": "the replayed event stream of {}",
     b"mqtt": "an MQTT message on {}",
 }
-_PEER = b"peer"
+_PEER, _REPLY = b"peer", b"reply"
 _TOKEN = re.compile(rb"token-for-([a-z0-9-]+)")
 _NEED = re.compile(rb'"(?:departure_ms|wanted_wh)": ?[0-9]')
 _EXCERPT_BYTES = 120
@@ -89,6 +90,8 @@ def _owned(audit_input: AuditInput) -> Iterator[tuple[str, str, str]]:
         for tag, user in (*shown, *billed):
             if tag and user is not None and tag.upper() not in stations.cards:
                 yield "card", tag.upper(), user
+    if (companies := audit_input.companies) is not None:
+        yield from (("contract", contract_id, name) for contract_id, (name, *_) in companies.contracts.items())
     for name in names:
         yield "name", name, name
 
@@ -104,15 +107,22 @@ def check_privacy(audit_input: AuditInput, findings: Findings) -> None:
         findings.notes.append("there were no drivers")
         return
     searched: Counter[bytes] = Counter()
+    companies = audit_input.companies
+    confined = {} if companies is None else confined_words(audit_input, companies)
     for received in read_received(path, is_whole=audit_input.history.ended):
         searched[received.channel] += 1
+        if confined and received.channel in (_PEER, _REPLY):
+            where = f"a message at {received.time_s.decode()} s"
+            _check_confined(audit_input, findings, confined, received.source.decode(), where, received.text)
+            continue
         text = received.source + b" " + received.text
         words = text.translate(_SPACES).split()
         if received.channel == _PEER:
             _check_credentials(audit_input, findings, received, secrets.among(words, text))
             continue
         for secret in secrets.among(words, text):
-            if received.driver.decode(errors="replace") not in secret.owners:
+            reader = received.driver.decode(errors="replace")
+            if (reader if companies is None else companies.revealed(reader)) not in secret.owners:
                 owner = min(secret.owners)
                 what = f"the name {owner}" if secret.kind == "name" else f"{owner}'s {secret.kind} {secret.text}"
                 _report(audit_input, findings, f"{secret.kind}-shown", received, what, owner, secret.text)
@@ -121,6 +131,10 @@ def check_privacy(audit_input: AuditInput, findings: Findings) -> None:
         if routes and _is_about_one_point(received):
             _check_route(audit_input, findings, routes, received, words)
     findings.checked += searched.total()
+    for node_id, database in audit_input.databases.items() if confined else ():
+        for row in stored_texts(database.path):
+            findings.checked += 1
+            _check_confined(audit_input, findings, confined, node_id, "its database", row)
     if untested := [f"{kind}s" for kind in ("card", "trip") if kind not in secrets.kinds]:
         findings.notes.append(f"not tested: {' and '.join(untested)}, because nobody had one")
     if silent := [each.decode() for each in _CHANNELS if not searched[each]]:
@@ -131,6 +145,19 @@ def _check_credentials(audit_input: AuditInput, findings: Findings, received: Re
     tokens = [token[0].decode() for token in _TOKEN.finditer(received.text) if token[1] != received.source]
     for credential in (*tokens, *(secret.text for secret in found if secret.kind == "card")):
         _report(audit_input, findings, "credential-sent", received, f"the credential {credential}", "", credential)
+
+
+def _check_confined(
+    audit_input: AuditInput, findings: Findings, confined: Confined, node_id: str, where: str, text: bytes
+) -> None:
+    """Search a text that a node has received from another, or stores, for what its company must not know."""
+    words = {word.rstrip(b".") for word in text.translate(_SPACES).split()}
+    for word in sorted(words & confined.keys()):
+        kind, driver, nodes = confined[word]
+        if node_id not in nodes:
+            message = f"{node_id} has the {kind} {word.decode()} of another company in {where}: {_around(text, word)}"
+            asked = _evidence(audit_input, findings, driver)
+            findings.violated(f"{kind}-reached-partner", None, message, operations=asked)
 
 
 _Routes = dict[bytes, dict[bytes, str]]
@@ -172,16 +199,21 @@ def _report(
 ) -> None:
     who = received.driver.decode(errors="replace") or ("a node" if received.channel == _PEER else "anybody")
     where = _CHANNELS.get(received.channel, "a call to {}").format(received.source.decode(errors="replace"))
-    at = max(0, received.text.find(found.encode()))
-    excerpt = received.text[max(0, at - _EXCERPT_BYTES) : at + len(found) + _EXCERPT_BYTES].decode(errors="replace")
-    message = f"{who} can read {what} in {where}, at {received.time_s.decode(errors='replace')} s: …{excerpt}…"
-    # Searching the history for each violation takes long, and only the first ones are listed.
-    is_listed = findings.violation_count == len(findings.violations)
-    findings.violated(check, None, message, operations=_first_request(audit_input, owner) if is_listed else ())
+    excerpt = _around(received.text, found.encode())
+    message = f"{who} can read {what} in {where}, at {received.time_s.decode(errors='replace')} s: {excerpt}"
+    findings.violated(check, None, message, operations=_evidence(audit_input, findings, owner))
 
 
-def _first_request(audit_input: AuditInput, driver: str) -> list[Operation]:
+def _around(text: bytes, found: bytes) -> str:
+    at = max(0, text.find(found))
+    return f"…{text[max(0, at - _EXCERPT_BYTES) : at + len(found) + _EXCERPT_BYTES].decode(errors='replace')}…"
+
+
+def _evidence(audit_input: AuditInput, findings: Findings, driver: str) -> list[Operation]:
     """Return the driver's first successful request, by which the shrinker knows the vehicle."""
+    # Searching the history for each violation takes long, and only the first ones are listed.
+    if findings.violation_count != len(findings.violations):
+        return []
     own = (each for each in audit_input.history.operations if each.asked.get("driver_id") == driver and each.is_ok)
     first = next(own, None)
     return [] if first is None else [first]

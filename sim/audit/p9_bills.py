@@ -19,6 +19,7 @@ missing or not used (``tariff-lost``, ``tariff-outdated``).
 from collections import defaultdict
 from collections.abc import Iterator
 from fractions import Fraction
+from math import ceil
 from typing import NamedTuple
 
 from sim.audit.audit_input import AuditInput
@@ -68,6 +69,8 @@ class _Due(NamedTuple):
 def check_bills(audit_input: AuditInput, findings: Findings) -> None:
     """Check tariffs and bills."""
     log = read_operator_log(audit_input.history.path.with_name(FILE))
+    if audit_input.companies is not None:
+        log = audit_input.companies.revealed(log)
     check_tariffs(audit_input, [] if log is None else log["tariff"], findings)
     truths = {row.id: each for each, rows in sessions_by_transaction(audit_input).items() for row in rows}
     for database in audit_input.databases.values():
@@ -171,7 +174,8 @@ class _Node:
         if truth is not None and truth.end_ms is not None and bill.tariff_id is not None and has_right_clock:
             billed_s = sum(each.duration_s for each in periods if each.state in ("charging", "grace", "idle"))
             # The time of a clock that is ahead is replaced by the report's arrival, unless it has passed by then.
-            true_s = ((truth.left_ms or truth.end_ms) - truth.start_ms + max(0, truth.clock_skew_ms)) // 1000
+            # Rounded up, because a bill's periods begin and end at whole seconds.
+            true_s = ceil(((truth.left_ms or truth.end_ms) - truth.start_ms + max(0, truth.clock_skew_ms)) / 1000)
             if billed_s > true_s + _AT_ONCE_S:
                 yield "time-untrue", f"counts {billed_s} s, but the vehicle was plugged in for {true_s} s"
         if truth is not None and has_fee:
@@ -318,6 +322,8 @@ class _Node:
             kept = bill._asdict() | {name: parsed(bill.id, getattr(bill, name)) for name in _JSON_COLUMNS}
             if ERASED in (bill.reason or ""):
                 del kept["reason"]
+            if told.get("via"):  # a home's copy doesn't name the partner's operator
+                del kept["issued_by"]
             changes = [f"{name} {told.get(name)} to {now}" for name, now in kept.items() if told.get(name) != now]
             problems = [("bill-changed", f"has changed since it was shown: {', '.join(changes)}")] if changes else []
             self._report(bill, iter(problems))

@@ -3,8 +3,9 @@
 A line has five fields, separated by tabs:
 
 1. the virtual time in seconds
-2. the channel: ``response``, ``live`` or ``replay`` (the event stream), ``mqtt``, ``peer`` (a call between nodes)
-3. the node that sent it, the topic, or the node that was called
+2. the channel: ``response``, ``live`` or ``replay`` (the event stream), ``mqtt``, ``peer`` (a call between nodes), ``reply``
+   (the response to such a call, in runs with companies)
+3. the node that sent it, or the topic; between nodes, the one that received it
 4. the driver who received it; empty: anybody may
 5. the body or payload as it was sent, with spaces for line breaks
 """

@@ -51,6 +51,7 @@ PASSING = frozenset(
         "unknown-node",
         "misdirected",
         "unknown-point",
+        "no-agreement",
     }
 )
 """Temporary refusals: nothing was decided, and a retry may get another response."""

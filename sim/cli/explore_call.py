@@ -153,6 +153,8 @@ class Exploring:
         bugs = [bug for bug in (CATALOGUE if has_tariffs else bugs) if bug.needs_tariffs == has_tariffs]
         has_standbys = loaded.scenario.has_standbys
         bugs = [bug for bug in (CATALOGUE if has_standbys else bugs) if ("takeover" in bug.scenario) == has_standbys]
+        has_companies = bool(network.companies)
+        bugs = [bug for bug in (CATALOGUE if has_companies else bugs) if bug.needs_companies == has_companies]
         found: dict[str, BugResult] = {}
         with ExplorationDisplay(json=self.json) as display, closing(search.run(bugs)) as results:
             display.phase("bug", len(bugs))

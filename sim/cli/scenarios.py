@@ -2,6 +2,9 @@
 
 from sim.cli.terminal import JsonOption, console, foreseen, say
 
+_NAME_COLUMNS = 18
+"""Leaves 60 of a terminal's 80 for the summary. A longer name needs a shorter one."""
+
 
 def scenarios(json: JsonOption = False) -> None:
     """List the scenarios that come with Recarga.
@@ -16,7 +19,6 @@ def scenarios(json: JsonOption = False) -> None:
             for name, (summary, path) in shipped.items():
                 say(event="scenario", name=name, summary=summary, path=str(path))
             return
-        width = max(map(len, shipped))
         for name, (summary, _) in shipped.items():
-            console().print(f"{name:{width}}  {summary}")
+            console().print(f"{name:{_NAME_COLUMNS}}  {summary}")
         console().print("\nrecarga run NAME runs one, recarga show NAME prints it with all defaults.")

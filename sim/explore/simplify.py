@@ -24,6 +24,7 @@ _BASELINE: Json = {
     "meter_values_per_hour": 0.0,
     "grid_limits_per_hour": 0.0,
     "billing_acts_per_hour": 0.0,
+    "agreement_ends_per_hour": 0.0,
     "nuisance_per_hour": 0.0,
     "view_reads_per_hour": 0.0,
     "point_reads_per_hour": 0.0,

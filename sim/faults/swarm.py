@@ -34,6 +34,8 @@ tariffs             if the scenario names any, an operator publishes versions an
                     three quarters of the seeds a bill waits only 1 or 10 minutes for its station
 retention           if the scenario has ``network.keep_history_s``: in two thirds of the seeds the node is killed, or finds the
                     disk full, at 1 or 4 % of its writes to the archive; steps and files are small in some
+companies           if the scenario has any: in half of the seeds an operator ends an agreement 4 or 20 times an hour, and
+                    makes it again; no request passes through the HTTP API
 client timeout      the scenario's in half of the seeds, else at most 1 s or 0.6 s
 overload            in a tenth of the seeds mailboxes and batches hold one or two requests, disks are slow, and crowds
                     are frequent and large
@@ -117,6 +119,7 @@ _TOLD_LIMITS_PER_HOUR = {"meter_values_per_hour": 30.0, "grid_limits_per_hour": 
 _TOLD_LIMITS_SHARE = 0.25
 _BILLING_ACTS_PER_HOUR = (15.0, 40.0)
 _BILL_WAITS_S = (60, 60, 600, 86_400)
+_AGREEMENT_ENDS_PER_HOUR = (0.0, 0.0, 4.0, 20.0)
 _ARCHIVE_FAULT_SHARES = (0.0, 0.01, 0.04)
 _ARCHIVE_LIMITS = {"history_step_rows": (20, 200), "archive_events": (30, 1_000_000)}
 _FINAL_CRASHES_SHARE = 0.15
@@ -177,6 +180,9 @@ def swarm(data: Json, seed: int) -> Json:
     if scenario.tariffs:
         world["billing_acts_per_hour"] = randomness.stream("swarm", "billing_acts").choice(_BILLING_ACTS_PER_HOUR)
         world["limits"]["bill_wait_s"] = randomness.stream("swarm", "bill_wait").choice(_BILL_WAITS_S)
+    if scenario.network.companies:
+        world["through_api"] = False
+        world["agreement_ends_per_hour"] = randomness.stream("swarm", "agreements").choice(_AGREEMENT_ENDS_PER_HOUR)
     if scenario.network.keep_history_s:
         world["archive_fault_share"] = randomness.stream("swarm", "archive_faults").choice(_ARCHIVE_FAULT_SHARES)
         for name, values in _ARCHIVE_LIMITS.items():

@@ -13,6 +13,7 @@ from nodes.domain.amounts import minor_digits
 from nodes.domain.ids import owner_of, point_id, slug_from
 from nodes.domain.point import Terms
 from sim.engine.randomness import Randomness
+from sim.fleet.companies import Companies
 from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_kind, scattered_points
 from sim.fleet.popularity import PointGroup, choose
 from sim.fleet.power_sites import PowerSite
@@ -81,6 +82,8 @@ class City:
     """By point, also of stations."""
     prices: dict[str, PointPrices] = field(default_factory=dict)
     """Of the points that have a tariff."""
+    companies: Companies | None = None
+    """None: all nodes serve all drivers."""
     by_id: dict[str, CityPoint] = field(init=False)
     by_owner: dict[str, list[str]] = field(init=False)
     """Ids of each node's points."""
@@ -111,6 +114,10 @@ class City:
     def owners(self) -> list[str]:
         """Ids of the nodes that have points."""
         return [node_id for node_id in self.node_ids if node_id in self.by_owner]
+
+    def nodes_of(self, driver_id: str, destination: str | None) -> list[str]:
+        """Return the nodes that may know a driver by name. ``destination``: see ``Companies.home_of``."""
+        return self.node_ids if self.companies is None else self.companies.home_of(driver_id, destination).nodes
 
     def favourite(self, rng: Random) -> CityPoint:
         """Draw a point, weighted by popularity (Zipf)."""
@@ -174,6 +181,8 @@ def build_city(
     randomness.stream("popularity").shuffle(points)
     speaking_ocpp = _add_stations(network, randomness, files)
     city = City(network.node_ids, network.area, points, files, zipf_s, warnings, speaking_ocpp, sites)
+    if network.companies:
+        city.companies = Companies(network.companies, randomness)
     if any(kind.ocpp is not None for _, kind in network.charger_kinds()):
         chargers = [(city.by_id[each], kind.ocpp) for each, kind in kinds_of(network, city, randomness) if kind.ocpp]
         city.stations += (

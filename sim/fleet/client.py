@@ -293,6 +293,8 @@ class FleetClient:
         sent: those of the laboratory after the scenario's end, when simulated time stands still.
         """
         timed = replaced(request, is_timed=True)
+        if self.city.companies is not None:
+            node_id, timed = self.city.companies.through_home(node_id, timed)
         answering = self.target.ask(node_id, timed, timeout_ms or self.scenario.client.timeout_ms)
         invoke = _invoke_members(request, value, seen)
         if self._change_waiters and (changed := _changed_point(request)) is not None:

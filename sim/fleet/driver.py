@@ -59,7 +59,10 @@ class Driver:
         """Whether a server decided the last request."""
         self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle)
         self._node_index = plan.home
-        self._node_id = client.city.node_ids[plan.home % len(client.city.node_ids)]
+        companies = client.city.companies
+        self._home = None if companies is None else companies.home_of(self.id, plan.destination)
+        self._nodes = client.city.node_ids if self._home is None else self._home.nodes
+        self._node_id = self._nodes[plan.home % len(self._nodes)]
         self._observed: dict[str, ObservedVersion] = {}
         """Versions of the points in the driver's last search result."""
 
@@ -119,11 +122,18 @@ class Driver:
     def any_point(self) -> list[str]:
         """Draw a point by popularity that fits the vehicle, at the driver's site if there is one. Empty: none fits."""
         city, site = self.client.city, self.plan.site
-        if self.judge_price is not None and not self.plan.insists:
+        if self._home is not None or (self.judge_price is not None and not self.plan.insists):
             return city.choose(self.affordable(self._fitting_points()), 1, self.rng)
         if site is None and self.plan.connectors is None:
             return self.affordable([city.favourite(self.rng).id])
         return self.affordable(city.group(site=site, connectors=self.plan.connectors).choose(1, self.rng))
+
+    def permitted(self, ids: list[str]) -> list[str]:
+        """Return the points or nodes that belong to the driver's company or to its partners."""
+        companies = self.client.city.companies
+        if companies is None or self._home is None:
+            return ids
+        return [each for each in ids if companies.may_use(self._home, each)]
 
     def affordable(self, ids: list[str]) -> list[str]:
         """Return the points whose price the driver accepts."""
@@ -142,7 +152,7 @@ class Driver:
         """Return the points that fit the vehicle, at the driver's site if there is one."""
         by_id, site, connectors = self.client.city.by_id, self.plan.site, self.plan.connectors
         ids: Iterable[str] = by_id if site is None else site.points
-        return [each for each in ids if connectors is None or by_id[each].connector in connectors]
+        return self.permitted([each for each in ids if connectors is None or by_id[each].connector in connectors])
 
     def _finds_too_expensive(self) -> bool:
         """Whether the driver refuses the price at all points of the site, or without one at all that were considered."""
@@ -203,7 +213,7 @@ class Driver:
             ids = [each for each in ids if each in by_id and by_id[each].connector in plan.connectors]
         if plan.site is not None and (elsewhere or not plan.site.point_set.issuperset(ids)):
             ids = [each for each in ids if (each in plan.site.point_set) != elsewhere]
-        ids = self.affordable(ids)
+        ids = self.affordable(self.permitted(ids))
         if client.has_nodes:
             now_ms, usable = client.civil_ms(), set(ids)
             self._observed = {
@@ -291,9 +301,8 @@ class Driver:
         return (civil_ms - self.client.start_ms) / _MS
 
     def _use_next_node(self) -> None:
-        nodes = self.client.city.node_ids
         self._node_index += 1
-        self._node_id = nodes[self._node_index % len(nodes)]
+        self._node_id = self._nodes[self._node_index % len(self._nodes)]
 
 
 def _no_pause() -> Generator[Event, Any, None]:

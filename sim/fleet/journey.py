@@ -88,11 +88,12 @@ class Itinerary:
         node_id = rng.choice(self._other_nodes(self.stops[at - 1] if at else None))
         first = city.group(owner=node_id).choose(1, rng)
         others = city.group().choose(wanted - 1, rng, without=first)
-        return StopWish(start_ms, end_ms, (*first, *others))
+        return StopWish(start_ms, end_ms, (*first, *self._driver.permitted(others)))
 
     def _other_nodes(self, before: StopWish | None) -> list[str]:
         """Return the companies other than the previous stop's, or all if there is only one."""
         owners = list(self._driver.client.city.by_owner)
+        owners = self._driver.permitted(owners) or owners
         last = [] if before is None else [owner_of(point_id) for point_id in before.points[:1]]
         return [owner for owner in owners if owner not in last] or owners
 

@@ -101,6 +101,11 @@ class Plan:
         return f"driver-{self.vehicle}"
 
     @property
+    def destination(self) -> str | None:
+        """The point, or the node of the site, that the driver comes for; None: any."""
+        return self.station if self.site is None else self.site.node_id
+
+    @property
     def longest_wait_s(self) -> float:
         """How long the driver can wait for a charger without leaving late."""
         return max(0.0, self.stay_s - _SHORTEST_STAY_S)

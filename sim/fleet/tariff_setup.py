@@ -76,17 +76,22 @@ def _prices_of(node_id: str, file: Json) -> Iterator[tuple[str, PointPrices]]:
 
 
 def add_groups(city: City, scenario: Scenario, plans: Iterable[Plan]) -> None:
-    """Enter the drivers of classes and stations into their groups, at the nodes that have tariffs."""
-    groups: dict[str, list[str]] = {group: [] for group in groups_of(scenario)}
-    files = [file for file in city.files.values() if "tariffs" in file]
+    """Enter the drivers of classes and stations into their groups, at the nodes that have tariffs. A company knows only its
+    own drivers.
+    """
+    groups: dict[str, list[tuple[str, str | None]]] = {group: [] for group in groups_of(scenario)}
+    files = {node_id: file for node_id, file in city.files.items() if "tariffs" in file}
     if not groups or not files:
         return
     for plan in plans:
         if plan.group is not None:
-            groups[plan.group].append(plan.driver_id)
+            groups[plan.group].append((plan.driver_id, plan.destination))
     if (settings := scenario.network.stations).group is not None:
         own = (station for station in city.stations if station.ocpp is None)
-        groups[settings.group] += (each.driver_id(number) for each in own for number in settings.driver_numbers)
-    for file in files:
-        known = file.get("groups", {})
-        file["groups"] = known | {group: [*known.get(group, ()), *ids] for group, ids in groups.items()}
+        numbers = settings.driver_numbers
+        groups[settings.group] += ((each.driver_id(number), each.node_id) for each in own for number in numbers)
+    for node_id, file in files.items():
+        known = file["groups"] = dict(file.get("groups", {}))
+        for group, drivers in groups.items():
+            ids = (name for name, destination in drivers if node_id in city.nodes_of(name, destination))
+            known[group] = [*known.get(group, ()), *ids]

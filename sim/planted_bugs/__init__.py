@@ -10,6 +10,7 @@ from sim.planted_bugs import (
     durability,
     history,
     moves,
+    partners,
     points,
     privacy,
     sites,
@@ -35,6 +36,7 @@ CATALOGUE: tuple[PlantedBug, ...] = tuple(
         moves,
         history,
         standby,
+        partners,
     )
     for value in vars(module).values()
     if isinstance(value, PlantedBug)

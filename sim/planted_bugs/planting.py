@@ -53,7 +53,7 @@ class PlantedBug:
 
     name: str
     promise: str
-    """The promise that it breaks, ``P1`` to ``P13`` (docs/explanation/promises.md)."""
+    """The promise that it breaks, ``P1`` to ``P14`` (docs/explanation/promises.md)."""
     budget_seeds: int
     """Number of seeds within which the exploration must find it."""
     description: str
@@ -73,6 +73,8 @@ class PlantedBug:
 
     stations: Json = field(default_factory=dict, hash=False)
     """Members that replace those of the scenario's ``network.stations``, for a bug that a mix of stations hides."""
+    needs_companies: bool = False
+    """Whether only companies that are partners trigger it."""
 
     def provoked_in(self, data: Json) -> Json:
         """Return the scenario with the bug's stations, and its settings except those that it has itself."""
@@ -93,6 +95,7 @@ def planted_bug(
     settings: dict[str, Json] | None = None,
     also: dict[str, Replacement] | None = None,
     stations: Json | None = None,
+    needs_companies: bool = False,
 ) -> Callable[[Replacement], PlantedBug]:
     """Declare the decorated function as a bug that replaces the function at ``address``.
 
@@ -113,6 +116,7 @@ def planted_bug(
             needs_tariffs=needs_tariffs,
             settings=settings or {},
             stations=stations or {},
+            needs_companies=needs_companies,
         )
 
     return declare

@@ -9,6 +9,7 @@ from nodes.documents import DocumentError
 from sim.errors import MeasureError, ReportError
 from sim.measure.begun_windows import begun_share
 from sim.measure.columns import Operations, Tally
+from sim.measure.companies import company_charges
 from sim.measure.contention import concentration, fairness
 from sim.measure.drivers import drivers, places_of
 from sim.measure.economics import sites_economics
@@ -153,6 +154,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
         stations=stations,
         power=power,
         economics=economics,
+        companies=company_charges(scenario.network.companies, files.folder.nodes),
         notes=notes_of(files),
         diagrams=diagrams(files, promises, faults),
     )

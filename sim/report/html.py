@@ -21,7 +21,7 @@ from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
-from sim.report import answers, captions, economics, key_figures, power, stations, takeovers, wording
+from sim.report import answers, captions, companies, economics, key_figures, power, stations, takeovers, wording
 from sim.report.captions import WAY_PARTS
 from sim.report.charts import chart_data, drawings, first_charts
 from sim.report.figures.sequence import sequence_figures, step_time
@@ -115,6 +115,7 @@ SITES_MAX = 30
 FAULTS_MAX = 50
 """Faults shown."""
 _TITLES = {
+    "companies": "Companies",
     "power": "Power",
     "drivers": "Drivers",
     "occupancy": "Chargers",
@@ -128,6 +129,7 @@ _TITLES = {
 }
 """Sections in the order for planners, who ask about drivers and chargers."""
 _SERVERS_FIRST = (
+    "companies",
     "verdicts",
     "stations",
     "latency",
@@ -196,6 +198,7 @@ def _environment() -> Environment:
         "share": wording.share,
         "captions": captions,
         "station_words": stations,
+        "company_words": companies,
         "key_figures": key_figures,
         "outcomes": list(Outcome),
     }
@@ -258,6 +261,7 @@ def _sections(report: Report) -> list[str]:
     if has_only_stations:
         shown |= {"drivers": False, "latency": bool(report.latency_ms)}
     shown["power"] = bool(report.power)
+    shown["companies"] = bool(report.companies)
     shown["stations"] = report.stations is not None
     shown["races"] = any(diagram.kind in ("race", "trip") for diagram in report.diagrams)
     return [name for name in order if shown.get(name, True)]

@@ -6,6 +6,7 @@ from typing import Any
 from pydantic import BaseModel, ConfigDict
 
 from sim.measure.columns import Tally
+from sim.measure.companies import CompanyCharges
 from sim.measure.contention import Concentration, Fairness
 from sim.measure.drivers import Drivers
 from sim.measure.economics import SiteEconomics
@@ -137,7 +138,7 @@ class Report(BaseModel):
     explanation: str
     """The verdict's reasons."""
     promises: dict[str, Promise]
-    """The audit's result, for ``P1`` to ``P13``."""
+    """The audit's result, for ``P1`` to ``P14``."""
     generator: GeneratorHealth
     slo: list[LimitVerdict]
     """Limits of the scenario."""
@@ -189,6 +190,8 @@ class Report(BaseModel):
     """Power and energy of each site, over the whole run; also the tables ``sites`` and ``site_classes``."""
     economics: list[SiteEconomics] = []
     """A year of each site that has the key ``economics``."""
+    companies: list[CompanyCharges] = []
+    """With ``network.companies``: who charged where, and who owes whom."""
     notes: list[Note] = []
     """Limits and defaults that changed the figures, warnings first."""
     diagrams: list[Diagram] = []

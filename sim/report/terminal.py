@@ -16,7 +16,7 @@ from sim.audit.trimmed import NOT_CHECKED
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
-from sim.report import economics, power, stations
+from sim.report import companies, economics, power, stations
 from sim.report.answers import outage_words, shortage
 from sim.report.captions import first_faults
 from sim.report.model import Report
@@ -63,6 +63,7 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None) 
     requests = [_requests(report)] if report.operations or report.stations is None else []
     sections = [*_sites(report), *promises, *_limits(report), *_takeovers(report), *requests]
     sections += [*_contended(report), *_ocpp(report)]
+    sections += [_Section(*table, words=2) for table in companies.tables(report)]
     warnings, answers = [f"WARNING: {text}" for text in report.warnings], [*_answers(report), *_assumptions(report)]
     answers += [] if report.stations is None else [" ".join(stations.sentences(report.stations))]
     answers = [*economics.lines(report), *power.lines(report), *answers]

@@ -148,6 +148,12 @@ PROMISES: dict[str, PromiseText] = {
         "if the node can make room for it.",
         "the nodes overloaded no circuit",
     ),
+    "P14": PromiseText(
+        "Both companies' books agree",
+        "Every bill and credit for a partner's driver reaches that driver's company exactly once, and no company pays for a "
+        "charge that its driver didn't ask for.",
+        "the companies' books agreed",
+    ),
 }
 
 

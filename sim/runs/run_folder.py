@@ -100,6 +100,11 @@ class RunFolder:
         return self.path / "bills.jsonl"
 
     @property
+    def companies(self) -> Path:
+        """The company of each node and each driver."""
+        return self.path / "companies.json"
+
+    @property
     def received(self) -> Path:
         """What drivers, readers and subscribers of the broker received."""
         return self.path / "received.tsv.gz"

@@ -110,7 +110,8 @@ class VirtualRun:
     3. ``_heal``: end all faults, and wait until every node is up and has recovered.
     4. Liveness phase: resolve every request of unknown outcome (``LivenessPhase``).
     5. Convergence: send nothing and measure how long the views take to agree with their owners.
-    6. Read every view and every point, for the audit; ask for others' data as a stranger; then stop the nodes.
+    6. Read every view and every point, for the audit; ask for others' data as a stranger; wait until partners have
+       exchanged their bills; then stop the nodes.
     """
 
     def __init__(self, loaded: LoadedScenario, folder: RunFolder, command: str, on_progress: OnProgress) -> None:
@@ -169,14 +170,14 @@ class VirtualRun:
                 record.copy(key)
 
         world = VirtualWorld(self._scenario, self._fleet.city, self._folder.nodes, self._loop, on_gauges, on_copy)
-        received = ReceivedLog(self._folder.received, self._loop.time)
+        received = ReceivedLog(self._folder.received, self._loop.time, has_companies=world.partners is not None)
         world.record_received(received)
         rng = self._randomness.stream("billing_operator")
         billing = BillingOperator(self._scenario, self._fleet.city, world.hosts, received, rng)
         try:
             await world.start()
             await world.wait_until_ready(_WARM_UP_S * 0.9)
-            await world.stations.register(self._fleet.city.stations)
+            await world.set_up(self._fleet.city)
             await asyncio.sleep(-self._loop.time())  # the clock starts at -_WARM_UP_S, the scenario at 0
             client = self._fleet_client(history, power_log, world)
             record = RunRecord(self._loaded, self._fleet, client)
@@ -193,6 +194,8 @@ class VirtualRun:
             await self._final_view_reads(client)
             await liveness_phase.read_all_points()
             await world.visit_as_stranger(received)
+            if world.partners is not None:
+                await world.partners.drain()
             await world.stop()
             if self._fleet.city.stations:
                 self._folder.stations.write_bytes(orjson.dumps(world.stations.record(), option=orjson.OPT_INDENT_2))
@@ -204,6 +207,8 @@ class VirtualRun:
             raise
         finally:
             received.close()
+            if world.partners is not None:
+                self._folder.companies.write_bytes(orjson.dumps(world.partners.record(world.stations.card_places())))
             if self._scenario.virtual.billing_acts_per_hour:
                 self._folder.bills.write_bytes(billing.log)
             if world.stations.log:
@@ -254,6 +259,7 @@ class VirtualRun:
             )
         environment.process(self._misbehaving_client(client).run())
         billed = [self._loop.event_of(billing.run())] if self._scenario.virtual.billing_acts_per_hour else []
+        ending = [] if world.partners is None else [self._loop.event_of(world.partners.end_agreements(self._scenario))]
         healing = environment.process(self._heal(world, record, faults))
         # End: vehicles that have not finished unplug and leave.
         yield fleet | end
@@ -262,6 +268,9 @@ class VirtualRun:
         client.closing.succeed()
         yield fleet | environment.timeout(_UNPLUG_S)
         yield healing
+        if world.partners is not None:
+            yield from ending
+            yield self._loop.event_of(world.partners.agree())
         yield self._loop.event_of(world.stations.close())
         # Liveness phase. The operator comes first, because a point left out of service would look stuck.
         yield operating

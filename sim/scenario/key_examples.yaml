@@ -87,6 +87,7 @@
     meter_values_per_hour: 60
     grid_limits_per_hour: 1
     billing_acts_per_hour: 20
+    agreement_ends_per_hour: 2
     nuisance_per_hour: 60
     view_reads_per_hour: 600
     point_reads_per_hour: 60

@@ -53,6 +53,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network.sites[]", "tariff", _OWN_POINTS),
     **_each("network", "strategy keep_history_s", _WITH_NODES - {"remote"}),
     **_each("network", "stations", _WITH_NODES),
+    **_each("network", "companies", _VIRTUAL),
     **_each("network.power", f"{_POWER_KEYS} per_node", _ALL),
     **_each("network.power", "reserved_w", _WITH_NODES),
     **_each("network.sites[].power", _POWER_KEYS, _ALL),
@@ -76,7 +77,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each(
         "virtual", "meter_values_per_hour grid_limits_per_hour billing_acts_per_hour retirements_per_hour", _VIRTUAL
     ),
-    **_each("virtual", "archive_fault_share", _VIRTUAL),
+    **_each("virtual", "archive_fault_share agreement_ends_per_hour", _VIRTUAL),
     **_each("virtual", "view_reads_per_hour point_reads_per_hour settle_s cpu cores", _VIRTUAL),
     **_each("client", "timeout_ms retries_max", _WITH_NODES),
     **_each("client", "connections_max", _REAL),
@@ -184,11 +185,19 @@ def warnings_without_nodes(scenario: Scenario) -> list[str]:
     return [f"without nodes (--mode model) {what}: {names}" for what, names in found.items() if names]
 
 
+def refuse_companies(loaded: LoadedScenario) -> None:
+    """Raise ``DocumentError`` if the scenario has companies. For all modes but the virtual one."""
+    if loaded.scenario.network.companies:
+        message = "works in virtual runs only; use --mode virtual, or remove this key"
+        raise DocumentError([loaded.problem(("network", "companies"), message, on_key=True)])
+
+
 def check_local(loaded: LoadedScenario) -> None:
     """Check that a scenario can run on real processes. Raises ``DocumentError`` with every problem and its position.
 
     What it ignores is in ``ignored_keys``.
     """
+    refuse_companies(loaded)
     problems = []
     for at, fault in enumerate(loaded.scenario.faults):
         if fault.kind not in LOCAL_KINDS:
@@ -223,6 +232,7 @@ def _standby_problems(loaded: LoadedScenario) -> Iterator[Problem]:
 
 def check_remote(loaded: LoadedScenario) -> None:
     """Check that a scenario can run on nodes as they are. Raises ``DocumentError`` with every problem and its position."""
+    refuse_companies(loaded)
     scenario = loaded.scenario
     problems = [
         loaded.problem(("faults", at, "kind"), f"{fault.kind}: {_NO_REMOTE_FAULTS}")
@@ -275,6 +285,7 @@ def _stations_problems(loaded: LoadedScenario) -> list[Problem]:
 
 def check_central_system(loaded: LoadedScenario) -> None:
     """Check that a scenario can run against another central system. Raises ``DocumentError`` with every problem."""
+    refuse_companies(loaded)
     scenario, problems = loaded.scenario, []
     if not scenario.network.stations.per_node:
         message = "a ws:// target gets only stations, and there are none: set network.stations, or run station_load"

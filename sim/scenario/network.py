@@ -12,6 +12,7 @@ from nodes.domain.amounts import CURRENCY_PATTERN
 from nodes.domain.fields import Member
 from nodes.domain.point import Terms
 from nodes.responses.record_models import ModelOf
+from sim.scenario.companies import Company, check_companies
 from sim.scenario.power import NetworkPower, Power
 from sim.scenario.quantities import NOT_NODES, NodeId, ScenarioModel
 from sim.scenario.sites import NO_TARIFF, ChargerKind, Site, SiteChargers, TariffRef, area_around
@@ -73,6 +74,9 @@ class Network(ScenarioModel):
     nodes: Annotated[int, Field(ge=1, le=50)] | Annotated[list[NodeId], Field(min_length=1, max_length=50)] = 3
     """Number of nodes (``server1``, ``server2``, …), or their ids. Default with ``sites``: the nodes that these name;
     with ``power``: 1."""
+    companies: Annotated[list[Company], Field(max_length=50)] = []
+    """Companies that compete and are partners, in virtual runs (docs/guides/simulate_companies.md). Default: all nodes serve
+    all drivers."""
     sites: Annotated[list[Site], Field(max_length=10_000)] = []
     """Places with their own chargers and their own demand."""
     points_per_node: Annotated[int, Field(ge=1, le=POINTS_MAX)] | None = 20
@@ -203,4 +207,5 @@ class Network(ScenarioModel):
         for node in self.points_files:
             if node not in ids:
                 raise ValueError(f"points_files.{node}: there is no such node; there are {', '.join(ids)}")
+        check_companies(self.companies, ids)
         return self

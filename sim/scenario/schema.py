@@ -273,6 +273,8 @@ class Scenario(ScenarioModel):
             raise ValueError("network.stations.ramp_s: expected at most time.duration_s")
         if self.network.stations.per_node * self.network.stations.connectors > 2 * POINTS_MAX:
             raise ValueError(f"network.stations.per_node: expected at most {2 * POINTS_MAX} connectors")
+        if self.network.companies and self.virtual.through_api:
+            raise ValueError("virtual.through_api: expected false with network.companies: simulated nodes have no keys")
         if self.network.strategy == "none" and self._may_end_nodes():
             raise ValueError("network.strategy: none plays without faults: a node could not be started again")
         return self

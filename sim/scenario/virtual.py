@@ -90,6 +90,9 @@ class Virtual(ScenarioModel):
     billing_acts_per_hour: PerHour = 0
     """How often an operator reads bills, and then publishes a random version of a tariff, changes the groups, corrects or
     refunds a bill, or assigns energy that fitted no charge."""
+    agreement_ends_per_hour: PerHour = 0
+    """With ``network.companies``: how often an operator ends the agreement with a partner's node, and makes it again within
+    10 minutes."""
     nuisance_per_hour: PerHour = 0
     """How often a misbehaving client sends unusual requests: a window that begins now, a reused idempotency key,
     another driver's reservation, an outdated version."""

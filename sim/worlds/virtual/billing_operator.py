@@ -98,7 +98,7 @@ class BillingOperator:
     async def _regroup(self, node_id: str) -> None:
         for group in await self._items(node_id, "/v1/groups"):
             self._drivers.update(dict.fromkeys(group["drivers"]))
-            drivers = [each for each in self._drivers if self._rng.random() < _GROUPS_SHARE]
+            drivers = [each for each in self._drivers_at(node_id) if self._rng.random() < _GROUPS_SHARE]
             await self._ask(node_id, "PUT", f"/v1/groups/{group['name']}", {"drivers": drivers})
 
     async def _correct(self, node_id: str) -> None:
@@ -108,7 +108,7 @@ class BillingOperator:
         rng = self._rng
         changes: tuple[Json, ...] = (
             {"energy_wh": rng.randint(0, 2 * bill["energy_wh"] + 500)},
-            {"driver_id": rng.choice(list(self._drivers))},
+            {"driver_id": rng.choice(self._drivers_at(node_id) or ["stranger"])},
             {"refund_minor": rng.randint(1, max(1, bill["incl_minor"]))},
             {"is_free": True},
         )
@@ -125,6 +125,10 @@ class BillingOperator:
         station_id, report = self._rng.choice(reports)
         energy_wh = report["energy_wh"] or self._rng.randint(1, 5_000)
         is_added = bill["session_id"] is not None and bill["place"]["station_id"] == station_id
+        if (
+            not is_added and "@" in bill["driver_id"]
+        ):  # the driver's company hasn't authorized that, and would refuse it
+            return
         payer = {"session_id": bill["session_id"]} if is_added else {"driver_id": bill["driver_id"]}
         asked = {"assigned_wh": energy_wh} | ({} if is_added else payer)
         path = f"/v1/stations/{station_id}/unassigned/{report['number']}/assign"
@@ -132,12 +136,25 @@ class BillingOperator:
 
     async def _read_as_driver(self, node_id: str) -> None:
         """Read a driver's bills and a quote, in which P12 then searches for others' data."""
-        driver_id, point = self._rng.choice([*self._drivers, "stranger"]), self._rng.choice(self._city.points)
-        for path in ("/v1/bills", f"/v1/points/{point.id}/quote"):
-            if body := await self._ask(node_id, "GET", f"{path}?{urlencode({'driver_id': driver_id})}"):
+        driver_id, point = (
+            self._rng.choice([*self._drivers_at(node_id), "stranger"]),
+            self._rng.choice(self._city.points),
+        )
+        query = urlencode({"driver_id": driver_id})
+        paths = [f"/v1/bills?{query}", f"/v1/points/{point.id}/quote?{query}"]
+        if self._city.companies is not None:  # without a token, the node would ask other companies by name
+            paths = [f"{paths[0]}&node={node_id}"]
+        for path in paths:
+            if body := await self._ask(node_id, "GET", path):
                 self._received.on_response(node_id, driver_id, orjson.dumps(body))
                 for bill in body.get("items", ()):
                     self._show(bill)
+
+    def _drivers_at(self, node_id: str) -> list[str]:
+        """Return the drivers that bills have shown so far; with companies, only those of the node's own."""
+        if (companies := self._city.companies) is None:
+            return list(self._drivers)
+        return [each for each in self._drivers if companies.homes.get(each) is companies.of_node[node_id]]
 
     def _some_bill(self, node_id: str) -> Json | None:
         """Return one of the last bills that a node has shown."""
@@ -154,7 +171,9 @@ class BillingOperator:
                 self._show(bill)
 
     def _show(self, bill: Json) -> None:
-        if self._shown.get(bill["id"]) != bill:
+        if bill.get("via"):  # a home's copy has a name, which the operator of the bill's owner must not use
+            self._write("bill", bill=bill)
+        elif self._shown.get(bill["id"]) != bill:
             self._shown[bill["id"]] = bill
             self._drivers[bill["driver_id"]] = None
             self._write("bill", bill=bill)

@@ -1,7 +1,7 @@
 """A simulated machine: the node's process starts, crashes and restarts, while disk and clock persist."""
 
 import asyncio
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from random import Random
@@ -17,6 +17,7 @@ from nodes.points.site_entries import SiteEntry
 from nodes.points.tariff_entries import CatalogEntries
 from nodes.ports import Buggify, never
 from nodes.requests.request import Request
+from nodes.responses.answer import Answer
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.engine.simulated_process import SimulatedProcess
@@ -130,6 +131,8 @@ class SharedServices:
     """Called when a process that has lost its lock still acts, with its node and what it did."""
     on_peer_request: Callable[[str, Request], None] = lambda _node_id, _request: None
     """See ``VirtualPeers.on_request``."""
+    on_peer_answer: Callable[[str, Request, Answer], None] | None = None
+    """See ``VirtualPeers.on_answer``."""
 
 
 class Host:
@@ -323,6 +326,7 @@ class Host:
             self.id, shared.connections, shared.addresses.find, requests_max=requests_max, machine=machine
         )
         peers.on_request = shared.on_peer_request
+        peers.on_answer = shared.on_peer_answer
         node = Node(
             config,
             self.clock,
@@ -428,3 +432,20 @@ class Host:
         if self.disk.cpu is not None:
             self.disk.cpu.clear()
         shared.connections.break_all(self.machine)
+
+
+_ANSWER_S = 5.0
+"""How long an operator waits for a response before asking again."""
+_POLL_S = 1.0
+
+
+async def until_done(hosts: Mapping[str, Host], node_id: str, act: Callable[[Node], Coroutine[Any, Any, T]]) -> T:
+    """Repeat an operator's act in a node's process until it is done: the node may be down, or crash meanwhile."""
+    while True:
+        host = hosts[node_id]
+        if host.is_listening and host.node is not None:
+            task = host.spawn(act(host.node))
+            await asyncio.wait([task], timeout=_ANSWER_S)
+            if task.done() and not task.cancelled() and not isinstance(task.exception(), StoreError):
+                return task.result()
+        await asyncio.sleep(_POLL_S)

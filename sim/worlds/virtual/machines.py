@@ -8,7 +8,7 @@ from shutil import rmtree
 
 import orjson
 
-from nodes.config import NodeConfig, Strategy
+from nodes.config import Metering, NodeConfig, Strategy
 from nodes.documents import parse_document
 from nodes.points.points_file import points_file_of
 from sim.archives import FOLDER
@@ -199,6 +199,8 @@ class Machines:
         strategy = Strategy.MAILBOX if wanted == "none" else Strategy(wanted)
         schedulers = own_schedulers(self._city, node_id)
         config = NodeConfig(node_id, cluster=CLUSTER, limits=limits, strategy=strategy, schedulers=schedulers)
+        if scenario.network.companies:  # vehicles at points without a station are their own meters
+            config = replace(config, metering=Metering.DRIVERS)
         if (keep_s := scenario.network.keep_history_s) is not None:
             config = replace(config, keep_history_s=keep_s, archive=self._folder / FOLDER)
         document = parse_document(orjson.dumps(self._city.files[node_id]).decode(), f"{node_id}.points.json")

@@ -39,6 +39,8 @@ class VirtualPeers:
         """``machine`` is the machine's name, if it differs from the node's id."""
         self.on_request: Callable[[str, Request], None] = lambda _node_id, _request: None
         """Called with every request that is sent, and its receiver."""
+        self.on_answer: Callable[[str, Request, Answer], None] | None = None
+        """Called with this node's id, a request, and the response that has arrived."""
         self._node_id = node_id
         self._machine = machine or node_id
         self._connections = connections
@@ -74,6 +76,8 @@ class VirtualPeers:
                 raise PeerTimeout(node_id, error.reason) from error
             if cpu is not None:
                 await cpu.turn()
+            if self.on_answer is not None:
+                self.on_answer(self._node_id, request, answer)
             return answer
 
     async def close(self) -> None:

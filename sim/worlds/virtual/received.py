@@ -25,7 +25,16 @@ from nodes.history.personal_data import EXPORTED, export_driver
 from nodes.node import Node
 from nodes.ports import JournalEvent, Message
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import BookingKind, ReadBookings, ReadPoint, ReadReservation, ReadSession, ReadTrip, Request
+from nodes.requests.request import (
+    BookingKind,
+    Ping,
+    ReadBookings,
+    ReadPoint,
+    ReadReservation,
+    ReadSession,
+    ReadTrip,
+    Request,
+)
 from nodes.responses.answer import Answer
 from sim.fleet.client import LONG_TIMEOUT_MS
 from sim.worlds.virtual.node_adapter import NodeAdapter
@@ -46,7 +55,9 @@ _TEXTS_AT_ONCE = 256
 class ReceivedLog:
     """Writes the file. Call ``close`` at the end."""
 
-    def __init__(self, path: Path, now_s: Callable[[], float]) -> None:
+    def __init__(self, path: Path, now_s: Callable[[], float], *, has_companies: bool = False) -> None:
+        self._has_companies = has_companies
+        """Whether nodes must keep drivers' names from each other, so that all their calls matter."""
         self._file = gzip.GzipFile(path, "wb", compresslevel=1, mtime=0)
         self._now_s = now_s
         self._texts: list[tuple[float, bytes, str, str, bytes, bool]] = []
@@ -73,11 +84,20 @@ class ReceivedLog:
         self._add(b"mqtt", message.topic, "", message.payload, if_rare=True)
 
     def on_peer_request(self, node_id: str, request: Request) -> None:
-        """Record what a node sends to another, as HTTP: all that is sent for a caller, and the first of each other kind."""
+        """Record what a node sends to another, as HTTP: all that is sent for a caller, and the first of each other kind.
+
+        Between companies, only pings are left out.
+        """
         self._sent[type(request.action)] += 1
-        if request.caller is not None or self._sent[type(request.action)] <= _ALIKE_MAX:
+        is_wanted = request.caller is not None or (self._has_companies and not isinstance(request.action, Ping))
+        if is_wanted or self._sent[type(request.action)] <= _ALIKE_MAX:
             http = http_request(request, LONG_TIMEOUT_MS)
             self._add(b"peer", node_id, "", f"{http.method} {http.path} {http.headers} ".encode() + http.body)
+
+    def on_peer_answer(self, node_id: str, request: Request, answer: Answer) -> None:
+        """Record the response that a node gets from another."""
+        if not isinstance(request.action, Ping):
+            self._add(b"reply", node_id, "", answer.body)
 
     def watch(self, node: Node) -> None:
         """Record a node's event stream from now on."""

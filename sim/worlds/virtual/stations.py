@@ -3,10 +3,12 @@
 import asyncio
 from collections.abc import Mapping
 from contextlib import suppress
+from functools import partial
 from io import BytesIO
 from random import Random
 
 from nodes.domain.stations.station import Card, Registration
+from nodes.node import Node
 from nodes.ports import Clock
 from nodes.stations.operator import StationOperator
 from sim.charger.measuring import MessageLog
@@ -14,22 +16,21 @@ from sim.charger.station import Station
 from sim.engine.loop import VirtualLoop
 from sim.fleet.city import CityStation
 from sim.fleet.client import FleetClient
+from sim.fleet.companies import Companies
 from sim.fleet.power_sites import PowerSite
+from sim.fleet.station_drivers import StationDriver
 from sim.history import Json
 from sim.scenario.schema import Scenario
 from sim.worlds.stations import StationAccount, StationFleet, account_of
 from sim.worlds.virtual.clock import VirtualClock
-from sim.worlds.virtual.host import Host
+from sim.worlds.virtual.host import Host, until_done
 from sim.worlds.virtual.network import Network
 from sim.worlds.virtual.site_world import SiteWorld, sites_of_stations
 from sim.worlds.virtual.station_connections import StationConnections
 from sim.worlds.virtual.station_watch import StationWatch
 
-_REGISTER_S = 5.0
-"""How long the operator waits for a response before asking again."""
 _DELIVERY_S = 3_600.0
 """How long stations have to deliver everything after the last fault. They repeat a failed message within a minute."""
-_POLL_S = 1.0
 _ANSWERED_SHARE = 0.7
 """Share of broken connections on which the node has handled the last message. The station sends it again."""
 
@@ -57,31 +58,29 @@ class VirtualStations(StationFleet):
         self.log: list[str] = []
         """What has happened at the stations, and all their messages."""
 
-    async def register(self, places: list[CityStation]) -> None:
-        """Let the nodes accept all stations and the cards of their drivers."""
+    async def register(self, places: list[CityStation], companies: Companies | None = None) -> None:
+        """Let the nodes accept all stations and the cards of their drivers. A company has only its own drivers' cards."""
         self._accounts = [account_of(place, self._settings) for place in places]
         for account in self._accounts:
-            await self._until_done(account)
+            own = account.place.node_id
+            drivers: dict[str, list[StationDriver]] = {own: []}
+            for driver in account.drivers:
+                for node_id in [own] if companies is None else companies.home_of(driver.id, own).nodes:
+                    drivers.setdefault(node_id, []).append(driver)
+            for node_id, known in drivers.items():
+                await until_done(self._hosts, node_id, partial(self._register_at, account.place, known))
 
-    async def _until_done(self, account: StationAccount) -> None:
-        """Repeat the registration until it is done: the node may crash meanwhile."""
-        while True:
-            host = self._hosts[account.place.node_id]
-            if host.is_listening:
-                task = host.spawn(self._register_at(host, account))
-                await asyncio.wait([task], timeout=_REGISTER_S)
-                if task.done():
-                    return task.result()
-            await asyncio.sleep(_POLL_S)
+    def card_places(self) -> dict[str, str]:
+        """Return, by card, the node of the station at which its driver shows it."""
+        return {driver.card: each.place.node_id for each in self._accounts for driver in each.drivers if driver.card}
 
-    async def _register_at(self, host: Host, account: StationAccount) -> None:
-        node, place = host.node, account.place
-        assert node is not None
+    async def _register_at(self, place: CityStation, drivers: list[StationDriver], node: Node) -> None:
         operator = StationOperator(node.stations, node.actor, node.clock)
-        connectors = {str(number): point.id for number, point in enumerate(place.points, 1)}
-        answer = await operator.put(place.id, Registration.ACCEPTED, connectors, None)
-        assert answer.status == 200, answer.body
-        for driver in account.drivers:
+        if node.id == place.node_id:
+            connectors = {str(number): point.id for number, point in enumerate(place.points, 1)}
+            answer = await operator.put(place.id, Registration.ACCEPTED, connectors, None)
+            assert answer.status == 200, answer.body
+        for driver in drivers:
             if driver.card is not None:
                 await operator.put_card(Card(id_tag=driver.card, driver_id=driver.id, created_ms=node.clock.now_ms()))
 

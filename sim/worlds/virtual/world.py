@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
+from nodes.node import Node
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.faults.plan import plan_faults
@@ -22,6 +23,7 @@ from sim.worlds.virtual.forger import Forger
 from sim.worlds.virtual.host import Host, SharedServices
 from sim.worlds.virtual.machines import CLUSTER, Machines
 from sim.worlds.virtual.network import Addresses, Chance, Network
+from sim.worlds.virtual.partners import PartnerOperators
 from sim.worlds.virtual.peers import VirtualTarget
 from sim.worlds.virtual.received import ReceivedLog
 from sim.worlds.virtual.site_world import add_meters
@@ -84,6 +86,7 @@ class VirtualWorld:
             self.hosts, self._connections, Chance(scenario.seed, "repeats"), repeat_share=virtual.repeat_share
         )
         self.stations = VirtualStations(scenario, loop, self.network, self.hosts)
+        self.partners = None if city.companies is None else PartnerOperators(city.companies, self.hosts)
         self._connections.on_exit = self.stations.connections.break_all
         forger = Forger(self.broker, city, randomness, CLUSTER)
         self.fault_injector = FaultInjector(self.machines, self.network, self.broker, forger)
@@ -98,6 +101,13 @@ class VirtualWorld:
         self.target.on_answer = log.on_answer
         self.broker.on_message = log.on_message
         self._shared.on_boot, self._shared.on_peer_request = log.watch, log.on_peer_request
+        if (partners := self.partners) is not None:
+
+            def watch(node: Node) -> None:
+                log.watch(node)
+                partners.watch(node)
+
+            self._shared.on_boot, self._shared.on_peer_answer = watch, log.on_peer_answer
 
     async def start(self) -> None:
         """Start all nodes."""
@@ -112,6 +122,12 @@ class VirtualWorld:
             if self.loop.time() > deadline_s:
                 raise NotReadyError(f"{', '.join(behind)} did not learn of all {total} points within {within_s:.0f} s")
             await asyncio.sleep(_POLL_S)
+
+    async def set_up(self, city: City) -> None:
+        """Let the operators make their agreements, and register stations and cards."""
+        if self.partners is not None:
+            await self.partners.agree()
+        await self.stations.register(city.stations, city.companies)
 
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Begin a fault, wait for ``hold``, and end the fault."""
@@ -168,6 +184,8 @@ class VirtualWorld:
         counted = self.counts + self.network.counts + disks + Counter(messages=self.network.messages)
         starts = sum(host.starts for host in self.machines.all.values())
         counted.update(self.stations.figures())
+        if self.partners is not None and self.partners.ended:
+            counted["agreement_end"] = self.partners.ended
         return {**dict(sorted(counted.items())), "starts": starts, "buggified": self.injected_faults.counts.total()}
 
     def _on_commit(self, host: Host, takes_s: float) -> None:

@@ -21,10 +21,12 @@ from sim.worlds.virtual.disk import ClosedDatabase
 _SMALL = ["time.duration_s=2400", "network.nodes=2", "fleet.vehicles=12", "virtual.billing_acts_per_hour=60"]
 
 
-def erase_all_who_pay(path: Path) -> None:
+def erase_all_who_pay(path: Path, condition: str = "true") -> None:
     engine = open_engine(path, FLEETING)
     with closing(ClosedDatabase(path, path.stem, 1)) as database, engine.connect() as connection:
-        for name in connection.exec_driver_sql("select distinct driver_id from bill").scalars().all():
+        for name in (
+            connection.exec_driver_sql(f"select distinct driver_id from bill where {condition}").scalars().all()
+        ):
             erasure = Erasure(
                 id=f"erasure:{name_digest(name)} 0", until_ms=MS_MAX, card_digests=(), secret=f"{path} {name}"
             )

@@ -1,0 +1,82 @@
+"""Reads ``companies.json``, and undoes what homes hide from their partners, so that most checks need not know of companies."""
+
+import hmac
+import re
+from collections import defaultdict
+from dataclasses import dataclass, replace
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+import orjson
+
+from sim.audit.databases import Database
+from sim.audit.erasures import substituted
+from sim.audit.history import Operation
+from sim.errors import AuditError
+
+FILE = "companies.json"
+_NOT_FOUND = 404
+_HIDDEN = re.compile(r"C[A-Z2-7]{19}@[a-z0-9-]+|^[0-9a-f]{32}(?=\n|$)")
+"""A contract's id, or the keyed hash of an idempotency key. A stored key is followed by its caller."""
+
+
+@dataclass(frozen=True)
+class Companies:
+    """The members of the file."""
+
+    nodes: dict[str, str]
+    """The company of each node."""
+    homes: dict[str, str]
+    """The company of each driver."""
+    keys: dict[str, str]
+    """The driver of each idempotency key."""
+    cards: dict[str, str]
+    """By card: the node at whose station it is shown."""
+    contracts: dict[str, list[str]]
+    """Driver, partner and secret of each contract that any process has had. The databases lack those of erased drivers."""
+    drained_ms: dict[str, int]
+    """Each node's clock when the run stopped waiting for the exchange of bills. Empty: it didn't get that far."""
+
+    def revealed(self, value: Any) -> Any:
+        """Return rows or JSON data with names in place of contract ids, and with the drivers' own idempotency keys."""
+        return substituted(value, _HIDDEN, self._originals)
+
+    def is_search(self, operation: Operation) -> bool:
+        """Whether a partner has found no such booking of the driver. P5 checks that response, but P4 doesn't.
+
+        Each node of the driver's company asks in turn under its own contract, or without a key if it has none. So there are
+        several such responses for one key, or none is stored.
+        """
+        owner = (operation.point or "").partition(".")[0]
+        return operation.status == _NOT_FOUND and self.nodes.get(owner) != self.nodes.get(operation.node or "")
+
+    @cached_property
+    def _originals(self) -> dict[str, str]:
+        keys_of: defaultdict[str, list[str]] = defaultdict(list)
+        for key, driver_id in self.keys.items():
+            keys_of[driver_id].append(key)
+        originals = {}
+        for contract_id, (driver_id, _, secret) in self.contracts.items():
+            originals[contract_id] = driver_id
+            for key in keys_of[driver_id]:
+                originals[hmac.new(secret.encode(), key.encode(), "sha256").hexdigest()[:32]] = key
+        return originals
+
+
+def without_searches(database: Database) -> Database:
+    """Return a database without the stored responses to which ``Companies.is_search`` applies."""
+    return replace(
+        database, answers=[row for row in database.answers if row.status != _NOT_FOUND or "@" not in row.key]
+    )
+
+
+def read_companies(folder: Path) -> Companies | None:
+    """Read the file of a run's folder; None: the run had no companies. Raises ``AuditError``."""
+    path = folder / FILE
+    try:
+        return Companies(**orjson.loads(path.read_bytes()))
+    except FileNotFoundError:
+        return None
+    except (OSError, ValueError, TypeError) as error:
+        raise AuditError(f"{path}: {type(error).__name__}: {error}") from error

@@ -1,0 +1,40 @@
+"""P12, continued: what a company may learn of another's drivers.
+
+All that a node receives from other nodes, and all rows of its database, are searched as text. Reported as
+``name-reached-partner``, and the same for ``key``, ``card``, ``token`` and ``contract``.
+"""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+from sim.archives import attach_archive
+from sim.audit.audit_input import AuditInput
+from sim.audit.companies import Companies
+from sim.databases import open_read_only
+
+Confined = dict[bytes, tuple[str, str, set[str]]]
+"""Words that only some companies may know: each with its kind, its driver if it has one, and the nodes of these companies."""
+
+
+def confined_words(audit_input: AuditInput, companies: Companies) -> Confined:
+    """Return the tokens, names, idempotency keys, contract ids and cards of a run."""
+    nodes = companies.nodes
+    nodes_of = {name: {node_id for node_id in nodes if nodes[node_id] == name} for name in nodes.values()}
+    homes = {name: nodes_of[company] for name, company in companies.homes.items()}
+    words = {f"token-for-{node_id}": ("token", "", nodes_of[company]) for node_id, company in nodes.items()}
+    words |= {name: ("name", name, home) for name, home in homes.items()}
+    words |= {key: ("key", name, homes[name]) for key, name in companies.keys.items()}
+    for contract_id, (name, partner, _) in companies.contracts.items():
+        words[contract_id.partition("@")[0]] = "contract", name, homes[name] | nodes_of[nodes[partner]]
+    for card, name in () if audit_input.stations is None else audit_input.stations.cards.items():
+        words[card] = "card", name, homes[name] | nodes_of[nodes[companies.cards[card]]]
+    return {word.encode(): each for word, each in words.items()}
+
+
+def stored_texts(path: Path) -> Iterator[bytes]:
+    """Yield every row of a database, archived events included, with the name of its table."""
+    with open_read_only(path) as connection:
+        attach_archive(path, connection)
+        for (table,) in connection.execute("SELECT name FROM sqlite_master WHERE type = 'table'").fetchall():
+            for row in connection.execute(f'SELECT * FROM "{table}"'):  # noqa: S608 - the database's own names
+                yield " ".join(map(str, (table, *row))).encode()

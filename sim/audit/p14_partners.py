@@ -1,0 +1,114 @@
+"""P14: both companies' books agree.
+
+- ``entry-missing``, ``entry-twice``, ``entry-differs``: a bill or credit for a contract isn't in its owner's feed exactly once,
+  with its amount and currency.
+- ``entry-unexplained``, ``feed-gap``: the feed has something that is no bill, or its sequence isn't 1, 2, 3, …
+- ``copy-missing``, ``copy-twice``, ``copy-differs``: the home doesn't have an entry exactly once, with its amount, currency and
+  month. Entries may be missing if they were issued after the run had stopped waiting, or if it was interrupted.
+- ``copy-unexplained``: the home has a bill that its owner lacks.
+- ``bill-invented``: the driver has neither asked for the point nor charged there by card, or the booking is another's.
+- ``bill-disputed``: the home has refused or disputed a bill that isn't invented.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator
+
+from sim.audit.audit_input import AuditInput
+from sim.audit.bill_rows import BillRow, PartnerBillRow
+from sim.audit.companies import Companies
+from sim.audit.verdicts import Findings
+
+_ANYWHERE = "near"
+"""In place of a point, for a stop that names only a place."""
+_IN_COPY = ("sequence", "month", "contract_id", "point_id", "credits", "currency", "incl_minor")
+
+_Problems = Iterator[tuple[str, str]]
+"""Checks that fail, and how."""
+
+
+def check_partners(audit_input: AuditInput, findings: Findings) -> None:
+    """Check promise P14."""
+    companies = audit_input.companies
+    if companies is None:
+        findings.notes.append("there were no companies")
+        return
+    # By home, or by owner, and the bill's id. The two are the same for all rows of one bill.
+    bills: dict[tuple[str, str], BillRow] = {}
+    entries: defaultdict[tuple[str, str], list[PartnerBillRow]] = defaultdict(list)
+    copies: defaultdict[tuple[str, str], list[PartnerBillRow]] = defaultdict(list)
+    for node_id, books in audit_input.raw_books.items():
+        for bill in books.bills or ():
+            if bill.driver_id in companies.contracts:
+                bills[bill.driver_id.partition("@")[2], bill.id] = bill
+        feeds: defaultdict[str, list[int]] = defaultdict(list)
+        for row in books.partner_bills:
+            if row.is_payable:
+                copies[node_id, row.bill_id].append(row)
+            else:
+                entries[row.partner, row.bill_id].append(row)
+                feeds[row.partner].append(row.sequence)
+        for home, numbers in feeds.items():
+            if sorted(numbers) != list(range(1, len(numbers) + 1)):
+                findings.violated("feed-gap", None, f"the bills of {node_id} for {home} are numbered {sorted(numbers)}")
+    wanted = set(_wanted(audit_input))
+    for key in sorted({*bills, *entries, *copies}):
+        findings.checked += 1
+        found, rows = bills.get(key), [*entries[key], *copies[key]]
+        problems = list(_wrong_rows(companies, found, entries[key], copies[key]))
+        if found is not None:
+            problems += _wrong_judgement(audit_input, companies.revealed(found), wanted, rows)
+        for check, text in problems:
+            asked = [] if found is None else audit_input.askers(found.session_id or "", found.reservation_id or "")
+            message, facts = f"{key[1]}, for a driver of {key[0]}, {text}", map(str, rows)
+            findings.violated(check, (found or rows[0]).point_id, message, operations=asked, facts=facts)
+
+
+def _wrong_rows(
+    companies: Companies, bill: BillRow | None, entries: list[PartnerBillRow], copies: list[PartnerBillRow]
+) -> _Problems:
+    """Compare a bill with its entries at the owner, and with its copies at the home."""
+    if bill is None:
+        yield "entry-unexplained" if entries else "copy-unexplained", "isn't among its owner's bills"
+        return
+    is_due = bill.issued_ms < companies.drained_ms.get(bill.id.partition(".")[0], 0)
+    if not entries:
+        yield "entry-missing", "isn't in its owner's feed"
+    elif not copies and is_due:
+        yield "copy-missing", "hasn't reached the driver's company"
+    if len(entries) > 1:
+        yield "entry-twice", f"is in its owner's feed {len(entries)} times"
+    if len(copies) > 1:
+        yield "copy-twice", f"is in the books of the driver's company {len(copies)} times"
+    for entry in entries[:1]:
+        if (entry.incl_minor, entry.currency) != (bill.incl_minor, bill.currency):
+            yield "entry-differs", f"is for {bill.incl_minor} {bill.currency}, but its entry isn't"
+        for copy in copies[:1]:
+            if different := [name for name in _IN_COPY if getattr(copy, name) != getattr(entry, name)]:
+                yield "copy-differs", f"differs between the two companies in {', '.join(different)}"
+
+
+def _wrong_judgement(
+    audit_input: AuditInput, bill: BillRow, wanted: set[tuple[str, str]], rows: list[PartnerBillRow]
+) -> _Problems:
+    """The home accepts exactly the bills that its driver has caused. ``bill`` has the driver's name."""
+    booking = audit_input.sessions.get(bill.session_id or "") or audit_input.reservations.get(bill.reservation_id or "")
+    has_asked = (bill.driver_id, bill.point_id) in wanted or (bill.driver_id, _ANYWHERE) in wanted
+    objection = next((row.dispute or "refused" for row in rows if row.is_refused or row.dispute), None)
+    if not has_asked or booking is None or booking.driver_id != bill.driver_id:
+        verdict = "hasn't objected" if objection is None else f"has objected: {objection}"
+        yield "bill-invented", f"is for nothing that {bill.driver_id} did at {bill.point_id}; the company {verdict}"
+    elif objection is not None:
+        yield "bill-disputed", f"is for what {bill.driver_id} did at {bill.point_id}, but is disputed: {objection}"
+
+
+def _wanted(audit_input: AuditInput) -> Iterator[tuple[str, str]]:
+    """Yield each driver with the points that they have asked for, or at which they have charged."""
+    for operation in audit_input.history.operations:
+        driver_id = operation.asked.get("driver_id", "")
+        if operation.f in ("reserve", "start"):
+            yield driver_id, operation.point or ""
+        elif operation.f == "trip":
+            for stop in operation.asked["stops"]:
+                yield from ((driver_id, each) for each in stop.get("any_of") or [stop.get("point_id", _ANYWHERE)])
+    if (stations := audit_input.stations) is not None:
+        yield from ((stations.driver_of(each) or "", each.point) for each in stations.transactions)

@@ -1,0 +1,51 @@
+"""The companies of a run: each driver's home, and the points that its drivers may use."""
+
+from collections.abc import Sequence
+
+from nodes.domain.frozen import replaced
+from nodes.domain.ids import owner_of
+from nodes.requests.principal import Caller, Principal, Role
+from nodes.requests.request import Request
+from sim.engine.randomness import Randomness
+from sim.scenario.companies import Company
+
+
+class Companies:
+    """Gives drivers a home when they first appear, each by a random stream of its own."""
+
+    def __init__(self, companies: Sequence[Company], randomness: Randomness) -> None:
+        self.of_node = {node_id: each for each in companies for node_id in each.nodes}
+        self.homes: dict[str, Company] = {}
+        """By driver."""
+        self.keys: dict[str, str] = {}
+        """The driver of each idempotency key."""
+        self._companies = companies
+        self._randomness = randomness
+
+    def may_use(self, home: Company, point_id: str) -> bool:
+        """Whether the drivers of a company may use a point, or the points of a node."""
+        owner = self.of_node[owner_of(point_id)]
+        return owner is home or (home.offers_to(owner) and owner.offers_to(home))
+
+    def home_of(self, driver_id: str, point_id: str | None) -> Company:
+        """Return a driver's company. A driver who has come for a certain point or node is of one that may use it."""
+        if driver_id not in self.homes:
+            fitting = [each for each in self._companies if point_id is None or self.may_use(each, point_id)]
+            rng = self._randomness.stream("home", driver_id)
+            self.homes[driver_id] = rng.choices(fitting, [each.share for each in fitting])[0]
+        return self.homes[driver_id]
+
+    def through_home(self, node_id: str, request: Request) -> tuple[str, Request]:
+        """Return a node of the driver's company in place of another, and the request with the driver's token.
+
+        Readers go on using any node. Operators ask the point's own, because their responses name drivers.
+        """
+        if not (driver_id := getattr(request.action, "driver_id", None)):
+            return node_id if request.key is None else owner_of(request.point_id), request
+        nodes = self.home_of(driver_id, request.point_id).nodes
+        if request.key is not None:
+            self.keys[request.key] = driver_id
+        if node_id not in nodes:
+            node_id = nodes[list(self.of_node).index(node_id) % len(nodes)]
+        caller = Caller(Principal(Role.DRIVER, driver_id, nodes=frozenset(nodes)), f"token-for-{nodes[0]}")
+        return node_id, replaced(request, caller=caller)

@@ -1,0 +1,24 @@
+"""The tables about companies, for the page and the terminal."""
+
+from sim.report.model import Report
+from sim.report.wording import energy, money, whole
+
+Table = tuple[str, list[str], list[list[str]]]
+"""Title, columns and rows. The first two columns are companies."""
+
+
+def tables(report: Report) -> list[Table]:
+    """Return who charged where and who owes whom; no table without rows."""
+    charged = [[each.home, each.owner, whole(each.charges), energy(each.energy_wh)] for each in report.companies]
+    owed = [[each.home, each.owner, money(each.owed_minor)] for each in report.companies if each.owed_minor]
+    found = [
+        ("Who charged where", ["Drivers of", "At", "Charges", "Energy"], charged),
+        ("Who owes whom", ["Debtor", "Creditor", "Amount"], owed),
+    ]
+    return [table for table in found if table[2]]
+
+
+def key_figure(report: Report) -> str:
+    """Return how many charges were at partners."""
+    at_partners = sum(each.charges for each in report.companies if each.home != each.owner)
+    return f"{at_partners:,} of {sum(each.charges for each in report.companies):,} charges at partners"

@@ -1,0 +1,98 @@
+"""The operators of companies in a virtual run: they make and end agreements. ``sim.audit.companies`` describes their record."""
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from functools import partial
+
+from nodes.domain.partners.contract import Contract
+from nodes.node import Node
+from sim.engine.randomness import Randomness
+from sim.fleet.companies import Companies
+from sim.history import Json
+from sim.scenario.schema import Scenario
+from sim.worlds.virtual.host import Host, until_done
+
+_ENDED_S = (5.0, 600.0)
+"""How long an agreement stays ended."""
+_DRAIN_S = 300
+"""How long nodes have to fetch their partners' bills at the end. They repeat a failed message within 10 s."""
+
+
+class PartnerOperators:
+    """Life cycle:
+
+    1. ``watch`` each process, for its contracts.
+    2. ``agree`` before the run begins, and ``end_agreements`` while it lasts.
+    3. ``agree`` again after the last fault, which may have lost an operator's change.
+    4. ``drain`` just before the nodes stop.
+    5. ``record`` has what the audit needs.
+    """
+
+    def __init__(self, companies: Companies, hosts: Mapping[str, Host]) -> None:
+        self.ended = 0
+        """Number of agreements that were ended."""
+        self._companies = companies
+        self._hosts = hosts
+        self._offers = {
+            node_id: [other for other, theirs in companies.of_node.items() if own.offers_to(theirs)]
+            for node_id, own in companies.of_node.items()
+        }
+        self._contracts: list[Mapping[str, Contract]] = []
+        """Of every process: a database that was replaced or erased doesn't have them all."""
+        self._drained_ms: dict[str, int] = {}
+
+    def watch(self, node: Node) -> None:
+        """Note the contracts that a new process has, and will make."""
+        self._contracts.append(node.partners.contracts.by_id)
+
+    async def agree(self) -> None:
+        """Let every node offer all its agreements."""
+        await asyncio.gather(*(self._put(node_id, others, is_offered=True) for node_id, others in self._offers.items()))
+
+    async def end_agreements(self, scenario: Scenario) -> None:
+        """End an agreement between two nodes and make it again, ``virtual.agreement_ends_per_hour`` times on average."""
+        loop, rng = asyncio.get_running_loop(), Randomness(scenario.seed).stream("agreements")
+        per_hour, until_s = scenario.virtual.agreement_ends_per_hour, scenario.time.duration_s
+        pairs = [(node_id, [other]) for node_id, others in self._offers.items() for other in others]
+        while pairs and per_hour and loop.time() + (pause_s := rng.expovariate(per_hour / 3_600)) < until_s:
+            await asyncio.sleep(pause_s)
+            pair = rng.choice(pairs)
+            self.ended += 1
+            await self._put(*pair, is_offered=False)
+            await asyncio.sleep(min(rng.uniform(*_ENDED_S), until_s - loop.time()))
+            await self._put(*pair, is_offered=True)
+
+    async def drain(self) -> None:
+        """Wait until every node has its partners' bills. Nothing is asked of the nodes: they must get there by themselves."""
+        for _ in range(_DRAIN_S):
+            if all(self._has_told_all(node_id) for node_id in self._hosts):
+                break
+            await asyncio.sleep(1)
+        self._drained_ms = {node_id: host.clock.now_ms() for node_id, host in self._hosts.items()}
+
+    def record(self, cards: Mapping[str, str]) -> Json:
+        """Return the content of ``companies.json``. ``cards``: the node at whose station each is shown."""
+        contracts = (each for known in self._contracts for each in known.values())
+        return {
+            "nodes": {node_id: company.name for node_id, company in self._companies.of_node.items()},
+            "homes": {driver_id: company.name for driver_id, company in self._companies.homes.items()},
+            "keys": self._companies.keys,
+            "cards": cards,
+            "contracts": {each.id: (each.driver_id, each.partner, each.secret) for each in contracts},
+            "drained_ms": self._drained_ms,
+        }
+
+    def _has_told_all(self, node_id: str) -> bool:
+        if (node := self._hosts[node_id].node) is None or not node.partners.exchange.is_idle:
+            return False
+        homes = ((each.sent, self._hosts[each.id].node) for each in node.partners.agreements.partners.values())
+        return all(home is not None and home.partners.agreements.get(node_id).received == sent for sent, home in homes)
+
+    async def _put(self, node_id: str, others: Sequence[str], *, is_offered: bool) -> None:
+        await until_done(self._hosts, node_id, partial(self._put_at, others, is_offered))
+
+    async def _put_at(self, others: Sequence[str], is_offered: bool, node: Node) -> None:
+        nodes = tuple(self._companies.of_node[node.id].nodes)
+        for other in others:
+            node.partners.agreements.put(other, accept_drivers=is_offered, send_drivers=is_offered, nodes=nodes)
+        await node.actor.flushed()
