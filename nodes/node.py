@@ -14,7 +14,6 @@ from nodes.actors.strategies import MakeTransactions
 from nodes.alerts.conditions import Conditions
 from nodes.alerts.monitor import AlertMonitor
 from nodes.alerts.queries import load as load_alerts
-from nodes.billing.partner_items import PartnerItems
 from nodes.billing.queries import load as load_billing
 from nodes.billing.service import Billing
 from nodes.cluster.event_stream import EventStream
@@ -23,8 +22,8 @@ from nodes.cluster.gossip.anti_entropy import AntiEntropy
 from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.replication import ReplicationEndpoint
 from nodes.cluster.gossip.rollback_detection import RollbackDetector
-from nodes.cluster.gossip.topics import subscriptions
 from nodes.cluster.gossip.view import NodeView, View
+from nodes.cluster.gossip.watchers import Watchers
 from nodes.cluster.lease import Lease, LeasedBus, LeasedPeers
 from nodes.cluster.membership.membership import Membership
 from nodes.cluster.membership.points_summary import PointsSummary
@@ -42,6 +41,7 @@ from nodes.history.archiver import Archiver
 from nodes.history.eraser import Eraser
 from nodes.history.queries import load as load_history
 from nodes.node_events import NodeBusListener, NodeEvents
+from nodes.node_wiring import connect_features
 from nodes.partners.queries import load as load_partners
 from nodes.partners.service import Partners
 from nodes.points.importer import PointsImporter
@@ -112,6 +112,9 @@ class Node:
     - *Forked* (``forked``): the store is an old copy, such as a restored backup. The node refuses what would read or change
       its data, ends its timers and trips, and publishes at most that it is gone. It still answers probes.
     """
+
+    _stopping_trips: asyncio.Task[None] | None = None
+    _disconnecting: asyncio.Task[None] | None = None
 
     def __init__(
         self,
@@ -249,6 +252,7 @@ class Node:
             clock,
         )
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
+        self.watchers = Watchers(bus, config.cluster)
         self.bus_listener = NodeBusListener(
             self.actor, self.view, self.membership, self.publisher, self.point_index, self.event_stream, clock
         )
@@ -267,10 +271,8 @@ class Node:
             rewrite_faults=self.alerts.rewrite_faults,
             pause_archiving=self.retention.paused,
         )
-        self._connect_features()
+        connect_features(self)
 
-        self._stopping_trips: asyncio.Task[None] | None = None
-        self._disconnecting: asyncio.Task[None] | None = None
         self._observe(events, points_summary)
 
     @cached_property
@@ -328,7 +330,7 @@ class Node:
         self.anti_entropy.start()  # without a broker, it is the only source of other nodes' points
         if self.publisher is not None and self.bus is not None:
             self.publisher.start()
-            await self.bus.start(self.bus_listener, subscriptions(self.config.cluster))
+            await self.watchers.start_bus(self.bus_listener)
 
     def start_probing(self) -> None:
         """Begin to probe the other nodes. Call it when this node is listening: they probe back."""
@@ -406,30 +408,6 @@ class Node:
         item = None if owner_of(point_id) == self.id else self.point_index.foreign(point_id)
         return None if item is None else Answer(200, orjson.dumps(item), item["witness"])
 
-    def _connect_features(self) -> None:
-        """Let stations, sites, blocks and erasures count for the components that were created before them."""
-        self.actor.is_offline = self.stations.is_offline
-        self.dispatcher.answer_with_power = self.power.answer
-        self.dispatcher.check_driver = self.drivers.check_request
-        self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
-        self.drivers.observers += (self.eraser.on_notices, self.stations.withdrawals.review)
-        self.tariffs.was_erased = self.drivers.erasure_of
-        self._connect_partners()
-
-    def _connect_partners(self) -> None:
-        """Let partners count for trips, lists, stations, bills and erasures."""
-        partners, registry, billing = self.partners, self.stations.registry, self.billing
-        partners.vouching.check_driver = self.drivers.check_driver
-        self.trips.coordinator.nodes_of_trip = partners.vouching.nodes_of_trip
-        self.trips.coordinator.partners_of = partners.contracts.of
-        self.driver_bookings.partners_of = partners.vouching.nodes_with_bookings
-        partners.home_cards.cards, partners.home_cards.is_blocked = registry.cards, self.drivers.is_blocked
-        registry.guests, registry.on_saved = partners.guest_cards, partners.home_cards.on_saved
-        billing.issuer.on_numbered = partners.books.enter
-        items = PartnerItems(self.id, partners, self.fan_out, self.config.limits.list_ms // 2)
-        billing.at_partners = billing.lists.at_partners = billing.charges.at_partners = items
-        self.eraser.erase_contracts = partners.contracts.erase
-
     def _observe(self, events: NodeEvents, points_summary: PointsSummary) -> None:
         """Add the observers of each event, in the order in which they are called."""
         events.durable.add(self.trips.in_doubt.on_durable)
@@ -438,6 +416,7 @@ class Node:
             events.time_passed.add(self.publisher.on_time)
             events.removed.add(self.publisher.republish)
         events.durable.add(points_summary.on_durable)
+        events.durable.add(self.replication.on_durable)
         events.durable.add(self.event_stream.on_durable)
         events.durable.add(self.stations.on_durable)
         events.durable.add(self.power.on_durable)

@@ -299,6 +299,14 @@ class ReportsRefusals(Protocol):
         """What the broker refuses; None: nothing, as far as is known."""
 
 
+@runtime_checkable
+class Resubscribes(Protocol):
+    """An optional part of ``Bus``: subscriptions that change while it runs."""
+
+    async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
+        """Replace the topic filters of ``start``. Returns when the broker has them, or at once if there is no connection."""
+
+
 class Peers(Protocol):
     """Requests to other nodes."""
 

@@ -56,6 +56,8 @@ class EventStream:
     def __init__(self, *, readers_max: int, backlog: int) -> None:
         self.on_item: Callable[[StreamItem], None] | None = None
         """Called with every item, as a reader gets it that is never late. Virtual runs record them."""
+        self.on_readers: Callable[[int], None] = lambda _count: None
+        """Called with the number of readers when one has come or gone."""
         self._readers_max = readers_max
         self._backlog = backlog
         self._readers: dict[int, asyncio.Queue[StreamItem | None]] = {}
@@ -114,10 +116,12 @@ class EventStream:
         self._readers[number] = queue
         with self._counted(whose):
             try:
+                self.on_readers(len(self))
                 yield queue.get
             finally:
                 self._readers.pop(number, None)
                 self._lost.discard(number)
+                self.on_readers(len(self))
 
     @contextmanager
     def _counted(self, whose: str | None) -> Generator[None, None, None]:

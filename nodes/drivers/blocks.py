@@ -1,10 +1,12 @@
 """Which drivers and devices are blocked at this node, and how the other nodes learn of it.
 
-Every node passes its notices on to each process of the nodes that they are for, so one that was down needs any one peer.
+The node that an operator asks sends the notice to all that it is for. Each of them passes it on to the next two that are up,
+in a ring by their ids. So it reaches a node that was down, or that the first one didn't get to, and no node sends it to all.
 Without notices nothing is sent, and no timer runs.
 """
 
 import asyncio
+from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
@@ -25,6 +27,7 @@ NOTICES_PATH = "/v1/driver-notices"
 _NOTICES_MAX = 50_000
 """About 1 kB each."""
 _RETRY_S = 2.0
+_SUCCESSORS = 2
 _BEGINNINGS = (Reserve, ReserveNow, PlugIn, PrepareStop, PlanTrip)
 """Not a station's transaction: what it has delivered is billed."""
 
@@ -203,14 +206,28 @@ class Blocks:
     async def _spread(self) -> None:
         while self._is_due:
             self._is_due = False
-            peers = [each for each in self._peers() if each.state is NodeState.ALIVE]
-            if not all(await asyncio.gather(*map(self._send_missing, peers))):
+            if not await self._pass_on():
                 self._is_due = True
                 await self._clock.sleep_s(_RETRY_S)
 
-    async def _send_missing(self, peer: NodeView) -> bool:
+    async def _pass_on(self) -> bool:
+        """Go round the ring until enough nodes have each notice. Returns whether all have responded that were asked."""
+        own_id = self._node_actor.config.node_id
+        ring = [each for each in self._peers() if each.state is NodeState.ALIVE]
+        ring.sort(key=lambda each: (each.node_id < own_id, each.node_id))
+        left, holders, is_done = list(self.notices.values()), Counter[str](), True
+        for start in range(0, len(ring), _SUCCESSORS):
+            peers = ring[start : start + _SUCCESSORS]
+            is_done &= all(await asyncio.gather(*(self._send_missing(each, left) for each in peers)))
+            for has in map(self._has, peers):
+                holders.update(each.text for each in left if each.text in has)
+            if not (left := [each for each in left if holders[each.text] < _SUCCESSORS]):
+                break
+        return is_done
+
+    async def _send_missing(self, peer: NodeView, notices: Iterable[DriverNotice]) -> bool:
         has = self._has(peer)
-        texts = [each.text for each in self.notices.values() if each.text not in has and each.is_for(peer.node_id)]
+        texts = [each.text for each in notices if each.text not in has and each.is_for(peer.node_id)]
         for start in range(0, len(texts), NOTICES_AT_ONCE):
             if not await self._send(peer, texts[start : start + NOTICES_AT_ONCE]):
                 return False

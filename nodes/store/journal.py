@@ -86,6 +86,10 @@ class Journal:
         """The number of the newest segment that holds anything: when it is durable, all is."""
         return self._open.number if self._open.size else self._open.number - 1
 
+    def pending_events(self) -> list[JournalEvent]:
+        """Return the events that are not yet durable, in order."""
+        return [*(self._writing.batch.events if self._writing else ()), *self._open.batch.events]
+
     def when_room(self, callback: Callable[[], None]) -> None:
         """Call back once, when the open segment takes records again."""
         self._waiting_for_room.append(callback)

@@ -113,6 +113,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
         """
         node.check_history()
         with node.event_stream.joined(*_share(http, node.config.limits)) as next_item:
+            await node.watchers.subscribed()
             yield next_item
 
     @api.get(

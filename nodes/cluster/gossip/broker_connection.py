@@ -98,6 +98,10 @@ class BrokerConnection:
         codes = cast("list[ReasonCode]", await self._unless_ended(subscribing))
         return [topic for topic, code in zip(topics, codes, strict=False) if code.is_failure]
 
+    async def unsubscribe(self, topics: Sequence[str]) -> None:
+        """End subscriptions."""
+        await self._unless_ended(self._loop.create_task(self._client.unsubscribe(list(topics))))
+
     async def publish(self, messages: Sequence[Message]) -> None:
         """Publish messages in that order, without waiting between them, until the broker has acknowledged all."""
         for start in range(0, len(messages), _UNCONFIRMED_MAX):

@@ -83,6 +83,10 @@ class MqttBus:
         self._limits = limits
         self._connection: BrokerConnection | None = None
         self._task: asyncio.Task[None] | None = None
+        self._wanted: Sequence[str] = ()
+        self._subscribed: list[str] = []
+        """Those of the wanted topic filters that the present connection has."""
+        self._subscribing = asyncio.Lock()
         self._refusals = RefusalTracker(f"{address.host}:{address.port}")
 
     @property
@@ -93,7 +97,17 @@ class MqttBus:
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         """See ``Bus.start``."""
         self._refusals.on_started(subscriptions)
-        self._task = asyncio.create_task(self._run(listener, subscriptions))
+        self._wanted = subscriptions
+        self._task = asyncio.create_task(self._run(listener))
+
+    async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
+        """See ``Resubscribes.set_subscriptions``."""
+        self._wanted = subscriptions
+        if (connection := self._connection) is not None:
+            try:
+                await self._subscribe(connection)
+            except MqttError:
+                connection.abort()
 
     async def publish(self, *messages: Message) -> None:
         """See ``Bus.publish``. If the broker is silent instead of confirming, the connection is replaced."""
@@ -113,13 +127,13 @@ class MqttBus:
         """See ``Bus.stop``."""
         await end(self._task)
 
-    async def _run(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
+    async def _run(self, listener: BusListener) -> None:
         first_ms, longest_ms = self._limits.broker_retry_ms
         pauses, loop = 0, asyncio.get_running_loop()
         while True:
             before, started_s = self.connects, loop.time()
             try:
-                await self._serve(listener, subscriptions)
+                await self._serve(listener)
             except LoginRefused as error:
                 self._refusals.on_login_refused(str(error))
             except (MqttError, OSError) as error:  # also TimeoutError and those of TLS
@@ -132,7 +146,7 @@ class MqttBus:
             await self._clock.sleep_s(backoff(first_ms, longest_ms, pauses) * (0.5 + self._rng.random()) / 1000)
             pauses += 1
 
-    async def _serve(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
+    async def _serve(self, listener: BusListener) -> None:
         """Connect and deliver messages until the connection ends. Raises ``MqttError`` or ``OSError`` then."""
 
         def deliver(message: Message) -> None:
@@ -145,8 +159,7 @@ class MqttBus:
         try:
             async with asyncio.timeout(self._limits.broker_timeout_s):
                 await connection.open(self._address.host, self._address.port)
-            refused = await connection.subscribe(subscriptions)
-            self._refusals.on_subscribed(refused)
+            await self._subscribe(connection, is_new=True)
             self.connects += 1
             self._connection = connection
             listener.on_connected()
@@ -154,12 +167,23 @@ class MqttBus:
                 for message in early:
                     listener.on_message(message)
                 connection.on_message = deliver
-                await self._keep_alive(connection, refused)
+                await self._keep_alive(connection)
             finally:
                 self._connection = None
                 listener.on_disconnected()
         finally:
             await connection.close()
+
+    async def _subscribe(self, connection: BrokerConnection, *, is_new: bool = False) -> None:
+        """Give a connection the wanted subscriptions, as far as the broker allows. Raises ``MqttError``."""
+        async with self._subscribing:
+            wanted, present = self._wanted, [] if is_new else self._subscribed
+            if surplus := [each for each in present if each not in wanted]:
+                await connection.unsubscribe(surplus)
+            refused: list[str] = []
+            if missing := [each for each in wanted if each not in present]:
+                self._refusals.on_subscribed(refused := await connection.subscribe(missing))
+            self._subscribed = [each for each in wanted if each not in refused]
 
     def _new_connection(self, will: Message, on_message: Callable[[Message], None]) -> BrokerConnection:
         address = self._address
@@ -180,7 +204,7 @@ class MqttBus:
             tls_context=ssl.create_default_context() if address.is_tls else None,
         )
 
-    async def _keep_alive(self, connection: BrokerConnection, refused: Sequence[str]) -> None:
+    async def _keep_alive(self, connection: BrokerConnection) -> None:
         """Ping the broker until the connection ends. Raises ``MqttError`` then.
 
         paho's own pings come so late that a pause of the node of four seconds would cost the connection. What the broker
@@ -192,8 +216,7 @@ class MqttBus:
             await asyncio.wait([connection.ended], timeout=_KEEPALIVE_S / 2)
             if connection.ended.done():
                 raise MqttError(connection.ended.result())
-            if refused:
-                refused = await connection.subscribe(refused)
-                self._refusals.on_subscribed(refused)
+            if set(self._wanted) != set(self._subscribed):
+                await self._subscribe(connection)
             elif (probe := self._refusals.check_echo(loop.time())) is not None:
                 await connection.publish([probe])

@@ -5,7 +5,7 @@ points, so that the caller knows whether something is still missing.
 """
 
 from bisect import bisect_right
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 import orjson
 
@@ -45,8 +45,16 @@ class ReplicationEndpoint:
         self._limits = limits
         self._hash = PointsHash()
         self._hashed_ver = 0
-        """The journal's head when the hash was computed."""
+        """The hash has the points as of this event, except for ``_changed``."""
+        self._changed: dict[str, None] = {}
         self._first_ver: int | None = None
+
+    def on_durable(self, events: Sequence[JournalEvent]) -> None:
+        """Note which points have changed, so that the next response hashes only these."""
+        if events and events[0].ver <= self._hashed_ver + 1:
+            self._hashed_ver = max(self._hashed_ver, events[-1].ver)
+            points = self._node_actor.actors
+            self._changed.update((each.point_id, None) for each in events if each.point_id in points)
 
     def position(self) -> Witness:
         """Return this node's position: the epoch and the journal's head."""
@@ -113,18 +121,19 @@ class ReplicationEndpoint:
 
     def _position(self) -> Json:
         """Return this node's position: epoch, connection to the broker, journal and points hash."""
-        node_actor, points = self._node_actor, self._node_actor.points()
-        if self._hashed_ver != node_actor.journal.ver:
-            self._hashed_ver = node_actor.journal.ver
-            for point in points:
-                self._hash.set(point.id, (point.epoch, point.seq))
+        node_actor, journal = self._node_actor, self._node_actor.journal
+        changed = map(node_actor.point, [*self._changed, *(each.point_id for each in journal.pending_events())])
+        for point in filter(None, changed) if self._hashed_ver >= journal.durable_ver else node_actor.points():
+            self._hash.set(point.id, (point.epoch, point.seq))
+        self._hashed_ver = journal.ver
+        self._changed.clear()
         return {
             "node": node_actor.config.node_id,
             "epoch": node_actor.epoch,
             "life": None if self._publisher is None else self._publisher.life,
             "head_ver": node_actor.journal.ver,
             "points_hash": self._hash.text,
-            "count": len(points),
+            "count": len(self._hash),
         }
 
     def _points(self, ids: list[str]) -> list[Json]:

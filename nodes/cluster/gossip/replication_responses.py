@@ -1,5 +1,6 @@
 """Reads other nodes' replication responses; and the hash over the versions of a node's points."""
 
+from collections.abc import Iterator
 from functools import lru_cache
 from hashlib import blake2b
 from typing import Annotated
@@ -90,6 +91,10 @@ class PointsHash:
     def __len__(self) -> int:
         """Return the number of points."""
         return len(self._witnesses)
+
+    def __iter__(self) -> Iterator[str]:
+        """Yield the ids of the points."""
+        return iter(self._witnesses)
 
     def version(self, point_id: str) -> Witness | None:
         """Return the version of a point that is in the hash."""

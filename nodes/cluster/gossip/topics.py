@@ -53,9 +53,10 @@ def validity_topic(node_id: str) -> str:
     return f"pontos/{node_id}/{Kind.VALIDITY}"
 
 
-def subscriptions(cluster: str) -> list[str]:
+def subscriptions(cluster: str, *, has_watchers: bool = True) -> list[str]:
     """Return the topic filters that a node of that cluster subscribes to."""
-    return [*(point_topic("+", kind) for kind in POINT_KINDS), *(node_topic(cluster, "+", kind) for kind in NODE_KINDS)]
+    of_points = (point_topic("+", kind) for kind in POINT_KINDS if has_watchers or kind not in WATCHED_KINDS)
+    return [*of_points, *(node_topic(cluster, "+", kind) for kind in NODE_KINDS)]
 
 
 def is_watched(topic: str) -> bool:

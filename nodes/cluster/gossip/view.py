@@ -232,7 +232,7 @@ class View:
 
     def forget_node(self, node_id: str) -> None:
         """Remove all points of a removed node."""
-        for point_id in [point_id for point_id in self.points if owner_of(point_id) == node_id]:
+        for point_id in self.ids_of(node_id):
             self.forget(point_id)
         node = self.nodes.get(node_id)
         if node is not None:
@@ -244,9 +244,13 @@ class View:
         if node is not None:
             node.url, node.is_configured = url, True
 
+    def ids_of(self, node_id: str) -> list[str]:
+        """Return the ids of a node's known points."""
+        return [point_id for point_id in self._hash_of(node_id) if point_id in self.points]
+
     def points_of(self, node_id: str) -> Iterator[PointView]:
         """Yield the known points of a node."""
-        return (view for point_id, view in self.points.items() if owner_of(point_id) == node_id)
+        return (self.points[point_id] for point_id in self.ids_of(node_id))
 
     def count_points(self, node_id: str) -> int:
         """Return the number of known points of a node."""

@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from nodes.cluster.gossip.messages import ReplicatedPoint
 from nodes.cluster.gossip.replication_responses import ReplicationResponse
 from nodes.cluster.gossip.view import NodeView, View
-from nodes.domain.ids import owner_of
 from nodes.responses.answer import Witness
 
 
@@ -72,9 +71,9 @@ def forget_others(
 ) -> None:
     """Remove those of a node's points with ids above ``after``, up to ``last``, that the response doesn't contain."""
     returned = {point.id for point in points}
-    for point_id, known in list(view.points.items()):
+    for point_id in view.ids_of(node_id):
         is_asked = point_id > after and (last is None or point_id <= last)
-        if is_asked and owner_of(point_id) == node_id and known.heard <= asked.serial and point_id not in returned:
+        if is_asked and view.points[point_id].heard <= asked.serial and point_id not in returned:
             view.counts["refuted"] += 1
             view.forget(point_id)
 

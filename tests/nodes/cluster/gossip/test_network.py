@@ -14,6 +14,7 @@ import pytest
 
 from nodes.config import Limits
 from tests.nodes.brokers import TestBroker, new_broker
+from tests.nodes.drivers.companies import until
 from tests.nodes.running import Client, running_node
 from tests.nodes.stations.stations import connected
 
@@ -73,6 +74,32 @@ async def test_every_node_lists_the_points_of_all(network: Network) -> None:
     own = (await two.get("/v1/points/server2.b")).body
     seen = next(item for item in listed.body["items"] if item["id"] == "server2.b")
     assert seen == own | {"as_of_ms": seen["as_of_ms"], "next_free": seen["next_free"]}
+
+
+async def test_other_nodes_reservations_arrive_only_while_somebody_reads_events(network: Network, monkeypatch) -> None:
+    owner, other = await network.node("server1"), await network.node("server2")
+    await owner.create("a")
+    await eventually(lambda: sees(other, "server1.a", stale=False))
+    topics, hear = [], other.node.bus._refusals.on_message
+    monkeypatch.setattr(
+        other.node.bus._refusals, "on_message", lambda message: (topics.append(message.topic), hear(message))
+    )
+
+    async def reserve_and_count(minute: int) -> int:
+        """``reserva`` follows the point's state, and precedes that of a later point."""
+        topics.clear()
+        await owner.reserve(minute, point_id="server1.a")
+        await until(lambda: "pontos/server1.a/disponibilidade" in topics)
+        await owner.create(f"marker-{minute}")
+        await eventually(lambda: sees(other, f"server1.marker-{minute}"))
+        return topics.count("pontos/server1.a/reserva")
+
+    assert await reserve_and_count(60) == 0
+    with other.node.event_stream.joined():
+        await other.node.watchers.subscribed()
+        assert await reserve_and_count(120) == 1
+    await other.node.watchers.subscribed()
+    assert await reserve_and_count(180) == 0
 
 
 async def test_a_new_node_receives_earlier_messages(network: Network) -> None:
