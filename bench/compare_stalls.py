@@ -42,6 +42,8 @@ class _Client:
                 "Idempotency-Key": uuid.uuid4().hex,
                 "Recarga-Timeout-Ms": "60000",
             }
+            if path.startswith("/v1/partner-messages"):
+                headers["Recarga-Forwarded-By"] = "server2"
             connection.request(method, path, None if body is None else json.dumps(body, separators=(",", ":")), headers)
             response = connection.getresponse()
             data = response.read(_EVENTS_BYTES if path.startswith("/v1/events") else None)

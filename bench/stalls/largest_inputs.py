@@ -54,6 +54,7 @@ def play(client: Client) -> None:
         _stations,
         _station_201,
         _bills,
+        _partners,
         _drivers,
         _gossip,
         _node,
@@ -310,6 +311,34 @@ def _bills(client: Client) -> None:
     client.ask("listCharges", "GET", f"/v1/charges?{_PAGE}")
     client.ask("listTotals", "GET", "/v1/totals")
     client.ask("getFigures", "GET", "/v1/figures?period=month")
+
+
+def _partners(client: Client) -> None:
+    """The partner only sends: it has no address, so this node has no bill of it to dispute."""
+    terms, path = BODIES["putPartner"], "/v1/partners/server2"
+    state = {
+        "stamp": [1, 1],
+        "terms": terms,
+        "sent_key": "",
+        "sent_month": "2026-12",
+        "received": 0,
+        "received_key": "",
+    }
+    client.send("POST", "/v1/partner-messages/Sync", {"message": state})
+    client.ask("putPartner", "PUT", path, terms)
+    bill = client.send("GET", "/v1/bills?driver_id=dora&current=true")["items"][0]["id"]
+    client.send("POST", f"/v1/bills/{bill}/corrections", {"reason": "why", "driver_id": f"C{'B' * 19}@server2"})
+    client.ask("takePartnerMessage with a month's bill", "POST", "/v1/partner-messages/Sync", {"message": state})
+    card = {"message": {"bucket": 1, "blinded": "9" * 64}}
+    client.ask("takePartnerMessage, the first card", "POST", "/v1/partner-messages/FindCard", card)
+    month = client.ask("getStatement", "GET", "/v1/statements?partner=server2")["month"]
+    bills = f"/v1/statements/bills?partner=server2&month={month}&side=receivable&format=ocpi"
+    for label, read in (("listStatementBills", bills), ("listPartners", "/v1/partners"), ("getPartner", path)):
+        client.ask(label, "GET", read)
+    client.ask("getRoaming", "GET", "/v1/roaming")
+    client.ask("disputeBill", "PUT", "/v1/statements/disputes/server2.b1", BODIES["disputeBill"], status=404)
+    client.ask("withdrawDispute", "DELETE", "/v1/statements/disputes/server2.b1", status=404)
+    client.ask("endPartner", "DELETE", path)
 
 
 def _drivers(client: Client) -> None:

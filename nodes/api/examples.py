@@ -88,6 +88,8 @@ def add_examples(document: dict[str, Any], now_ms: int) -> None:
                     parameter["example"] = f"{_KEY}{name}"
                 elif parameter["required"] and "examples" in parameter["schema"]:
                     parameter["example"] = parameter["schema"]["examples"][0]
+                elif parameter["name"] == "partner":
+                    parameter["example"] = "server2"
                 elif parameter["name"] == "driver_id" and name in _LISTS:
                     parameter["example"] = _DRIVER["driver_id"]
 

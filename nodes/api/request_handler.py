@@ -146,7 +146,7 @@ class RequestHandler:
 
         ``body`` is the request's. It must be given if that may have no query: ``DirectCalls`` has consumed it then.
         ``is_public``: a token for other nodes gets an answer, too. Another node is then asked with this node's token, unless
-        the answer ``is_personal`` and the caller's token is for that node. ``timeout_ms``: for another node; None: as for
+        the answer ``is_personal`` and the caller's token is for that node, or this one vouches for them there. ``timeout_ms``: for another node; None: as for
         any request.
         """
         node = self.node
@@ -160,11 +160,15 @@ class RequestHandler:
         if body is None and http.method in ("PUT", "POST"):
             body = orjson.loads(await http.body())
         call = CallApi(http.method, f"{path}?{query}" if query else path, body)
-        caller = caller_of(http)
-        if is_public and caller is not None and not (is_personal and caller.principal.is_for(asked)):
-            caller = None
+        caller, sender = caller_of(http), read_headers(http).forwarded_by
         request = Request(asked, call, timeout_ms=timeout_ms, caller=caller)
-        return await self.answer(http, lambda: node.handle(request, forwarded_by=read_headers(http).forwarded_by))
+        if is_public and caller is not None:
+            is_vouched = node.partners.agreements.get(asked).sends_drivers and node.partners.vouching.driver_of(
+                request, asked, sender
+            )
+            if not (is_personal and (caller.principal.is_for(asked) or is_vouched)):
+                request = replaced(request, caller=None)
+        return await self.answer(http, lambda: node.handle(request, forwarded_by=sender))
 
     async def answer_of_nodes(
         self, http: HttpRequest, node_ids: list[str], answer: Callable[[], Awaitable[Answer]]

@@ -25,7 +25,9 @@ Send = Callable[[Request, str], Awaitable[Answer]]
 
 _BOOKINGS = (Reserve, ReserveNow, PlugIn, PrepareStop, MoveReservation)
 """These need an agreement in force. Whatever else concerns a booking works after the agreement's end, too."""
-_READS = re.compile(r"/v1/(points/[^/]+/quote|sessions/[^/]+/(readings|signed-values)|bills(/[^/]+)?|charges)")
+_READS = re.compile(
+    r"/v1/(points/[^/]+/quote|sessions/[^/]+/(readings|signed-values)|(bills|tariffs)(/[^/]+)?|charges)"
+)
 _PERSONAL_FILTERS = {"id_tag", "driver_contains"}
 
 

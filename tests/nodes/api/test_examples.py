@@ -23,6 +23,7 @@ previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices
 exportDriver exportDriverPage eraseDriver getErasure
+takePartnerMessage putPartner getPartner listPartners getRoaming getStatement listStatementBills disputeBill withdrawDispute endPartner
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""
@@ -35,8 +36,21 @@ REFUSED = {
     "assignUnassigned": 409,
     "openInvitation": 404,
     "signOutDevice": 404,
+    "takePartnerMessage": 403,
+    **dict.fromkeys(
+        [
+            "putPartner",
+            "getPartner",
+            "getStatement",
+            "listStatementBills",
+            "disputeBill",
+            "withdrawDispute",
+            "endPartner",
+        ],
+        404,
+    ),
 }
-"""No example can know an invitation's secret.
+"""No example can know an invitation's secret. A node that is alone has no partners.
 The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""
 
 

@@ -77,6 +77,8 @@ async def test_a_partners_drivers_pay_by_their_groups_tariff(net):
         assert (await ok(ana.get("/v1/points/server2.a/quote")))["price_per_kwh_minor"] == price_minor
     await put(net, B, A, group="guests")
     assert (await ok(ana.reserve("server2.a"), 201))["price_per_kwh_minor"] == 100
+    assert (await ana.get("/v1/tariffs/server2.cheap.v1")).status == 200
+    assert (await operator(net, A).get("/v1/tariffs/server2.cheap.v1")).status == 404
 
 
 async def test_a_node_vouches_only_for_its_own_contracts(three):

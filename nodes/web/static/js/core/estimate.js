@@ -61,14 +61,8 @@ export async function offerLine(point) {
 /** Resolve to the line of the tariff by which a reservation or a session is priced. */
 export async function bookedLine(item) {
   if (!item.tariff_id) return rateOf(item);
-  const version = (await readTariff(item.tariff_id)) ?? (await quotedVersion(item));
+  const version = await readTariff(item.tariff_id);
   return version === null ? t("tariff.away", { rate: rateOf(item) }) : tariffLine(version);
-}
-
-/** A partner doesn't show the tariff of its group to other companies' drivers, but it quotes it while it is in force. */
-async function quotedVersion({ point_id: id, tariff_id: tariffId }) {
-  const quote = id && (await offer({ id, tariff_id: tariffId }));
-  return quote?.tariff_id === tariffId ? quote : null;
 }
 
 const rateOf = (item) => rate(item.price_per_kwh_minor, item.currency);
