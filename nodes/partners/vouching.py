@@ -16,9 +16,9 @@ from nodes.partners.agreements import Agreements
 from nodes.partners.contracts import Contracts, caller_under
 from nodes.ports import Clock
 from nodes.requests.principal import Caller, Role
-from nodes.requests.request import CallApi, PlanTrip, Request, is_trip_action
+from nodes.requests.request import BookingKind, CallApi, PlanTrip, ReadBookings, Request, is_trip_action
 from nodes.responses.answer import Answer
-from nodes.responses.problems import MISDIRECTED, error_answer, is_problem
+from nodes.responses.problems import MISDIRECTED, NO_AGREEMENT, error_answer, is_problem
 
 Send = Callable[[Request, str], Awaitable[Answer]]
 """Sends a request to the given node. Raises ``RequestError``."""
@@ -28,6 +28,7 @@ _BOOKINGS = (Reserve, ReserveNow, PlugIn, PrepareStop, MoveReservation)
 _READS = re.compile(
     r"/v1/(points/[^/]+/quote|sessions/[^/]+/(readings|signed-values)|(bills|tariffs)(/[^/]+)?|charges)"
 )
+_HELD_MAX = 100
 _PERSONAL_FILTERS = {"id_tag", "driver_contains"}
 
 
@@ -109,6 +110,8 @@ class Vouching:
         for home in homes:
             is_own = home == self._node_id
             answer = await _answer_of(self._vouch(request, owner, driver_id) if is_own else self._send(request, home))
+            if is_own and isinstance(request.action, PlugIn) and is_problem(answer, NO_AGREEMENT):
+                answer = await _answer_of(self._start_reserved(request, request.action, driver_id, answer))
             has_no_terms = self._agreements.get(owner).own is None if is_own else is_problem(answer, MISDIRECTED)
             if len(homes) == 1 or not (has_no_terms or _may_know_better(request, answer)):
                 return answer
@@ -149,6 +152,22 @@ class Vouching:
         elif answer.status >= 400 and body.get("outcome") != "unknown":
             self._contracts.withdraw(authorization.id)
         return answer
+
+    async def _start_reserved(self, request: Request, wish: PlugIn, driver_id: str, refusal: Answer) -> Answer:
+        """Start the driver's next reservation at a point, which outlasts the agreement. Without one, return the refusal."""
+        owner = owner_of(request.point_id)
+        if (contract := self._contracts.of(driver_id).get(owner)) is None:
+            return refusal
+        query = ReadBookings(BookingKind.RESERVATIONS, _HELD_MAX, driver_id, request.point_id, is_active=True)
+        listed = await self._send_under(contract, Request(owner, query, timeout_ms=request.timeout_ms))
+        try:
+            _, first = min((each["start_ms"], str(each["id"])) for each in listed.json()["items"])
+        except (LookupError, TypeError, ValueError):
+            return refusal
+        if not is_reservation_id(first):
+            return refusal
+        start = StartReservation(first, driver_id, wish.max_energy_wh, wish.departure_ms, wish.wanted_wh)
+        return await self._vouch(replaced(request, action=start, key=None), owner, driver_id)  # it can be repeated
 
     async def _send_under(self, contract: Contract, request: Request) -> Answer:
         action: Any = request.action

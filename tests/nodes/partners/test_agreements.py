@@ -1,5 +1,7 @@
 """Both sides must agree, either can end it, and every other case has a clear message."""
 
+import pytest
+
 from nodes.auth.key_file import signing_key
 from nodes.auth.tokens import Grant, sign
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, FORWARDED_HEADER
@@ -12,7 +14,8 @@ from tests.nodes.partners.rivals import A, B, C, agree, brl, driver, ok, operato
 from tests.nodes.running import MINUTE
 
 
-async def test_drivers_book_only_while_both_sides_agree(net):
+@pytest.mark.parametrize("started", ["reservations/{id}", "points/{point_id}"])
+async def test_drivers_book_only_while_both_sides_agree(net, started):
     ana = driver(net, "ana")
     assert (await ana.reserve("server2.a")).problem == "token-for-other-nodes"
     assert (await operator(net, A).get("/v1/statements?partner=server2")).problem == "unknown-partner"
@@ -31,9 +34,10 @@ async def test_drivers_book_only_while_both_sides_agree(net):
 
     await ok(operator(net, B).send("DELETE", f"/v1/partners/{A}"))
     assert (await ana.reserve("server2.a", 120)).problem == "no-agreement"
-    session = await ok(ana.send("POST", f"/v1/reservations/{held['id']}/start"), 201)
+    session = await ok(ana.send("POST", f"/v1/{started.format_map(held)}/start", {}), 201)
     await report(net, session, "stop", 1_000)
     assert (await statement(net, A, B))["payable"] == brl(189, 1), "what was booked is honoured and billed"
+    assert (await ana.send("POST", "/v1/points/server2.a/start", {})).problem == "no-agreement"
 
 
 async def test_only_another_companys_known_node_can_be_a_partner(net):
