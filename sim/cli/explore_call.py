@@ -8,6 +8,7 @@ from typing import Any
 
 from rich.table import Table
 
+from nodes.documents import DocumentError
 from sim.cli.progress import ExplorationDisplay
 from sim.cli.terminal import (
     CommandError,
@@ -196,6 +197,9 @@ class Exploring:
 
     def _load(self) -> LoadedScenario:
         loaded = load_scenario(self.scenario, self.changes)
+        if self.through_api_share and loaded.scenario.network.companies:
+            message = "doesn't work with --through-api-share, because simulated nodes have no keys"
+            raise DocumentError([loaded.problem(("network", "companies"), message, on_key=True)])
         city = Fleet(loaded.scenario, loaded.problem).city  # reads the files that the scenario names
         warn([*loaded.warnings(), *city.warnings], json=self.json)
         return loaded

@@ -58,10 +58,11 @@ class LimitFollower:
         """Acknowledge the limit in force, and return the node's newest; None: there is no answer."""
         client, point_id = self._driver.client, self._session["point_id"]
         request = Request(point_id, FollowPower(self._session["id"], self._applied, self._driver.id))
+        node_id = owner_of(point_id)
+        if client.city.companies is not None:
+            node_id, request = client.city.companies.through_home(node_id, request)
         try:
-            outcome = read_answer(
-                await client.target.ask(owner_of(point_id), request, client.scenario.client.timeout_ms)
-            )
+            outcome = read_answer(await client.target.ask(node_id, request, client.scenario.client.timeout_ms))
         except (NotSentError, NoAnswerError):
             return None
         power: Json | None = outcome.body["power"] if outcome.kind == "ok" else None

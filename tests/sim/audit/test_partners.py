@@ -76,6 +76,14 @@ def test_drivers_charge_at_their_partners_and_the_report_has_the_homes_debts(run
     assert "Who owes whom" in (run / "report.html").read_text(encoding="utf-8")
 
 
+def test_a_partners_vehicle_follows_its_share_of_a_sites_power(tmp_path: Path) -> None:
+    changes = [*_CALM, "time.duration_s=600", "network.stations.per_node=0", "network.sites.0.power={limit_w: 30000}"]
+    VirtualRun(load_scenario(SCENARIO, changes), RunFolder(tmp_path), "test", lambda _: None).play()
+    report = audit_and_report(tmp_path)
+    assert report.verdict == "PASS"
+    assert any(each.energy_wh for each in report.companies if (each.home, each.owner) == ("Brisa", "Aurora"))
+
+
 @pytest.mark.parametrize(
     ("script", "check"),
     [
