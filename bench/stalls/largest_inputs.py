@@ -336,8 +336,8 @@ def _partners(client: Client) -> None:
     for label, read in (("listStatementBills", bills), ("listPartners", "/v1/partners"), ("getPartner", path)):
         client.ask(label, "GET", read)
     client.ask("getRoaming", "GET", "/v1/roaming")
-    client.ask("disputeBill", "PUT", "/v1/statements/disputes/server2.b1", BODIES["disputeBill"], status=404)
-    client.ask("withdrawDispute", "DELETE", "/v1/statements/disputes/server2.b1", status=404)
+    client.ask("disputeBill", "PUT", "/v1/statements/disputes/server2.b1", BODIES["disputeBill"], status=422)
+    client.ask("withdrawDispute", "DELETE", "/v1/statements/disputes/server2.b1", status=422)
     client.ask("endPartner", "DELETE", path)
 
 

@@ -120,8 +120,8 @@ def _net_rate(tax: TaxAmount, tariff: Tariff) -> Fraction:
 
 
 def bill_from(json: Json) -> Bill:
-    """Return the bill of its JSON, which may have further members."""
-    bill: Bill = decoder(Bill)({name: json[name] for name in Bill.__dataclass_fields__})
+    """Return the bill of its JSON, which may have further members, or lack later ones."""
+    bill: Bill = decoder(Bill)({name: json[name] for name in Bill.__dataclass_fields__ if name in json})
     return bill
 
 

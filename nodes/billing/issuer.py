@@ -125,7 +125,7 @@ class BillIssuer:
             )
         else:
             draft = rules.energy_bill(bill, tariff, corrections)
-        draft.place = bill.place
+        draft.place, draft.company_address, draft.tax_number = bill.place, bill.company_address, bill.tax_number
         return draft
 
     def issue(

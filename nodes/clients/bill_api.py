@@ -8,7 +8,7 @@ from pydantic import BaseModel
 
 from nodes.billing.schemas import BillAnswer, ComparisonAnswer
 from nodes.clients.api import Network
-from nodes.clients.errors import InvalidResponse, NotFound, Unreachable
+from nodes.clients.errors import InvalidResponse, NotFound, TemporaryFailure, Unreachable
 from nodes.clients.http_client import Query, query_text
 from nodes.clients.objects import ApiObject, Identified, Json, Station
 from nodes.clients.output import Localizer, plain
@@ -44,8 +44,6 @@ class _Place(BaseModel):
     address: str | None
     station_id: str | None
     company: str | None = None
-    company_address: str | None = None
-    tax_number: str | None = None
 
 
 class Bill(
@@ -126,6 +124,10 @@ class Bills:
             data = (await self._client.ask("GET", f"/v1/sessions/{quote(bill.session_id, safe='')}/signed-values")).data
         except NotFound:  # an operator has given the bill to another driver than the session's
             return None, None
+        except (TemporaryFailure, Unreachable):
+            if "via" not in bill.raw:  # the copy of a partner's bill is shown while that partner is down
+                raise
+            return None, None
         return (data.get("verdict"), data.get("signed_wh")) if isinstance(data, dict) else (None, None)
 
     async def correct(self, bill_id: str, correction: Json, review: Review = None) -> list[Bill]:
@@ -170,7 +172,7 @@ def receipt(bill: Bill, localizer: Localizer) -> str:
     zone = local_time(bill.ended_ms, local.zone).tzname()
     card = "" if bill.id_tag is None else f", {local('card')} {plain(bill.id_tag)}"
     place = bill.place
-    seller = place.company, place.company_address, place.tax_number and f"{local('tax_number')} {place.tax_number}"
+    seller = place.company, bill.company_address, bill.tax_number and f"{local('tax_number')} {bill.tax_number}"
     # A name without details shares the point's line.
     places = [seller, (place.name, place.address)] if any(seller[1:]) else [(place.company, place.name, place.address)]
     text = [

@@ -89,7 +89,8 @@ class Agreements:
             detail = problem.json().get("detail")
             notes.append(f"{node_id} doesn't respond, so its terms and bills may be outdated ({detail})")
         sides = (self._node_id, partner.own or Terms()), (node_id, partner.theirs or Terms())
-        for (home, of_home), (owner, of_owner) in (sides, sides[::-1]):
+        has_ended = partner.own is not None and not (partner.own.accept_drivers or partner.own.send_drivers)
+        for (home, of_home), (owner, of_owner) in () if has_ended else (sides, sides[::-1]):
             if of_home.send_drivers != of_owner.accept_drivers:
                 notes.append(f"the agreement is one-sided: {missing_consent(home, of_home, owner, of_owner)}")
         return [*notes, *filter(None, [self.doubled_cards.get(node_id)])]

@@ -7,6 +7,7 @@ from dataclasses import replace
 import orjson
 
 from nodes.domain.billing.bill import Bill
+from nodes.domain.ids import owner_of
 from nodes.domain.partners import bills
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import home_of
@@ -71,7 +72,7 @@ class Books:
             self.on_change(home)
 
     async def documents(self, rows: Sequence[PartnerBill]) -> list[tuple[Json, Json | None]]:
-        """Return the bill and tariff of each row as both sides have them: without the card, and the operator's name."""
+        """Return the bill and tariff of each row as both sides have them: without the card, and with the node for its operator."""
         entries = [each for each in rows if each.document is None]
         own = await self._store.read(queries.find_bills, entries) if entries else {}
         found = []
@@ -79,7 +80,8 @@ class Books:
             if row.document is not None:
                 found.append((orjson.loads(row.document), orjson.loads(row.tariff or "null")))
             else:
-                bill = replace(own[row.bill_id], id_tag=None, issued_by=None)
+                bill = own[row.bill_id]
+                bill = replace(bill, id_tag=None, issued_by=bill.issued_by and owner_of(bill.id))
                 tariff = None if bill.tariff_id is None else write_tariff(await self._find_tariff(bill.tariff_id))
                 found.append((orjson.loads(orjson.dumps(bill)), tariff))
         return found
@@ -98,7 +100,7 @@ class Books:
             self._agreements.change(partner, received=entry.sequence, received_key=copy.id)
 
     async def dispute(self, bill_id: str, reason: str | None) -> PartnerBill | None:
-        """Dispute a partner's bill that is in force, and return its copy. No reason withdraws the dispute; a bill that was
+        """Dispute a partner's bill, and return its copy; None: there is none in force. No reason withdraws the dispute; a bill that was
         refused then counts in the running month.
         """
         async with self._lock:

@@ -50,6 +50,11 @@ class GuestCards:
         self._random_bytes = random_bytes
         self._agreements = agreements
 
+    @property
+    def has_partners(self) -> bool:
+        """Whether a card may be a partner's, or have been one."""
+        return bool(self._agreements.partners)
+
     def card(self, id_tag: str) -> Card | None:
         """Return a card as its last ``check`` has left it. No partner pays for one that is refused."""
         guest = self._cards.get(id_tag)

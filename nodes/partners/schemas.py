@@ -1,15 +1,23 @@
 """Bodies and parameters of partners and statements."""
 
+import re
 from typing import Annotated, Any, Literal
 
-from pydantic import BaseModel, ConfigDict, Field, StrictBool
+from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StrictBool
 
 from nodes.api.schemas.fields import Body, Currency, NodeId, Text, TimeZone
 from nodes.api.schemas.responses import AnswerModel
 from nodes.billing.schemas import BillAnswer, ExportParameters
 from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, Terms
 
-_Month = Annotated[str, Field(pattern=MONTH_PATTERN, examples=["2026-12"])]
+
+def _month(text: str) -> str:
+    if not re.fullmatch(MONTH_PATTERN, text):
+        raise ValueError("expected year and month, such as 2026-12")
+    return text
+
+
+_Month = Annotated[str, AfterValidator(_month), Field(examples=["2026-12"])]
 
 
 class PartnerBody(Body):

@@ -25,6 +25,7 @@ _FAULTS_MAX = 100
 _TEXT_CHARS = 1_000
 _CARD_TEXTS = {
     "unknown": "it is not registered",
+    "not-vouched": "it is not registered here, and no partner has vouched for it",
     "blocked": "it is blocked",
     "expired": "it has expired",
     "invalid": "it is marked as invalid",
@@ -206,7 +207,8 @@ class Recorder:
         if anywhere is CardStatus.BLOCKED:
             return "driver-blocked"
         if anywhere is not CardStatus.ACCEPTED:
-            return "app-tag" if is_app_tag(id_tag) else "unknown"
+            has_partners = self._registry.guests is not None and self._registry.guests.has_partners
+            return "app-tag" if is_app_tag(id_tag) else "not-vouched" if has_partners else "unknown"
         if status == "ConcurrentTx":
             return "charging-elsewhere"
         if point is None:

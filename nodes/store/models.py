@@ -315,6 +315,8 @@ class BillRow(Row, table=True):
     session_seq: int | None = None
     folded_driver: str | None = None
     """``driver_id`` without case and accents, for searches. The store derives it."""
+    company_address: str | None = None
+    tax_number: str | None = None
 
 
 class OldChargeRow(Row, table=True):

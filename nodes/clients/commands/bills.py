@@ -111,7 +111,9 @@ async def _name_other_nodes(context: CommandContext, query: dict[str, Any], page
     """Warn if the bills are those of one node only because that one has answered."""
     if not any(query[name] for name in ("driver_id", "driver_contains", "id_tag", "point_id", "site_id", "node")):
         asked = {*page.nodes, *(each.get("node") for each in page.missing)}
-        if others := [plain(each.id) for each in await context.network.nodes() if each.id not in asked]:
+        allowed = (await context.network.client.ask("GET", "/v1/session")).data.get("nodes")
+        known = (each.id for each in await context.network.nodes() if allowed is None or each.id in allowed)
+        if others := [plain(each) for each in known if each not in asked]:
             context.warn(context.localizer("bills_elsewhere", nodes=", ".join(others)))
 
 

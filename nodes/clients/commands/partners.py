@@ -41,8 +41,8 @@ async def _list(context: CommandContext, server: _Server = None) -> None:
 async def _agree(
     context: CommandContext,
     partner: _Partner,
-    accept: Annotated[bool, typer.Option(help="Let its drivers use your points.")] = True,
-    send: Annotated[bool, typer.Option(help="Let your drivers use its points, at your expense.")] = True,
+    accept: Annotated[bool | None, typer.Option(help="Let its drivers use your points.")] = None,
+    send: Annotated[bool | None, typer.Option(help="Let your drivers use its points, at your expense.")] = None,
     group: Annotated[
         str | None, typer.Option(metavar="NAME", help="The group whose tariff its drivers get; '' for the public one.")
     ] = None,
@@ -55,7 +55,19 @@ async def _agree(
     time_zone: Annotated[str | None, typer.Option(metavar="ZONE", help="Of the months of your bills.")] = None,
     server: _Servers = None,
 ) -> None:
-    """State your terms for a partner. Drivers can charge there once its operator has done the same."""
+    """State your terms for a partner. Drivers can charge there once its operator has done the same.
+
+    A new agreement is for both directions. Of one that exists, what you don't name stays.
+    """
+    from nodes.clients.partner_api import Partner
+
+    known = await context.network.items(Partner, "/v1/partners", node=server)
+    own = next((each.raw["own"] for each in known if each.node == partner), None) or {}
+    is_new = not (own.get("accept_drivers") or own.get("send_drivers"))
+    accept, send = (
+        is_new or own[name] if given is None else given
+        for name, given in (("accept_drivers", accept), ("send_drivers", send))
+    )
     body = {"accept_drivers": accept, "send_drivers": send, "group": group, "time_zone": time_zone}
     offline_s = None if offline_cards is None else parse_duration_s(offline_cards)
     await _change(context, "PUT", partner, server, body | {"offline_cards_s": offline_s})
@@ -80,7 +92,9 @@ def _print(context: CommandContext, partners: list["Partner"]) -> None:
     for each in partners:
         name = plain(f"{each.node} ({each.company})" if each.company else each.node)
         state = localizer(f"partner.{_STATES[each.accepts_drivers][each.sends_drivers]}")
-        context.print_object(each, f"{name}: {state}")
+        offline_s = (each.raw["own"] or {}).get("offline_cards_s")
+        options = each.group and f"--group {plain(each.group)}", offline_s and f"--offline-cards {offline_s}s"
+        context.print_object(each, "; ".join(filter(None, (f"{name}: {state}", *options))))
         for note in each.notes:
             context.warn(plain(note))
     if not partners and not context.json:

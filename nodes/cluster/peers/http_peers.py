@@ -121,7 +121,7 @@ class HttpPeers:
             raise PeerTimeout(node_id, str(error) or type(error).__name__) from error
         if is_problem(answer, UNTRUSTED_NODE):
             raise PeerUnreachable(
-                node_id, "it rejects this node's token: check that both have the same keys, and their clocks"
+                node_id, "it rejects this node's token: check that it trusts this node's key, and both clocks"
             )
         return answer
 

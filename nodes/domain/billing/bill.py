@@ -88,8 +88,6 @@ class Place:
     max_power_w: int
     station_id: str | None
     company: Annotated[str | None, Layout(since=10)] = None
-    company_address: Annotated[str | None, Layout(since=13)] = None
-    tax_number: Annotated[str | None, Value("the company's", "12.345.678/0001-95"), Layout(since=13)] = None
 
 
 @statically_frozen
@@ -176,6 +174,9 @@ class Bill:
     corrections: Corrections | None = None
     has_net_prices: Annotated[bool, Value("whether the lines' unit prices are without taxes")] = False
     session_seq: Annotated[int | None, Value("`seq` of the session's state that was priced", 18)] = None
+    company_address: Annotated[str | None, Layout(since=13)] = None
+    tax_number: Annotated[str | None, Value("the company's", "12.345.678/0001-95"), Layout(since=13)] = None
+    """These two aren't in ``place``, where nodes of version 0.3.0 can't read a further member."""
 
 
 @statically_frozen

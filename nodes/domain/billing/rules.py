@@ -106,6 +106,8 @@ def assigned_bill(
         started_ms=report.first_ms,
         ended_ms=max(report.first_ms, report.last_ms),
         place=_place(point, station_id),
+        company_address=point.tariffs.company_address,
+        tax_number=point.tariffs.tax_number,
     )
 
 
@@ -153,8 +155,7 @@ def _zone(priced: Session | Reservation | Bill) -> str:
 
 def _place(point: Point, station_id: str | None) -> Place:
     spec, at = point.spec, point.spec.location
-    seller = spec.company, point.tariffs.company_address, point.tariffs.tax_number
-    return Place(spec.name, at.address, at.lat, at.lon, spec.connector, spec.max_power_w, station_id, *seller)
+    return Place(spec.name, at.address, at.lat, at.lon, spec.connector, spec.max_power_w, station_id, spec.company)
 
 
 def _draft(
@@ -171,6 +172,8 @@ def _draft(
         started_ms=from_ms,
         ended_ms=to_ms,
         place=_place(point, station_id),
+        company_address=point.tariffs.company_address,
+        tax_number=point.tariffs.tax_number,
     )
 
 

@@ -16,7 +16,7 @@ from nodes.partners.schemas import MessageBody, PartnerAnswer, PartnerBody, Part
 from nodes.requests.request import AskPartner
 from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
-from nodes.responses.problems import UNKNOWN_NODE, problem
+from nodes.responses.problems import problem
 from nodes.responses.record_json import Json
 from nodes.tariffs.routes.tariffs import at_owner, operator
 
@@ -48,7 +48,14 @@ def partners_router(handler: RequestHandler) -> APIRouter:
         """The partner is asked for its terms first."""
         return await at_owner(handler, http, f"{asked or node.id}.", partial(show, partner))
 
-    @api.put("/partners/{id}", "putPartner", "State this node's terms for a partner", OPERATORS, PartnerAnswer)
+    @api.put(
+        "/partners/{id}",
+        "putPartner",
+        "State this node's terms for a partner",
+        OPERATORS,
+        PartnerAnswer,
+        "unknown-partner",
+    )
     async def put_partner(
         http: HttpRequest, partner: _PartnerPath, body: PartnerBody, asked: AskedNode = None
     ) -> Response:
@@ -60,7 +67,10 @@ def partners_router(handler: RequestHandler) -> APIRouter:
             if partner in (node.id, *nodes):
                 raise invalid("path", "id", "expected a node of another company", partner)
             if partner not in node.view.nodes and partner not in partners.agreements.partners:
-                return problem(UNKNOWN_NODE, f"{node.id} knows no node {partner}; see /v1/nodes", node=partner)
+                detail = (
+                    f"{node.id} knows no node {partner}; check its id, or start this node with --peer {partner}=URL"
+                )
+                return problem(PROBLEM_TYPES["unknown-partner"], detail)
             if body.group is not None:
                 _put_in_group(node, partner, body.group, operator(http))
             changes: dict[str, Any] = body.model_dump(exclude_none=True, exclude={"group"})

@@ -56,7 +56,7 @@ def statements_router(handler: RequestHandler) -> APIRouter:
         if (driver_id := driver_of(http, None)) is not None:
             return await handler.answer(http, partial(_of_driver, node, driver_id, caller_of(http), asked))
         if (partner := asked.partner) is None:
-            raise invalid("query", "partner", "Field required", None)
+            raise invalid("query", "partner", "name a partner's node; only a driver's statement has none", None)
 
         async def answer(_: str) -> Answer:
             if partner not in partners.agreements.partners:
@@ -81,18 +81,19 @@ def statements_router(handler: RequestHandler) -> APIRouter:
 
     async def set_dispute(bill_id: str, reason: str | None, _: str) -> Answer:
         if (copy := await partners.books.dispute(bill_id, reason)) is None:
-            detail = f"{node.id} has no bill {bill_id} of a partner that is in force; it may have been credited"
-            return problem(PROBLEM_TYPES["unknown-bill"], detail)
+            if await partners.statements.find(bill_id):
+                return problem(PROBLEM_TYPES["bill-replaced"], f"{bill_id} is a credit, or has been credited")
+            raise invalid("path", "id", f"expected a bill that {node.id} has received from a partner", bill_id)
         await partners.exchange.catch_up(copy.partner)
         return ok((await partners.statements.shown([copy]))[0][0])
 
-    @api.put("/disputes/{id}", "disputeBill", "Dispute a partner's bill", OPERATORS, StatementBill, "unknown-bill")
+    @api.put("/disputes/{id}", "disputeBill", "Dispute a partner's bill", OPERATORS, StatementBill, "bill-replaced")
     async def dispute(http: HttpRequest, bill_id: BillPath, body: DisputeBody, asked: AskedNode = None) -> Response:
         """Both statements show it, and the bill stays owed. The dispute ends when the partner corrects or refunds the bill."""
         answer = partial(set_dispute, bill_id, body.reason)
         return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
 
-    @api.delete("/disputes/{id}", "withdrawDispute", "Withdraw a dispute", OPERATORS, StatementBill, "unknown-bill")
+    @api.delete("/disputes/{id}", "withdrawDispute", "Withdraw a dispute", OPERATORS, StatementBill, "bill-replaced")
     async def withdraw(http: HttpRequest, bill_id: BillPath, asked: AskedNode = None) -> Response:
         """A bill that this node has refused is owed from then on, in the running month."""
         return await at_owner(handler, http, f"{asked or node.id}.", partial(set_dispute, bill_id, None))

@@ -22,9 +22,11 @@ _TABLES = {
 
 
 def upgrade(op: Operations) -> None:
-    """Add the company's columns, which are null for an existing one, and empty tables."""
+    """Add the company's columns, which are null in existing rows, and empty tables."""
     op.add_column("company", Column("address", STRING))
     op.add_column("company", Column("tax_number", STRING))
+    op.add_column("bill", Column("company_address", STRING))
+    op.add_column("bill", Column("tax_number", STRING))
     for table, described in _TABLES.items():
         parts = (each.split(":") for each in described.split())
         columns = (Column(name, _TYPES[kind.rstrip("?")], nullable=kind.endswith("?")) for name, kind in parts)

@@ -63,6 +63,8 @@ CREATE TABLE bill (
   has_net_prices BOOLEAN NOT NULL,
   session_seq BIGINT,
   folded_driver VARCHAR,
+  company_address VARCHAR,
+  tax_number VARCHAR,
   PRIMARY KEY (number)
 );
 

@@ -309,7 +309,7 @@ def company_router(handler: RequestHandler) -> APIRouter:
 
     @api.get("", "getCompany", "Get a node's company", OPERATORS, CompanyAnswer)
     async def get_company(http: HttpRequest, asked: AskedNode = None) -> Response:
-        """Drivers find its name as `company` in points. The `place` of bills also has its address and tax number."""
+        """Drivers find its name as `company` in points. Bills also have its address and tax number."""
         return await at_owner(handler, http, f"{asked or node.id}.", show)
 
     @api.put("", "putCompany", "Change a node's company", OPERATORS, CompanyAnswer)

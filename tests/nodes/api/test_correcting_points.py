@@ -141,8 +141,9 @@ async def test_a_bill_keeps_the_address_and_tax_number_that_it_was_issued_with(t
         return await seller(client, f"server1.b{len((await ok(client, 'GET', '/v1/bills'))['items'])}")
 
     async def seller(client: Client, bill_id: str) -> list[str | None]:
-        place = (await ok(client, "GET", f"/v1/bills/{bill_id}"))["place"]
-        return [place["company"], place["company_address"], place["tax_number"]]
+        bill = await ok(client, "GET", f"/v1/bills/{bill_id}")
+        assert len(bill["place"]) == 8, "nodes of 0.3.0 can't export a bill whose place has more members"
+        return [bill["place"]["company"], bill["company_address"], bill["tax_number"]]
 
     async with running_node(tmp_path, points=points_file(tmp_path, "Sol", 100)) as client:
         await ok(client, "PUT", "/v1/company", {"address": " Rua 1 ", "tax_number": "12.345"})

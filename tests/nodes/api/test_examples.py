@@ -37,18 +37,8 @@ REFUSED = {
     "openInvitation": 404,
     "signOutDevice": 404,
     "takePartnerMessage": 403,
-    **dict.fromkeys(
-        [
-            "putPartner",
-            "getPartner",
-            "getStatement",
-            "listStatementBills",
-            "disputeBill",
-            "withdrawDispute",
-            "endPartner",
-        ],
-        404,
-    ),
+    **dict.fromkeys(("putPartner", "getPartner", "getStatement", "listStatementBills", "endPartner"), 404),
+    **dict.fromkeys(("disputeBill", "withdrawDispute"), 422),
 }
 """No example can know an invitation's secret. A node that is alone has no partners.
 The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""

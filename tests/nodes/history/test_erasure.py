@@ -40,7 +40,7 @@ alert: id kind subject told
 allotment: id station_id grants wiring traits
 archived_readings: id file curve
 bill: id kind cause session_id reservation_id point_id site_id tariff_id time_zone currency credits replaces issued_by
-bill: periods lines taxes place
+bill: periods lines taxes place company_address tax_number
 bill_due: id
 charging_point: id name address connector connector_label currency terms file_digest time_zone station_state tariff
 charging_point: tariff_id company
@@ -194,6 +194,8 @@ async def test_all_is_exported_and_then_nothing_is_left_but_the_amounts(tmp_path
                 "invitation": 1,
                 "driver_group": 2,
                 "driver_notice": 1,
+                "contract": 0,
+                "partner_bill": 0,
                 "station_event": 0,
                 "idempotency_key": 3,
                 "station": 1,

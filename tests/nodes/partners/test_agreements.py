@@ -42,7 +42,7 @@ async def test_drivers_book_only_while_both_sides_agree(net, started):
 
 async def test_only_another_companys_known_node_can_be_a_partner(net):
     body = {"accept_drivers": True, "send_drivers": True}
-    assert (await operator(net, A).send("PUT", "/v1/partners/server9", body)).problem == "unknown-node"
+    assert (await operator(net, A).send("PUT", "/v1/partners/server9", body)).problem == "unknown-partner"
     assert (await operator(net, A).send("PUT", "/v1/partners/server1", body)).status == 422
     assert (await operator(net, A).send("PUT", "/v1/partners/server2", body | {"group": "none"})).status == 422
     assert (await driver(net, "ana").send("PUT", "/v1/partners/server2", body)).status == 403

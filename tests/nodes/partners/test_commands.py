@@ -20,9 +20,13 @@ async def test_two_operators_agree_settle_and_dispute(net, tmp_path):
     assert "no partners" in await recarga(A, "partner list")
     assert "one-sided" in await recarga(A, f"partner agree {B} --offline-cards 2h")
     assert "its drivers charge here" in await recarga(B, f"partner agree {A} --no-send")
+    assert "here; --offline-cards 60s" in (changed := await recarga(B, f"partner agree {A} --offline-cards 1m"))
+    assert "your drivers" not in changed
     assert json.loads((await recarga(B, "partner list --json")).splitlines()[0])["theirs"]["offline_cards_s"] == 7_200
     await charge(net, driver(net, "ana"), "server2.a")
     assert "you owe R$18.90 (1)" in (await recarga(A, "statement show", role=Role.DRIVER)).replace("R$ ", "R$")
+    assert "not included" not in await recarga(A, "bills list", role=Role.DRIVER)
+    assert "such as 2026-12" in await recarga(A, f"statement show {B} --month 12", code=2)
     await recarga(A, "statement dispute server2.b1 --reason", "[bold]Too dear")
     owed, owing = (await recarga(B, f"statement show {A}")).splitlines()[-2:]
     assert "you are owed" in owed and owed.count("18.90") == 2 and owing.endswith("you owe 0")

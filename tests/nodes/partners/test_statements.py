@@ -59,6 +59,7 @@ async def test_corrections_reach_a_home_that_was_down(net, bill, monkeypatch):
     ana = driver(net, "ana")
     assert [each["cost_minor"] for each in (await ok(ana.get("/v1/charges")))["items"]] == [1_500]
     assert (await ok(ana.get(f"/v1/bills/{bill.id}")))["replaced_by"] == second["id"]
+    assert (await ok(ana.get(f"/v1/bills/{second['id']}")))["issued_by"] == B
 
 
 async def test_a_bill_that_is_moved_to_another_driver_is_credited(net, bill):
@@ -85,7 +86,7 @@ async def test_a_closed_month_never_changes(net, bill, monkeypatch):
 
 async def test_a_dispute_is_on_both_sides_until_it_is_withdrawn_or_credited(net, bill):
     home, path = operator(net, A), f"/v1/statements/disputes/{bill.id}"
-    assert (await operator(net, B).send("PUT", path, {"reason": "own"})).problem == "unknown-bill"
+    assert (await operator(net, B).send("PUT", path, {"reason": "own"})).status == 422
     await ok(home.send("PUT", path, {"reason": "Too dear"}))
     assert await books(net) == (brl(1_890, 1),) * 3
     (shown,) = (await statement_bills(net, B, A, "receivable"))["items"]
@@ -95,7 +96,7 @@ async def test_a_dispute_is_on_both_sides_until_it_is_withdrawn_or_credited(net,
     await ok(home.send("PUT", path, {"reason": "Still too dear"}))
     await correct(net, bill.id, refund_minor=90)
     assert await books(net) == (brl(1_800, 3), brl(1_800, 3), [])
-    assert (await home.send("PUT", path, {"reason": "again"})).problem == "unknown-bill"
+    assert (await home.send("PUT", path, {"reason": "again"})).problem == "bill-replaced"
 
 
 @pytest.mark.parametrize(

@@ -83,8 +83,8 @@ function details(bill) {
     h("small", { class: "soft offset" }, zoneName(ms, timeZone, "shortOffset")),
   ];
   return billFacts([
-    ["company", joinFacts([bill.place.company ?? companyOf(bill.id.split(".")[0]), bill.place.company_address])],
-    ["tax_number", bill.place.tax_number],
+    ["company", joinFacts([bill.place.company ?? companyOf(bill.id.split(".")[0]), bill.company_address])],
+    ["tax_number", bill.tax_number],
     ["issued", at(bill.issued_ms)],
     ["point", joinFacts([bill.place.name, bill.place.address, bill.point_id])],
     ["driver", joinFacts([bill.driver_id, bill.id_tag && t("unassigned.card", { tag: bill.id_tag })])],
