@@ -14,6 +14,7 @@ from nodes.actors.strategies import MakeTransactions
 from nodes.alerts.conditions import Conditions
 from nodes.alerts.monitor import AlertMonitor
 from nodes.alerts.queries import load as load_alerts
+from nodes.billing.partner_items import PartnerItems
 from nodes.billing.queries import load as load_billing
 from nodes.billing.service import Billing
 from nodes.cluster.event_stream import EventStream
@@ -41,7 +42,7 @@ from nodes.history.archiver import Archiver
 from nodes.history.eraser import Eraser
 from nodes.history.queries import load as load_history
 from nodes.node_events import NodeBusListener, NodeEvents
-from nodes.node_wiring import connect_features
+from nodes.partner_wiring import connect_partners
 from nodes.partners.queries import load as load_partners
 from nodes.partners.service import Partners
 from nodes.points.importer import PointsImporter
@@ -222,7 +223,7 @@ class Node:
             faults,
         )
         self.fan_out = FanOut(config, self.view, clock, self.dispatcher.ask)
-        self.partners = self.dispatcher.partners = Partners(
+        self.partners = Partners(
             self.actor,
             store,
             self.view,
@@ -271,7 +272,7 @@ class Node:
             rewrite_faults=self.alerts.rewrite_faults,
             pause_archiving=self.retention.paused,
         )
-        connect_features(self)
+        self._connect_features()
 
         self._observe(events, points_summary)
 
@@ -407,6 +408,20 @@ class Node:
         """Return another node's point as this one's view has it; None when it has nothing, or the point is an own one."""
         item = None if owner_of(point_id) == self.id else self.point_index.foreign(point_id)
         return None if item is None else Answer(200, orjson.dumps(item), item["witness"])
+
+    def _connect_features(self) -> None:
+        """Let stations, sites, blocks, erasures and partners count for the components that were created before them."""
+        self.actor.is_offline = self.stations.is_offline
+        self.dispatcher.answer_with_power = self.power.answer
+        self.dispatcher.check_driver = self.drivers.check_request
+        self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
+        self.drivers.observers += (self.eraser.on_notices, self.stations.withdrawals.review)
+        self.tariffs.was_erased = self.drivers.erasure_of
+        self.event_stream.on_readers = self.watchers.on_readers
+        items = PartnerItems(self.id, self.partners, self.fan_out, self.config.limits.list_ms // 2)
+        connect_partners(
+            self.partners, items, self.dispatcher, self.drivers, self.stations.registry, self.billing, self.eraser
+        )
 
     def _observe(self, events: NodeEvents, points_summary: PointsSummary) -> None:
         """Add the observers of each event, in the order in which they are called."""

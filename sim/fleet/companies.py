@@ -1,13 +1,16 @@
 """The companies of a run: each driver's home, and the points that its drivers may use."""
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import Request
 from sim.engine.randomness import Randomness
 from sim.scenario.companies import Company
+
+if TYPE_CHECKING:  # checking a scenario needs no requests
+    from nodes.requests.request import Request
 
 
 class Companies:
@@ -35,7 +38,7 @@ class Companies:
             self.homes[driver_id] = rng.choices(fitting, [each.share for each in fitting])[0]
         return self.homes[driver_id]
 
-    def through_home(self, node_id: str, request: Request) -> tuple[str, Request]:
+    def through_home(self, node_id: str, request: "Request") -> "tuple[str, Request]":
         """Return a node of the driver's company in place of another, and the request with the driver's token.
 
         Readers go on using any node. Operators ask the point's own, because their responses name drivers.

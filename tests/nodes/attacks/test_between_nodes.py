@@ -157,7 +157,7 @@ async def test_a_node_without_our_keys_is_a_stranger(net: Network, tmp_path_fact
         stranger.view.configure("server1", net.nodes["server1"].url)
         reached = await others.caller("driver", "ana", at="server3").reserve("server1.a")
         assert (reached.status, reached.problem, reached.body["outcome"]) == (503, "owner-unreachable", "none")
-        assert "keys" in reached.body["detail"]
+        assert "trusts this node's key" in reached.body["detail"]
         for action in (
             PrepareStop("server3.trip.t1-1", 0, "eve", 1, 2),
             CommitStop("server1.a.r1-2", "server3.trip.t1-1"),
