@@ -18,7 +18,7 @@ from nodes.ports import Clock
 from nodes.requests.principal import Caller, Role
 from nodes.requests.request import BookingKind, CallApi, PlanTrip, ReadBookings, Request, is_trip_action
 from nodes.responses.answer import Answer
-from nodes.responses.problems import MISDIRECTED, NO_AGREEMENT, error_answer, is_problem
+from nodes.responses.problems import KEY_REUSED, MISDIRECTED, NO_AGREEMENT, error_answer, is_problem
 
 Send = Callable[[Request, str], Awaitable[Answer]]
 """Sends a request to the given node. Raises ``RequestError``."""
@@ -167,7 +167,9 @@ class Vouching:
         if not is_reservation_id(first):
             return refusal
         start = StartReservation(first, driver_id, wish.max_energy_wh, wish.departure_ms, wish.wanted_wh)
-        return await self._vouch(replaced(request, action=start, key=None), owner, driver_id)  # it can be repeated
+        # Under the same key, so that the repetition of a start from before the agreement's end has no second effect.
+        answer = await self._vouch(replaced(request, action=start), owner, driver_id)
+        return refusal if is_problem(answer, KEY_REUSED) else answer
 
     async def _send_under(self, contract: Contract, request: Request) -> Answer:
         action: Any = request.action
