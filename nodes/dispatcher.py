@@ -128,8 +128,8 @@ class Dispatcher:
             raise Forked(node_id, forked)
         if isinstance(action, (FindPoints, ReadJournal, ReadSnapshot, ReadBookings, AskPartner)):
             return await self._answer_query(action, forwarded_by)
-        if partners is not None:
-            partners.vouching.check_booking(request, forwarded_by)
+        if partners is not None and partners.vouching.is_guests_booking(request, forwarded_by):
+            await partners.check_guest(forwarded_by or "", request.key)
         self.check_driver(request)
         if isinstance(action, PrepareStop) and not self._membership.can_ask(asker := owner_of(action.trip_id)):
             # A prepared stop is only released by its coordinator's decision, for which this node must be able to ask.

@@ -71,8 +71,9 @@ class Agreements:
             raise NoAgreement(self.notes(owner)[0] if self.is_too_old(owner) else reason)
 
     def check_accepts(self, home: str) -> None:
-        """Raise ``NoAgreement`` unless this node accepts the drivers of another. That the other sends one is its consent."""
-        if reason := missing_consent(home, Terms(send_drivers=True), self._node_id, self.get(home).own):
+        """Raise ``NoAgreement`` unless this node accepts the drivers of another."""
+        partner = self.get(home)
+        if reason := missing_consent(home, partner.theirs, self._node_id, partner.own):
             raise NoAgreement(reason)
 
     def is_too_old(self, node_id: str) -> bool:

@@ -4,8 +4,10 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from nodes.domain.history.erasure import Person
+from nodes.domain.ids import owner_of
 from nodes.domain.partners.contract import Authorization, Contract, contract_id
-from nodes.ports import Clock
+from nodes.partners import queries
+from nodes.ports import Clock, Store
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.store.journal import Journal
 
@@ -25,6 +27,7 @@ class Contracts:
         self,
         node_id: str,
         journal: Journal,
+        store: Store,
         clock: Clock,
         random_bytes: Callable[[int], bytes],
         contracts: Iterable[Contract],
@@ -33,6 +36,7 @@ class Contracts:
         self._by_driver: dict[str, dict[str, Contract]] = {}
         self._node_id = node_id
         self._journal = journal
+        self._store = store
         self._clock = clock
         self._random_bytes = random_bytes
         for each in contracts:
@@ -43,7 +47,7 @@ class Contracts:
         return self._by_driver.get(driver_id or "", {})
 
     async def authorize(
-        self, driver_id: str, partner: str, point_id: str | None, until_ms: int
+        self, driver_id: str, partner: str, point_id: str | None, until_ms: int, key: str | None = None
     ) -> tuple[Contract, Authorization]:
         """Vouch for a booking at a point, or for the driver's cards. Returns when that and the contract are durable."""
         contract = self.of(driver_id).get(partner)
@@ -53,9 +57,18 @@ class Contracts:
             contract = Contract(id=made, partner=partner, driver_id=driver_id, secret=secret, created_ms=now_ms)
             self._save(contract)
         name = contract.id if point_id is None else self._random_bytes(12).hex()
-        authorization = Authorization(id=name, contract_id=contract.id, point_id=point_id, until_ms=until_ms)
+        authorization = Authorization(
+            id=name, contract_id=contract.id, point_id=point_id, until_ms=until_ms, key=key and contract.key(key)
+        )
         await self._journal.flushed(self._journal.register(authorization))
         return contract, authorization
+
+    async def has_authorized(self, driver_id: str, point_id: str, key: str | None) -> bool:
+        """Whether an earlier attempt of a request has booked, or may have."""
+        if key is None or (contract := self.of(driver_id).get(owner_of(point_id))) is None:
+            return False
+        given = await self._store.read(queries.list_authorizations, contract.id, point_id, 0)
+        return any(each.key == contract.key(key) for each in given)
 
     def withdraw(self, authorization_id: str) -> None:
         """Delete an authorization from which no bill can follow."""

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import View
-from nodes.errors import Forbidden
+from nodes.errors import Forbidden, NoAgreement
 from nodes.partners import queries
 from nodes.partners.agreements import Agreements
 from nodes.partners.books import Books, FindTariff
@@ -18,6 +18,7 @@ from nodes.ports import Clock, Store
 from nodes.requests.request import Ask, AskPartner
 from nodes.responses.answer import Answer
 from nodes.responses.problems import BAD_REQUEST, NOT_FOUND, problem
+from nodes.store.queries import find_answer
 
 
 class Partners:
@@ -36,7 +37,7 @@ class Partners:
     ) -> None:
         node_id, journal, loaded = node_actor.config.node_id, node_actor.journal, node_actor.recovered(queries.load)
         self.agreements = agreements = Agreements(node_actor, clock, loaded.partners)
-        self.contracts = contracts = Contracts(node_id, journal, clock, random_bytes, loaded.contracts)
+        self.contracts = contracts = Contracts(node_id, journal, store, clock, random_bytes, loaded.contracts)
         self.vouching = Vouching(node_id, clock, agreements, contracts, send)
         self.guest_cards = GuestCards(journal, clock, ask, random_bytes, agreements, loaded.guest_cards)
         self.home_cards = HomeCards(clock, random_bytes, agreements, contracts)
@@ -44,6 +45,14 @@ class Partners:
         self.exchange = Exchange(node_actor, view, clock, ask, agreements, self.books)
         self.statements = Statements(store, agreements, contracts, self.books, self.exchange)
         self._node_actor = node_actor
+
+    async def check_guest(self, home: str, key: str | None) -> None:
+        """Raise ``NoAgreement`` unless a partner's drivers are accepted, or a request with that key has its response already."""
+        try:
+            self.agreements.check_accepts(home)
+        except NoAgreement:
+            if key is None or await self.books.read(find_answer, key) is None:
+                raise
 
     async def answer(self, asked: AskPartner, sender: str | None) -> Answer:
         """Answer another node's message. Raises ``RequestError`` or ``StoreError``."""

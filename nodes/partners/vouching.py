@@ -18,7 +18,9 @@ from nodes.ports import Clock
 from nodes.requests.principal import Caller, Role
 from nodes.requests.request import BookingKind, CallApi, PlanTrip, ReadBookings, Request, is_trip_action
 from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import KEY_REUSED, MISDIRECTED, NO_AGREEMENT, error_answer, is_problem
+from nodes.trips.answers import is_final
 
 Send = Callable[[Request, str], Awaitable[Answer]]
 """Sends a request to the given node. Raises ``RequestError``."""
@@ -44,13 +46,13 @@ class Vouching:
         self._contracts = contracts
         self._send = send
 
-    def check_booking(self, request: Request, sender: str | None) -> None:
-        """At the owner: raise unless a booking under a contract comes from its home, and that is a partner."""
+    def is_guests_booking(self, request: Request, sender: str | None) -> bool:
+        """At the owner: whether a request books under a contract. Raises ``Forbidden`` unless it comes from its home."""
         action = request.action
-        if isinstance(action, _BOOKINGS) and (home := home_of(action.driver_id or "")) is not None:
-            if home != sender:
-                raise Forbidden(f"{action.driver_id} is a contract of {home}, and only that node books under it")
-            self._agreements.check_accepts(home)
+        home = home_of(action.driver_id or "") if isinstance(action, _BOOKINGS) else None
+        if home not in (None, sender):
+            raise Forbidden(f"the driver is a contract of {home}, and only that node books under it")
+        return home is not None
 
     def usable_nodes(self, caller: Caller | None) -> frozenset[str] | None:
         """Return the nodes at whose points a caller can book; None: all."""
@@ -132,7 +134,10 @@ class Vouching:
 
     async def _vouch(self, request: Request, owner: str, driver_id: str) -> Answer:
         action = request.action
-        if self._agreements.get(owner).own is None or isinstance(action, _BOOKINGS):
+        partner = self._agreements.get(owner)
+        lacks_agreement = partner.own is None or (isinstance(action, _BOOKINGS) and not partner.sends_drivers)
+        # A repetition passes: the driver must learn of a booking that was made just before the agreement's end.
+        if lacks_agreement and not await self._contracts.has_authorized(driver_id, request.point_id, request.key):
             self._agreements.check_sends(owner)
         if isinstance(action, (*_BOOKINGS, StartReservation)):
             self.check_driver(driver_id)
@@ -143,13 +148,16 @@ class Vouching:
                 contract = Contract(id=shared, partner=owner, driver_id=driver_id, secret="", created_ms=0)
             return await self._send_under(contract, request)
         until_ms = getattr(action, "end_ms", None) or getattr(action, "start_ms", None) or self._clock.now_ms()
-        contract, authorization = await self._contracts.authorize(driver_id, owner, request.point_id, until_ms)
+        contract, authorization = await self._contracts.authorize(
+            driver_id, owner, request.point_id, until_ms, request.key
+        )
         answer = await _answer_of(self._send_under(contract, request))
         body = answer.json()
         booked = str(body.get("reservation_id") or body.get("id"))
         if answer.status < 300 and is_reservation_id(booked) and point_of(booked) == request.point_id:
             self._contracts.bind(authorization, booked)
-        elif answer.status >= 400 and body.get("outcome") != "unknown":
+        elif (answer.status >= 400 and is_final(answer)) or is_problem(answer, PROBLEM_TYPES["owner-unreachable"]):
+            # Not if the owner was busy: a proxy may have sent the request twice.
             self._contracts.withdraw(authorization.id)
         return answer
 

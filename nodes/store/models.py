@@ -390,6 +390,7 @@ class AuthorizationRow(Row, table=True):
     contract_id: str
     point_id: str | None = None
     until_ms: int
+    key: str | None = None
 
 
 class GuestCardRow(Row, table=True):

@@ -54,6 +54,8 @@ class Authorization:
     point_id: str | None = None
     until_ms: Millis
     """The end of the booking, or when a card was last checked."""
+    key: str | None = None
+    """The request's idempotency key, as the partner gets it."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
 
 

@@ -12,7 +12,7 @@ _TABLES = {
     "partner": """own:json? theirs:json? sent:int sent_key:text sent_month:text
         received:int received_key:text received_month:text""",
     "contract": "partner:text driver_id:text secret:text created_ms:int",
-    "partner_authorization": "contract_id:text point_id:text? until_ms:int",
+    "partner_authorization": "contract_id:text point_id:text? until_ms:int key:text?",
     "guest_card": "contract_id:text status:text vouched_ms:int",
     "partner_bill": """partner:text is_payable:bool sequence:int month:text bill_id:text contract_id:text point_id:text
         booking_id:text? credits:text? currency:text incl_minor:int document:json? tariff:json? spent:text?

@@ -298,6 +298,7 @@ CREATE TABLE partner_authorization (
   contract_id VARCHAR NOT NULL,
   point_id VARCHAR,
   until_ms BIGINT NOT NULL,
+  "key" VARCHAR,
   PRIMARY KEY (id)
 );
 

@@ -120,3 +120,14 @@ async def test_the_owner_refuses_although_the_home_has_not_heard_of_the_end(net)
     net.nodes[B].partners.exchange.halt()
     net.nodes[B].partners.agreements.put(A, accept_drivers=False)
     assert (await driver(net, "ana").reserve("server2.a")).problem == "no-agreement"
+
+
+@pytest.mark.parametrize(("ending", "other"), [(A, B), (B, A)])
+async def test_a_request_that_is_repeated_after_the_end_gets_its_booking(net, ending, other):
+    await agree(net)
+    ana = driver(net, "ana")
+    held = await ok(ana.reserve("server2.a", key="once"), 201)
+    await ok(operator(net, ending).send("DELETE", f"/v1/partners/{other}"))
+    window = {name: held[name] for name in ("point_id", "start_ms", "end_ms")}
+    assert await ok(ana.send("POST", "/v1/reservations", window, Idempotency_Key="once"), 201) == held
+    assert (await ana.reserve("server2.a", 120, key="another")).problem == "no-agreement"

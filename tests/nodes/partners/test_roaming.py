@@ -138,12 +138,12 @@ async def test_a_repetition_gets_no_second_contract_when_only_the_first_node_has
     held = await ok(ana.reserve("server2.a", key="once"), 201)
     await ok(three.operator(A, C, at=A).send("DELETE", f"/v1/partners/{B}"))
     window = {name: held[name] for name in ("point_id", "start_ms", "end_ms")}
-    assert (await ana.send("POST", "/v1/reservations", window, Idempotency_Key="once")).problem == "no-agreement"
+    assert await ok(ana.send("POST", "/v1/reservations", window, Idempotency_Key="once"), 201) == held
 
 
 async def test_a_start_that_is_repeated_after_the_agreements_end_is_no_new_start(net):
     await agree(net)
     ana, path = driver(net, "ana"), f"/v1/points/{await new_point(net)}/start"
-    await ok(ana.send("POST", path, {}, Idempotency_Key="once"), 201)
+    started = await ok(ana.send("POST", path, {}, Idempotency_Key="once"), 201)
     await ok(operator(net, A).send("DELETE", f"/v1/partners/{B}"))
-    assert (await ana.send("POST", path, {}, Idempotency_Key="once")).problem == "no-agreement"
+    assert await ok(ana.send("POST", path, {}, Idempotency_Key="once"), 201) == started

@@ -7,6 +7,7 @@ import pytest
 from nodes.billing import queries
 from nodes.domain.billing.bill import BillCause, BillQuery
 from nodes.domain.billing.rules import credit_of
+from nodes.errors import PointBusy
 from nodes.partners import exchange
 from nodes.partners.messages import Entry
 from tests.nodes.drivers.companies import until
@@ -20,6 +21,7 @@ from tests.nodes.partners.rivals import (
     new_point,
     ok,
     operator,
+    report,
     statement,
     statement_bills,
 )
@@ -125,6 +127,22 @@ async def test_a_cancelled_or_refused_reservation_vouches_for_nothing(net, bill)
     await ok(ana.send("DELETE", f"/v1/reservations/{held['id']}"))
     net.nodes[B].billing.issuer.issue(replace(bill, session_id=None, reservation_id=held["id"]), BillCause.SESSION)
     assert (await books(net))[1] == brl(1_890, 1)
+
+
+async def test_a_booking_is_owed_although_its_owner_has_said_that_it_is_busy(net, monkeypatch):
+    """A proxy has sent the request twice, and passes on the response to the second."""
+    await agree(net)
+    actor, handle = net.nodes[B].actor, net.nodes[B].actor.handle
+
+    async def twice(request):
+        await handle(request)
+        raise PointBusy("the mailbox is full")
+
+    with monkeypatch.context() as proxied:
+        proxied.setattr(actor, "handle", twice)
+        assert (await driver(net, "ana").send("POST", "/v1/points/server2.a/start", {})).problem == "point-busy"
+    await report(net, {"id": actor.point("server2.a").session.id, "point_id": "server2.a"}, "stop", 1_000)
+    assert await books(net) == (brl(189, 1), brl(189, 1), [])
 
 
 async def test_a_credit_for_less_does_not_make_room_for_another_bill(net, bill):

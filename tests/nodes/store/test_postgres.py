@@ -237,7 +237,12 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
         store_at(url, "server2").open(NOW, LOADERS)
 
 
-AS_SCHEMA_11 = """
+AS_SCHEMA_12 = """
+    drop table partner, contract, partner_authorization, guest_card, partner_bill;
+    alter table company drop address, drop tax_number;
+    alter table bill drop company_address, drop tax_number;
+    update node set schema_version = 12;"""
+AS_SCHEMA_11 = f"""{AS_SCHEMA_12}
     alter table session drop lag_ms, drop is_lag_steady;
     alter table allotment drop traits;
     alter table station drop shown_after;
