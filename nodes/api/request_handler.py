@@ -6,7 +6,7 @@ import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any, get_args
-from urllib.parse import urlencode
+from urllib.parse import quote, urlencode
 
 import orjson
 from fastapi import Request as HttpRequest
@@ -18,12 +18,13 @@ from nodes.auth.authenticator import Authenticator
 from nodes.cluster.peers.http_encoding import STALE, server_timing, witness_from
 from nodes.domain.commands import ChangePoint, ClearFault, CreatePoint, ReportFault
 from nodes.domain.frozen import replaced
-from nodes.domain.ids import is_node_id
+from nodes.domain.ids import is_node_id, owner_of
 from nodes.domain.point import PointStatus
 from nodes.errors import DeadlineExceeded, RecargaError
 from nodes.http_server.root_path import PREFIX_HEADER
 from nodes.node import Node
 from nodes.ports import Clock
+from nodes.requests.principal import Caller
 from nodes.requests.request import (
     Action,
     CallApi,
@@ -122,7 +123,17 @@ class RequestHandler:
         if headers.prefix and answer.location is not None:
             answer = replaced(answer, location=headers.prefix + answer.location)
         self.node.metrics.answered(http.scope["route"].operation_id, answer.status, time.perf_counter() - started_s)
-        return respond_with_etag(answer, action, headers.if_none_match)
+        response = respond_with_etag(answer, action, headers.if_none_match)
+        if answer.status < 400 and headers.forwarded_by is None and (owner := owner_of(point_id)) != self.node.id:
+            self._name_owner(response, owner, request.caller)
+        return response
+
+    def _name_owner(self, response: Response, owner: str, caller: Caller | None) -> None:
+        """Say where a forwarded request was answered, if the caller may go there themselves."""
+        known = self.node.view.nodes.get(owner)
+        if known is not None and known.url is not None and (caller is None or caller.principal.is_for(owner)):
+            url = quote(known.url, safe=":/[]%").encode()
+            response.raw_headers += [(b"recarga-owner", owner.encode()), (b"recarga-owner-url", url)]
 
     async def answer(self, http: HttpRequest, handle: Callable[[], Awaitable[Answer]]) -> Response:
         """Await an answer, and return it, or the error raised instead, as a response."""

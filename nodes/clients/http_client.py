@@ -59,6 +59,8 @@ class Reply:
     status: int
     data: Any
     location: str | None
+    owner_url: str | None = None
+    """The address of the node to which the request was forwarded."""
 
 
 class Token:
@@ -91,6 +93,8 @@ class Token:
 class HttpClient:
     """Sends requests to the first of ``urls`` that responds, and stays with that node. An async context manager.
 
+    After a forwarded request it goes on with the point's owner, if that is one of ``urls``: the token goes nowhere else.
+
     ``retry_policy``: timeouts and pauses between attempts.
     """
 
@@ -105,6 +109,8 @@ class HttpClient:
         self._default_headers = {"Accept": "application/json", "User-Agent": f"recarga-client/{VERSION}"}
         self._current = 0
         """Index of the node that gets the next request."""
+        self._failed: set[str] = set()
+        """Addresses that other nodes may reach, but this client didn't."""
         self._session: aiohttp.ClientSession | None = None
 
     @property
@@ -160,10 +166,10 @@ class HttpClient:
         is_unknown = False  # whether an attempt may have changed something without a response that says so
         while True:
             # 1. One attempt. A final answer ends the loop; an expired token is reloaded and does not count as a failure.
-            asked_s = 0.0
+            asked_s, url = 0.0, self.url
             try:
                 left_s = max(1.0, deadline_s - loop.time())
-                return await self._attempt(self.url, request, min(self.retry_policy.attempt_s, left_s))
+                return self._follow(await self._attempt(url, request, min(self.retry_policy.attempt_s, left_s)))
             except Problem as error:
                 if self._token.refresh_after(error):
                     continue
@@ -182,6 +188,7 @@ class HttpClient:
 
             # 2. Fail over to the next node at once; pause only after all of them have failed.
             attempts += 1
+            self._failed.add(url)
             self._current = (self._current + 1) % len(self.urls)
             if attempts % len(self.urls) == 0:
                 policy, rounds = self.retry_policy, attempts // len(self.urls)
@@ -241,6 +248,13 @@ class HttpClient:
             return await self.stream(url, path, headers, silence_s)
         raise problem
 
+    def _follow(self, reply: Reply) -> Reply:
+        """Send the next request to the owner that a response names."""
+        url = (reply.owner_url or "").rstrip("/")
+        if url in self.urls and url not in self._failed:
+            self._current = self.urls.index(url)
+        return reply
+
     async def _attempt(self, url: str, request: "_Request", attempt_s: float) -> Reply:
         timeout = aiohttp.ClientTimeout(total=attempt_s, sock_connect=self.retry_policy.connect_s)
         headers = (
@@ -265,7 +279,9 @@ class HttpClient:
         except (TimeoutError, aiohttp.ClientError, OSError) as error:
             raise Unreachable(f"{url}: {_text_of(error)}", outcome=OUTCOME_UNKNOWN, key=request.key) from error
         if response.status < 400:
-            return Reply(response.status, data, response.headers.get("Location"))
+            return Reply(
+                response.status, data, response.headers.get("Location"), response.headers.get("Recarga-Owner-Url")
+            )
         raise problem_from(response.status, data if isinstance(data, dict) else {}, retry_after_s(response.headers))
 
     def _open_session(self) -> aiohttp.ClientSession:

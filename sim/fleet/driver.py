@@ -9,6 +9,7 @@ from typing import Any
 
 from simpy.events import Event
 
+from nodes.domain.ids import owner_of
 from nodes.points.places import EARTH_RADIUS_M
 from nodes.requests.request import Request
 from nodes.util.backoff import backoff
@@ -104,6 +105,8 @@ class Driver:
             outcome: RequestOutcome = answered.outcome if type(answered) is Answered else (yield answered)
             self._was_answered = outcome.kind == "ok" or not outcome.may_be_retried
             if outcome.kind == "ok" or outcome.is_under_way:
+                if client.scenario.client.follows_owner and (owner := owner_of(request.point_id)) in self._nodes:
+                    self._node_id, self._node_index = owner, self._nodes.index(owner)
                 return outcome
             if outcome.error in TERMS_BY_ERROR and f != "move":
                 self.barred_by = outcome.error

@@ -62,6 +62,9 @@ class Client(ScenarioModel):
     """Connections to one node. Further requests wait for a free one, and count as sent late."""
     retries_max: Annotated[int, Field(ge=0, le=20)] = 4
     """Retries with the same idempotency key after a timeout, a 429 or a 503."""
+    follows_owner: bool = False
+    """After a forwarded request, a vehicle goes on with the point's owner, as the terminal client does. It doesn't if that
+    is another company's node. Otherwise it stays with one node while that responds, as a browser does."""
 
 
 class Generator(ScenarioModel):

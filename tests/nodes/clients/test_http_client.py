@@ -304,3 +304,31 @@ async def test_a_pending_trip_is_polled_until_it_is_decided() -> None:
 async def test_a_node_without_keys_needs_no_token(tmp_path: Path) -> None:
     async with running_node(tmp_path) as node, HttpClient([node.url]) as client:
         assert (await Network(client).identity()).authentication is False
+
+
+@pytest.mark.slow
+async def test_a_client_goes_on_with_the_owner_only_if_it_was_given_its_address(tmp_path: Path) -> None:
+    async with (
+        running_node(tmp_path, "server2") as owner,
+        running_node(tmp_path, "server1", peers={"server2": owner.url}) as entry,
+    ):
+        await owner.create("a")
+        path = "/v1/points/server2.a/calendar?fresh=true"
+        assert (await entry.get(path)).headers["Recarga-Owner"] == "server2"
+        assert "Recarga-Owner" not in (await owner.get(path)).headers
+        for given, expected in (([entry.url, owner.url], owner.url), ([entry.url], entry.url)):
+            async with HttpClient(given) as client:
+                await client.ask("GET", path)
+                assert client.url == expected
+
+
+async def test_a_client_does_not_return_to_an_owner_that_it_could_not_use() -> None:
+    async with server(problem(503, "draining")) as owner:
+
+        async def forwarded(_: web.Request) -> web.Response:
+            return web.json_response({}, headers={"Recarga-Owner-Url": owner.url})
+
+        async with server(forwarded) as entry, HttpClient([entry.url, owner.url], retry_policy=_SHORT) as client:
+            for _ in range(4):
+                await client.ask("GET", "/v1/points/server2.a")
+        assert (len(entry.requests), len(owner.requests)) == (4, 1)

@@ -147,3 +147,11 @@ async def test_a_start_that_is_repeated_after_the_agreements_end_is_no_new_start
     started = await ok(ana.send("POST", path, {}, Idempotency_Key="once"), 201)
     await ok(operator(net, A).send("DELETE", f"/v1/partners/{B}"))
     assert await ok(ana.send("POST", path, {}, Idempotency_Key="once"), 201) == started
+
+
+async def test_a_driver_is_not_sent_to_a_partners_node(net):
+    """Their token isn't valid there."""
+    await agree(net)
+    held = await driver(net, "ana").reserve("server2.a")
+    assert held.status == 201
+    assert "recarga-owner" not in {name.lower() for name in held.headers}
