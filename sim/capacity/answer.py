@@ -14,6 +14,7 @@ from sim.wording import figure, listed, percent, sentence
 
 CAUSE_WORDS = {
     Cause.NODE_CPU: "the node's CPU",
+    Cause.BROKER: "the broker",
     Cause.DISK: "the disk",
     Cause.HOT_POINT: "a hot point",
     Cause.GENERATOR: "the load generator",

@@ -39,6 +39,8 @@ def cause_of(
     if keeps_up and figures <= _OF_REFUSALS and step.refused_share > step.error_share:
         return Cause.POINTS_TAKEN, f"{percent(step.refused_share)} of the requests were refused, which is no overload"
     if busy.highest >= SATURATED:
+        if busy.broker == busy.highest:
+            return Cause.BROKER, f"the broker was busy {percent(busy.highest, 2)} of the time"
         return _node_cpu(busy) if busy.node == busy.highest else _generator_cpu(busy)
     if fails_by_count and (turned_away := _most_errors(step, operations, rows, "point-busy")):
         point, _ = _hottest(operations, Counter(operations.point[row] for row in turned_away))

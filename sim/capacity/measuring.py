@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from sim.capacity.causes import cause_of
+from sim.capacity.causes import SATURATED, cause_of
 from sim.capacity.model import Busy, Step
 from sim.capacity.plan import WARM_UP_S
 from sim.history import select_history
@@ -56,6 +56,8 @@ def measure_step(
     backlog = len(rows) - len(ended)
     if backlog > max(_BACKLOG_SHARE * len(rows), _BACKLOG_NOISE):
         words.append(f"the backlog grew by {whole(backlog / step_s)} requests a second")
+    if (busy.broker or 0.0) >= SATURATED:  # no response waits for it, but the nodes' views fall behind
+        words.append("the broker didn't keep up with the gossip")
     step = Step(
         folder=folder.path.name,
         vehicles_per_s=rate,

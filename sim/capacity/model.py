@@ -12,6 +12,7 @@ class Cause(StrEnum):
     """What ran out."""
 
     NODE_CPU = "node_cpu"
+    BROKER = "broker"
     DISK = "disk"
     HOT_POINT = "hot_point"
     GENERATOR = "generator"
@@ -36,11 +37,13 @@ class Busy:
     """The part of ``node`` in which it waited for a core."""
     generator: float | None = None
     """Of the load generator's busiest process."""
+    broker: float | None = None
+    """Only in virtual time."""
 
     @property
     def highest(self) -> float:
         """The share of the busiest process."""
-        return max(self.node or 0.0, self.generator or 0.0)
+        return max(self.node or 0.0, self.generator or 0.0, self.broker or 0.0)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -61,6 +61,7 @@ _CHARTS = (
         {
             "busiest node": lambda step: None if step.busy.node is None else 100 * step.busy.node,
             "load generator": lambda step: None if step.busy.generator is None else 100 * step.busy.generator,
+            "broker": lambda step: None if step.busy.broker is None else 100 * step.busy.broker,
         },
         top=100,
     ),

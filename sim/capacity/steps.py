@@ -9,6 +9,7 @@ from sim.measure.recording import Recording
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
 from sim.scenario.load import load_scenario
+from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Scenario
 
 Warn = Callable[[Iterable[str]], None]
@@ -51,5 +52,6 @@ class VirtualPlayer:
     def busy(self, recording: Recording) -> Busy:
         """See ``Player.busy``."""
         known = {each.name: each.busy_share for each in recording.resources if each.busy_share is not None}
+        broker = known.pop(BROKER, None)
         busiest = max(known, key=known.__getitem__, default=None)
-        return Busy() if busiest is None else Busy(known[busiest], busiest)
+        return Busy() if busiest is None else Busy(known[busiest], busiest, broker=broker)

@@ -240,7 +240,9 @@ class VirtualRun:
         billing: BillingOperator,
     ) -> Generator[Event, Any, None]:
         """The SimPy process that runs the safety phase, the liveness phase and the convergence, in that order."""
-        environment = self._environment
+        environment, virtual = self._environment, self._scenario.virtual
+        # Only from now on: the set-up's burst of new points is no part of the load.
+        world.broker.message_s = 0.0 if virtual.cpu == "none" else virtual.broker_us / 1e6
         # Safety phase: vehicles, faults and all other clients run side by side.
         fleet = self._fleet.start(client)
         world.stations.start(client)

@@ -8,7 +8,7 @@ from pydantic import Field, model_validator
 from nodes.config import Limits
 from nodes.documents.problems import suggestion
 from nodes.util.fault_points import FAULT_POINTS
-from sim.scenario.cpu import CpuProfile, default_profile, read_profile
+from sim.scenario.cpu import CpuProfile, Microseconds, default_profile, read_profile
 from sim.scenario.distribution import Distribution, DurationMs, DurationS
 from sim.scenario.quantities import Hosts, PerHour, ScenarioModel, Seconds, Share
 
@@ -42,6 +42,9 @@ class Virtual(ScenarioModel):
     to ``none``."""
     cores: Annotated[float, Field(ge=0.01, le=10_000, allow_inf_nan=False)] | None = None
     """Cores that all nodes and their writer processes share, as in a local run. Default: each process has its own."""
+    broker_us: Microseconds = 26
+    """The broker's CPU time for each message that it receives or delivers, on a core of its own. The default is Mosquitto's.
+    With ``cpu: none`` it takes no time."""
     latency_ms: DurationMs = Distribution(lognormal=(2, 0.5))
     """One-way latency of a message. The default has the median of a cloud region, and a long tail."""
     links: Annotated[list[Link], Field(max_length=1_000)] = []

@@ -1,10 +1,11 @@
 """A simulated MQTT broker, and the ``Bus`` port of the nodes that connect to it.
 
 The broker has retained messages, wills and keep-alive timeouts. It can crash, hang, lose messages and repeat old
-ones.
+ones. Like Mosquitto it has one thread, in which each message that it receives or delivers takes time.
 """
 
 import asyncio
+from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import lru_cache, partial
@@ -27,6 +28,8 @@ KEEPALIVE_S = 15.0
 as MQTT defines. A real node leaves a silent broker after one to two keep-alives."""
 _RECENT_MAX = 256
 """Recent messages that the fault ``gossip_repeat`` can publish again."""
+_BACKLOG_S = 0.01
+"""Work that the broker may be behind with before clients wait. A timer for each message would slow down every run."""
 
 
 @dataclass(eq=False, slots=True)
@@ -48,10 +51,12 @@ class Session:
 
 class VirtualBroker:
     """The broker. ``loss_share`` and ``repeat_share`` are the shares of deliveries that faults lose or follow with
-    an old message.
+    an old message. ``message_s``: the CPU time of a message.
     """
 
     def __init__(self, network: Network) -> None:
+        self.message_s = 0.0
+        self.busy_s = 0.0
         self.is_up = True
         self.loss_share = 0.0
         self.repeat_share = 0.0
@@ -65,15 +70,20 @@ class VirtualBroker:
         """Cache of each topic's subscribers, cleared when a session opens or ends."""
         self._retained: dict[str, Message] = {}
         self._recent: list[Message] = []
-        self._deferred: list[Callable[[], None]] = []
+        self._deferred: deque[Callable[[], None]] = deque()
+        self._free_s = float("-inf")
+        """When all work so far is done."""
+        self._is_behind = False
         self._serial = 0
 
     def act(self, action: Callable[[Unpack[Ts]], None], *arguments: *Ts) -> None:
-        """Run an action of the broker: at once, after a hang, or never if it is down."""
-        if self._is_hung:
+        """Run an action of the broker: at once, after a hang or a backlog, or never if it is down."""
+        if self._is_hung or self._is_behind:
             self._deferred.append(partial(action, *arguments))
         elif self.is_up:
+            before_s = self.busy_s
             action(*arguments)
+            self._occupy(self.busy_s - before_s)
 
     def connect(self, session: Session) -> None:
         """Open a session and deliver the retained messages. An older session of the same client ends (MQTT's
@@ -107,6 +117,7 @@ class VirtualBroker:
     def publish(self, message: Message) -> None:
         """Retain a message if requested, and deliver it to all subscribers."""
         self.on_message(message)
+        self.busy_s += self.message_s
         if message.retain and message.payload:
             self._retained[message.topic] = message
         elif message.retain:
@@ -146,9 +157,7 @@ class VirtualBroker:
     def wake(self) -> None:
         """End a hang and handle what has arrived meanwhile."""
         self._is_hung = False
-        deferred, self._deferred = self._deferred, []
-        for action in deferred:
-            self.act(action)
+        self._act_on_deferred()
 
     def cut(self) -> None:
         """Report that a partition has begun. Sessions that it cuts off time out on both sides if it lasts long
@@ -171,6 +180,23 @@ class VirtualBroker:
         for session in list(self._sessions):
             session.to_client.flush()
             session.to_broker.flush()
+
+    def _occupy(self, cost_s: float) -> None:
+        if cost_s:
+            loop = self._network.loop
+            now_s = loop.environment.now
+            self._free_s = max(now_s, self._free_s) + cost_s
+            if self._free_s - now_s > _BACKLOG_S:
+                self._is_behind = True
+                loop.schedule(self._free_s - now_s, self._catch_up)
+
+    def _catch_up(self) -> None:
+        self._is_behind = False
+        self._act_on_deferred()
+
+    def _act_on_deferred(self) -> None:
+        while self._deferred and not (self._is_hung or self._is_behind):
+            self.act(self._deferred.popleft())
 
     def _hang_up(self, session: Session) -> None:
         """Close a session's connection. A client behind a partition notices only by its unanswered pings."""
@@ -201,6 +227,7 @@ class VirtualBroker:
             self.act(lambda: self.lose(session))
 
     def _deliver(self, session: Session, message: Message) -> None:
+        self.busy_s += self.message_s
         if self.loss_share and self._draw(session, "lose") < self.loss_share:
             self._network.counts["gossip_lost"] += 1
             return

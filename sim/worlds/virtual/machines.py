@@ -140,9 +140,8 @@ class Machines:
         return knows
 
     def cpu_seconds(self) -> dict[str, float]:
-        """Return the CPU time so far of each node and of its writer, on all of its machines, and that of a shared core.
-
-        Empty if computing takes no time.
+        """Return the CPU time so far of each node and of its writer, on all of its machines, that of a shared core, and
+        the broker's. Empty if computing takes no time.
         """
         used: dict[str, float] = {}
         for host in self.all.values():
@@ -151,6 +150,8 @@ class Machines:
                 used[f"{host.id} writer"] = used.get(f"{host.id} writer", 0.0) + cpu.writer_busy_s
         if used and self._cores is not None:
             used["shared cores"] = self._cores.busy_s
+        if used:
+            used[BROKER] = self._shared.broker.busy_s
         return used
 
     def collect_databases(self) -> None:

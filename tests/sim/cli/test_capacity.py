@@ -152,6 +152,16 @@ def test_a_limit_on_refusals_fails_when_the_points_are_taken(tmp_path: Path) -> 
     assert result["limited_by"] == "points_taken"
 
 
+@pytest.mark.slow
+def test_a_busy_broker_is_the_limit_although_all_responses_are_quick(tmp_path: Path) -> None:
+    slow = ("--set", "network.nodes=3", "--set", "virtual.broker_us=4000", "--precision", "1", "--max-rate", "100")
+    result = recarga("capacity", *SMALL, *slow, "--out", tmp_path / "out", "--json").events[-1]
+    assert result["limited_by"] == "broker"
+    failed = next(step for step in result["steps"] if not step["held"])
+    assert failed["failed"] == ["the broker didn't keep up with the gossip"]
+    assert failed["busy"]["broker"] >= 0.85 > failed["busy"]["node"]
+
+
 LAX = "slo=[p99(latency_ms) < 60000]"
 
 

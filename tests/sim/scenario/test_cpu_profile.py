@@ -36,7 +36,7 @@ def test_a_run_names_its_profile_tests_latency_and_replays_without_the_file(scen
     assert report["run"]["cpu"] == "my machine"
     assert "CPU profile “my machine”" in (out / "report.html").read_text()
     assert [limit["tested"] for limit in report["slo"]] == [True]
-    assert [used["name"] for used in report["resources"]] == ["server1", "server1 writer"]
+    assert [used["name"] for used in report["resources"]] == ["server1", "server1 writer", "broker"]
     for used in report["resources"]:
         assert used["busy_share"] == pytest.approx(used["cpu_s"] / 60, abs=1e-6)
         assert used["cpu_s"] > 0

@@ -252,3 +252,21 @@ def test_topic_filters_match_as_in_mqtt(pattern: str, topics: list[str], others:
         assert [message.topic for message in listener.heard] == topics
 
     play(gossip.network, main)
+
+
+def test_clients_wait_for_a_busy_broker_and_lose_nothing() -> None:
+    gossip = Gossip()
+    gossip.broker.message_s = 0.1
+
+    async def test() -> None:
+        (bus, _), (_, listener) = await gossip.new("server1"), await gossip.new("server2")
+        loop = asyncio.get_running_loop()
+        started_s = loop.time()
+        for number in range(5):
+            await bus.publish(Message(TOPIC, b"%d" % number))
+        assert loop.time() - started_s >= 4 * 0.3
+        await until(lambda: len(listener.heard) == 5)
+        assert listener.payloads == [b"0", b"1", b"2", b"3", b"4"]
+        assert gossip.broker.busy_s == pytest.approx(5 * 0.3)  # each is received once and delivered twice
+
+    play(gossip.network, test)
