@@ -31,6 +31,7 @@ _RELEASED_PAGES = """
 _PRODUCT = ("nodes", "sim", "recarga", "bench", "docker", "scenarios")
 _NOT_IN_THE_CODE = {
     "connect_a_station.md": {"TxStartedMeasurands", *Action},
+    "join_nodes.md": {"remote_username", "remote_password"},  # of Mosquitto
     "ocpp.md": set(Action),
     "points_files.md": {"step_size"},  # of OCPI
     "use_postgresql.md": {  # of PostgreSQL and PgBouncer
