@@ -17,7 +17,7 @@ async function atEach(nodes, method, partner, body) {
   const failures = [];
   for (const node of nodes) {
     await call(method, `/v1/partners/${partner}${query({ node })}`, { body }).catch((error) => {
-      if (error.kind === "unknown-partner") return; // this node has no agreement to end
+      if (method === "DELETE" && error.kind === "unknown-partner") return; // this node has no agreement to end
       if (nodes.length === 1) throw error;
       const why = error.isPassing ? t("partners.try_again") : (error.body?.errors?.[0].message ?? explain(error));
       failures.push(`${node}: ${why}`);
