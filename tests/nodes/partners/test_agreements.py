@@ -131,3 +131,11 @@ async def test_a_request_that_is_repeated_after_the_end_gets_its_booking(net, en
     window = {name: held[name] for name in ("point_id", "start_ms", "end_ms")}
     assert await ok(ana.send("POST", "/v1/reservations", window, Idempotency_Key="once"), 201) == held
     assert (await ana.reserve("server2.a", 120, key="another")).problem == "no-agreement"
+
+
+async def test_the_owner_refuses_a_new_booking_from_a_home_that_has_ended_the_agreement(net, monkeypatch):
+    """The home sends it on if an earlier attempt under the same key may have booked."""
+    await agree(net)
+    await ok(operator(net, A).send("DELETE", f"/v1/partners/{B}"))
+    monkeypatch.setattr(net.nodes[A].partners.agreements, "check_sends", lambda _owner: None)
+    assert (await driver(net, "ana").reserve("server2.a")).problem == "no-agreement"
