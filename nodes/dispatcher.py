@@ -207,7 +207,7 @@ class Dispatcher:
         return answer
 
     async def send(self, request: Request, owner: str) -> Answer:
-        """Send a request to another node, and take note of what the answer says about that. Raises ``RequestError``."""
+        """Send a request to another node, and take note of its state in the answer. Raises ``RequestError``."""
         if self._node_actor.draining:
             raise Draining("the node is stopping", retry_after_s=5)
         known = self._view.nodes.get(owner)

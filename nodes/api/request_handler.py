@@ -157,8 +157,8 @@ class RequestHandler:
 
         ``body`` is the request's. It must be given if that may have no query: ``DirectCalls`` has consumed it then.
         ``is_public``: a token for other nodes gets an answer, too. Another node is then asked with this node's token, unless
-        the answer ``is_personal`` and the caller's token is for that node, or this one vouches for them there. ``timeout_ms``: for another node; None: as for
-        any request.
+        the answer ``is_personal`` and the caller's token is for that node, or this one vouches for them there.
+        ``timeout_ms``: for another node; None: as for any request.
         """
         node = self.node
         if asked is None or asked == node.id:

@@ -110,7 +110,7 @@ class HttpClient:
         self._current = 0
         """Index of the node that gets the next request."""
         self._failed: set[str] = set()
-        """Addresses that other nodes may reach, but this client didn't."""
+        """Addresses at which an attempt has failed. A response that names one as the owner isn't followed."""
         self._session: aiohttp.ClientSession | None = None
 
     @property

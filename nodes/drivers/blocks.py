@@ -28,6 +28,7 @@ _NOTICES_MAX = 50_000
 """About 1 kB each."""
 _RETRY_S = 2.0
 _SUCCESSORS = 2
+"""How many nodes each node passes a notice on to."""
 _BEGINNINGS = (Reserve, ReserveNow, PlugIn, PrepareStop, PlanTrip)
 """Not a station's transaction: what it has delivered is billed."""
 

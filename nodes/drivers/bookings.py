@@ -86,8 +86,9 @@ class DriverBookings:
         return session_json(booking if point is None else as_of(booking, point, self._clock.now_ms()))
 
     async def everywhere(self, query: ReadBookings, caller: Caller | None) -> BookingsPage:
-        """Return a page of what is on all nodes, or on those that the caller's token is for and their partners. Raises ``RequestError`` or
-        ``StoreError`` if this node cannot list its own.
+        """Return a page of what is on all nodes, or on those that the caller's token is for and their partners.
+
+        Raises ``RequestError`` or ``StoreError`` if this node cannot list its own.
         """
         question = Question(caller, partial(self.own, query), lambda _node_id: query, partial(_page_from, query))
         partners = () if query.kind is BookingKind.TRIPS else self.partners_of(caller, query.driver_id)

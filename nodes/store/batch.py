@@ -173,7 +173,7 @@ _DELETE: dict[type, Statement] = {
         AuthorizationRow,
     )
 }
-"""A card keeps its row."""
+"""For the records whose row goes when they are deleted. A deleted card keeps its row."""
 _DELETE_OLD_CHARGE = _delete(OldChargeRow.__table__)
 _SAVE_ANSWER = _upsert(
     AnswerRow.__table__, ("key", "fingerprint", "status", "body", "location", "epoch", "seq", "created_ms")

@@ -64,7 +64,7 @@ class TariffCatalog:
 
     def describe_company(self, **details: str | None) -> None:
         """Change the company's ``address`` or ``tax_number``, for the bills of later charges."""
-        self._save_company(replace(self._company, **details))  # type: ignore[arg-type]
+        self._save_company(replace(self._company, **details))  # type: ignore[arg-type] # ``id`` is never given
 
     def import_company(self, name: str | None) -> None:
         """Take the name in the points file, unless the file had it before. The points get it with ``start``."""

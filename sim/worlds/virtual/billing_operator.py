@@ -125,10 +125,8 @@ class BillingOperator:
         station_id, report = self._rng.choice(reports)
         energy_wh = report["energy_wh"] or self._rng.randint(1, 5_000)
         is_added = bill["session_id"] is not None and bill["place"]["station_id"] == station_id
-        if (
-            not is_added and "@" in bill["driver_id"]
-        ):  # the driver's company hasn't authorized that, and would refuse it
-            return
+        if not is_added and "@" in bill["driver_id"]:
+            return  # the driver's company hasn't authorized that, and would refuse it
         payer = {"session_id": bill["session_id"]} if is_added else {"driver_id": bill["driver_id"]}
         asked = {"assigned_wh": energy_wh} | ({} if is_added else payer)
         path = f"/v1/stations/{station_id}/unassigned/{report['number']}/assign"
