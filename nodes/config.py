@@ -151,6 +151,9 @@ class Limits:
 
     view_points_max: int = 200_000
     """Points of other nodes in the view; further ones are counted and dropped."""
+    small_network_nodes: int = 8
+    """Most nodes of a *small* network, in which every node holds all points and a driver's list asks all nodes. Up to here
+    that costs less than forwarding searches and asking drivers' homes."""
 
     # Membership (SWIM; the names in HashiCorp's memberlist are ProbeInterval, ProbeTimeout, IndirectChecks, SuspicionMult)
 
