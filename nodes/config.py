@@ -245,6 +245,13 @@ class Limits:
     """Nodes asked at the same time for one such list. Each returns up to ``page_size_max`` items of about 500 bytes."""
     lists_max: int = 32
     """Such lists in the making; then 503. Each may cause a request to every node."""
+    home_find_ms: int = 500
+    """Time for a driver's homes to say which nodes a list must ask; then it asks all."""
+    home_wait_ms: int = 1_000
+    """Longest wait of a driver's first booking at a node for a home's confirmation; then it is acknowledged without."""
+    home_marks_max: int = 1_000_000
+    """Drivers' marks that a node keeps as a home, about 200 bytes each. An owner with more than its equal share is asked by
+    every list."""
     export_s: float = 600.0
     """Time for one export of the database. The journal of a year takes a minute or two."""
     streams_max: int = 256

@@ -14,6 +14,7 @@ from nodes.domain.commands import Meter, PrepareStop
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
 from nodes.drivers.bookings import DriverBookings
+from nodes.drivers.homes.service import Homes
 from nodes.errors import (
     Draining,
     EnergyForbidden,
@@ -30,6 +31,7 @@ from nodes.ports import Buggify, Clock, Peers, Store
 from nodes.requests.principal import Principal, Role
 from nodes.requests.request import (
     Action,
+    AskHome,
     AskPartner,
     CallApi,
     FindPoints,
@@ -80,6 +82,7 @@ class Dispatcher:
         # Trips and lists are created here because they also send requests, which go the same way as a client's.
         self.trips = Trips(node_actor, store, clock, point_index, self.ask)
         self.driver_bookings = DriverBookings(node_actor, store, view, clock, config.limits, self.ask)
+        self.homes = Homes(node_actor, store, view, membership.members.digest, clock, self.ask)
         self.answer_with_power: Callable[[Request], Awaitable[Answer]] = node_actor.handle
         """Answers about a session with its share of a site's power. The node sets it."""
         self.check_driver: Callable[[Request], None] = lambda _request: None
@@ -99,7 +102,7 @@ class Dispatcher:
         self._peers = peers
         self._buggify = buggify
 
-    async def handle(self, request: Request, *, forwarded_by: str | None = None) -> Answer:
+    async def handle(self, request: Request, *, forwarded_by: str | None = None) -> Answer:  # noqa: C901, PLR0912 - hot path
         """Answer a request, here or at the node that owns its point.
 
         Raises ``RequestError`` or ``StoreError`` when it cannot be taken. ``forwarded_by`` is the node that forwarded it:
@@ -120,13 +123,15 @@ class Dispatcher:
         if request.caller is not None and not isinstance(action, PublicQuery):
             request.caller.principal.check_node(node_id)
             self._check_metering(action, request.caller.principal)
+            if request.caller.principal.nodes is not None:
+                self.homes.registrar.withdraw()
         if request.caller is not None and request.key is not None:
             request = replaced(request, key=request.caller.key(request.key))  # two callers may choose the same key
         if isinstance(action, ReadConfirmedPosition):
             return self._replication.attested(action)  # about another node, so valid even if this database is outdated
         if forked is not None:
             raise Forked(node_id, forked)
-        if isinstance(action, (FindPoints, ReadJournal, ReadSnapshot, ReadBookings, AskPartner)):
+        if isinstance(action, (FindPoints, ReadJournal, ReadSnapshot, ReadBookings, AskPartner, AskHome)):
             return await self._answer_query(action, forwarded_by)
         if partners is not None and partners.vouching.is_guests_booking(request, forwarded_by):
             await partners.check_guest(forwarded_by or "", request.key)
@@ -142,6 +147,8 @@ class Dispatcher:
             done = await self.answer_with_power(request)
         else:
             done = await (self.trips.handle(request) if is_trip_action(action) else self._node_actor.handle(request))
+        if self.homes.registrar.pending and done.status < 300:
+            await self.homes.confirmed(request)
         if self._fencing.refusal is not None or self._rollback_detector.forked is not None:
             # Fenced or forked while the request was in flight: the current database may lack its effect.
             raise PeerTimeout(node_id, "this process was replaced, or its data is outdated; retry with the same key")
@@ -176,12 +183,14 @@ class Dispatcher:
             raise EnergyForbidden("only a charger or an operator reports energy; a driver stops without energy_wh")
 
     async def _answer_query(
-        self, query: FindPoints | ReadJournal | ReadSnapshot | ReadBookings | AskPartner, sender: str | None
+        self, query: FindPoints | ReadJournal | ReadSnapshot | ReadBookings | AskPartner | AskHome, sender: str | None
     ) -> Answer:
         match query:
             case AskPartner():
                 assert self.partners is not None, "only a whole node has partners"
                 return await self.partners.answer(query, sender)
+            case AskHome():
+                return await self.homes.answer(query)
             case FindPoints():
                 return await self._replication.find(query)
             case ReadJournal():
@@ -202,6 +211,8 @@ class Dispatcher:
             return problem(MISDIRECTED, detail, owner=owner)
         else:
             answer = await self.send(request, owner)
+            if answer.status < 300:
+                self.homes.on_forwarded(request, owner)
         if vouching is not None:
             vouching.on_answer(request, answer)
         return answer

@@ -234,6 +234,7 @@ class Node:
             self.tariffs.find,
         )
         self.trips = self.dispatcher.trips
+        self.homes = self.dispatcher.homes
         self.drivers = Blocks(self.actor, self.view, clock, self.dispatcher.ask)
         self.stations = StationGateway(
             self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes, lease
@@ -375,6 +376,7 @@ class Node:
 
     async def _disconnect(self, *, says_farewell: bool) -> None:
         self.event_stream.close()
+        await self.homes.calls.stop()
         await self.rollback_detector.stop()
         await self.anti_entropy.stop()
         await self.membership.prober.stop()
@@ -410,7 +412,7 @@ class Node:
         return None if item is None else Answer(200, orjson.dumps(item), item["witness"])
 
     def _connect_features(self) -> None:
-        """Let stations, sites, blocks, erasures and partners count for the components that were created before them."""
+        """Let stations, sites, blocks, erasures, homes and partners count for the components that were created before them."""
         self.actor.is_offline = self.stations.is_offline
         self.dispatcher.answer_with_power = self.power.answer
         self.dispatcher.check_driver = self.drivers.check_request
@@ -418,6 +420,9 @@ class Node:
         self.drivers.observers += (self.eraser.on_notices, self.stations.withdrawals.review)
         self.tariffs.was_erased = self.drivers.erasure_of
         self.event_stream.on_readers = self.watchers.on_readers
+        self.fan_out.locate = self.driver_bookings.fan_out.locate = self.homes.locate
+        self.actor.journal.on_records = self.homes.registrar.on_records
+        self.eraser.on_erased = self.homes.on_erased
         items = PartnerItems(self.id, self.partners, self.fan_out, self.config.limits.list_ms // 2)
         connect_partners(
             self.partners, items, self.dispatcher, self.drivers, self.stations.registry, self.billing, self.eraser

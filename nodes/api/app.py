@@ -133,6 +133,8 @@ def create_app(
     app.add_middleware(CsrfProtection, own_url=own_url, refused=node.metrics.refused)
     if authenticator is not None:
         authenticator.check_principal = node.drivers.check_principal
+        if any(node.id in (key.nodes or ()) for key in authenticator.keys().keys):  # a company's own key
+            node.homes.registrar.withdraw()
         app.add_middleware(AuthMiddleware, authenticator=authenticator, node=node)
     app.add_middleware(ReadRequests)
     errors.install(app)

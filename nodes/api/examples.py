@@ -58,6 +58,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "putPartner": {"accept_drivers": True, "send_drivers": True},
     "disputeBill": {"reason": "The driver was charged an idle fee while the cable was locked"},
     "takePartnerMessage": {"message": {}},
+    "takeHomeMessage": {"kind": "find", "sender": "server2", "marks": [4711]},
     "putGroup": {"drivers": ["ana"]},
     "pushSiteMeter": {"currents_a": [21.5, 18.0, 24.2]},
     "criarPonto": {

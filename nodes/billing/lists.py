@@ -127,6 +127,7 @@ class BillLists:
                 raise NodeMissing(node_id, page)
             return page
 
+        node_ids = await self._fan_out.narrowed(node_ids, self._question(query, caller, None, False))
         firsts = [await page_of(node_id, None) for node_id in node_ids]
         for node_id, first in zip(node_ids, firsts, strict=True):
             page = first
@@ -150,7 +151,9 @@ class BillLists:
         )
         read = partial(_page_from, BillTotals, lambda item: position_of(_cursor(query, item))[1], query.driver_id)
         # A driver's list shall not wait long for a node that is away; the totals of a whole node may take seconds.
-        return Question(caller, partial(self._own, query, after, has_totals), call, read, query.driver_id is None)
+        return Question(
+            caller, partial(self._own, query, after, has_totals), call, read, query.driver_id is None, query.driver_id
+        )
 
     async def _own(self, query: BillQuery, after: str | None, has_totals: bool) -> Page:
         if position := after and position_of(after):
@@ -266,7 +269,14 @@ class ChargeLists:
         read = partial(
             _page_from, ChargeTotals, lambda item: _charge_position(_charge_cursor(item))[1], bills.driver_id
         )
-        question = Question(caller, partial(self._own, query, cursor), call, read, is_slow=bills.driver_id is None)
+        question = Question(
+            caller,
+            partial(self._own, query, cursor),
+            call,
+            read,
+            is_slow=bills.driver_id is None,
+            driver_id=bills.driver_id,
+        )
         gathered = await self._fan_out.gather(node_ids, question)
         return _merged(gathered, bills, _charge_cursor, _charge_position, has_totals=query.has_totals)
 

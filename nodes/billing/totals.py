@@ -43,7 +43,12 @@ async def read_totals(
 
     call = api_get("/v1/totals", by=by, **{name: getattr(query, name) for name in _FILTERS})
     question = Question(
-        caller, own, call, lambda _, body: (_ROWS.validate_python(body["items"]), body["has_more"]), is_slow=True
+        caller,
+        own,
+        call,
+        lambda _, body: (_ROWS.validate_python(body["items"]), body["has_more"]),
+        is_slow=True,
+        driver_id=query.driver_id,
     )
     gathered = await fan_out.gather(node_ids, question)
     parts = gathered.parts.values()

@@ -35,6 +35,8 @@ class Question(Generic[T]):
     """Returns that node's part from its response. None, or an error of a missing or wrong member: it doesn't fit the request."""
     is_slow: bool = False
     """Whether a node may take as long as for any request, such as for its totals. Otherwise all share ``list_ms``."""
+    driver_id: str | None = None
+    """The one driver whom it is about, if so. Then nodes that are known to have nothing of them aren't asked."""
 
 
 def api_get(path: str, **parameters: object) -> Callable[[str], CallApi]:
@@ -49,13 +51,16 @@ class Gathered(Generic[T]):
 
     parts: dict[str, T]
     problems: dict[str, Answer]
+    spared: Sequence[str] = ()
+    """The nodes that weren't asked, because their part is known to be empty."""
 
     @staticmethod
-    def of(results: Mapping[str, T | Answer]) -> "Gathered[T]":
+    def of(results: Mapping[str, T | Answer], spared: Sequence[str] = ()) -> "Gathered[T]":
         """Sort the nodes' results into parts and problems."""
         return Gathered(
             {node_id: part for node_id, part in results.items() if not isinstance(part, Answer)},
             {node_id: part for node_id, part in results.items() if isinstance(part, Answer)},
+            spared,
         )
 
     @property
@@ -69,17 +74,18 @@ class Gathered(Generic[T]):
 
     def answer(self, members: Json, also_missing: Iterable[Json] = ()) -> Answer:
         """Return a response with these members, ``nodes`` and ``missing``. If the only node is missing, its problem."""
-        if len(self.problems) == 1 and not self.parts:
+        covered = sorted([*self.parts, *self.spared]) if self.spared else list(self.parts)
+        if len(self.problems) == 1 and not covered:
             return next(iter(self.problems.values()))
-        return Answer(
-            200, orjson.dumps(members | {"nodes": list(self.parts), "missing": [*self.missing, *also_missing]})
-        )
+        return Answer(200, orjson.dumps(members | {"nodes": covered, "missing": [*self.missing, *also_missing]}))
 
 
 class FanOut:
     """Bounds the questions in flight, the nodes that are asked at once, and the time."""
 
     def __init__(self, config: NodeConfig, view: View, clock: Clock, ask: Ask) -> None:
+        self.locate: Callable[[str, Caller | None], Awaitable[set[str] | None]] | None = None
+        """Returns the nodes that may have something of a driver; None: any. The node sets it."""
         self._node_id = config.node_id
         self._limits = config.limits
         self._view = view
@@ -97,7 +103,6 @@ class FanOut:
         """Ask these nodes. Raises ``RequestError`` or ``StoreError`` if this node can't do that, or can't read its part."""
         if self._in_flight >= self._limits.lists_max:
             raise NodeBusy(f"{self._in_flight} lists of several nodes are in progress")
-        until_s = self._clock.monotonic_s() + self._limits.list_ms / 1000
         at_once = asyncio.Semaphore(self._limits.list_peers_at_once)
 
         async def part_of(node_id: str) -> T | Answer:
@@ -109,10 +114,19 @@ class FanOut:
 
         self._in_flight += 1
         try:
-            results = dict(zip(node_ids, await asyncio.gather(*map(part_of, node_ids)), strict=True))
+            asked = await self.narrowed(node_ids, question)
+            until_s = self._clock.monotonic_s() + self._limits.list_ms / 1000
+            results = dict(zip(asked, await asyncio.gather(*map(part_of, asked)), strict=True))
         finally:
             self._in_flight -= 1
-        return Gathered.of(results)
+        return Gathered.of(results, [each for each in node_ids if each not in results])
+
+    async def narrowed(self, node_ids: Sequence[str], question: Question[T]) -> Sequence[str]:
+        """Return those of the nodes whose part may not be empty."""
+        if question.driver_id is None or self.locate is None or len(node_ids) < 2:
+            return node_ids
+        found = await self.locate(question.driver_id, question.caller)
+        return node_ids if found is None else [each for each in node_ids if each in found]
 
     async def ask(self, node_id: str, question: Question[T], left_ms: int | None = None) -> T | Answer:
         """Return one node's part, or its problem. ``left_ms``: what remains of ``list_ms``."""

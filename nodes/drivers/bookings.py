@@ -1,7 +1,7 @@
 """Lists a driver's reservations, sessions and trips on all nodes.
 
-Only the owners know them, so every node is asked, within a time limit. The result names the nodes that did not
-respond.
+Only the owners know them, so they are asked, within a time limit: in a small network all nodes, otherwise those that the
+driver's homes name. The result names the nodes that did not respond.
 
 Pages are newest first, by the owners' clocks, and the cursor is a position in that order. So later pages omit items that were
 created meanwhile, and newer items of a node that was missing from an earlier page.
@@ -67,7 +67,7 @@ class DriverBookings:
         self._node_actor = node_actor
         self._store = store
         self._clock = clock
-        self._fan_out = FanOut(replace(node_actor.config, limits=limits), view, clock, ask)
+        self.fan_out = FanOut(replace(node_actor.config, limits=limits), view, clock, ask)
         """Of their own, so that operators' long lists can't keep drivers from their bookings."""
 
     async def own(self, query: ReadBookings) -> BookingsPage:
@@ -90,9 +90,15 @@ class DriverBookings:
 
         Raises ``RequestError`` or ``StoreError`` if this node cannot list its own.
         """
-        question = Question(caller, partial(self.own, query), lambda _node_id: query, partial(_page_from, query))
+        question = Question(
+            caller,
+            partial(self.own, query),
+            lambda _node_id: query,
+            partial(_page_from, query),
+            driver_id=query.driver_id,
+        )
         partners = () if query.kind is BookingKind.TRIPS else self.partners_of(caller, query.driver_id)
-        gathered = await self._fan_out.gather(self._fan_out.nodes_of(caller, partners), question)
+        gathered = await self.fan_out.gather(self.fan_out.nodes_of(caller, partners), question)
         pages, position = gathered.parts.values(), partial(_cursor, query.kind)
         items = nlargest(query.limit + 1, (item for page in pages for item in page.items), key=position)
         has_more = len(items) > query.limit or any(page.following for page in pages)

@@ -10,7 +10,7 @@ Every step can be repeated, so after a crash an erasure begins again:
 
 import asyncio
 import logging
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import replace
 
@@ -65,6 +65,8 @@ class Eraser:
     ) -> None:
         self.erase_contracts: Callable[[Person], None] = lambda _person: None
         """The node sets it."""
+        self.on_erased: Callable[[Erasure], Awaitable[None]] | None = None
+        """Called when a driver's rows have been rewritten. The node sets it."""
         self._node_actor = node_actor
         self._journal = node_actor.journal
         self._store = store
@@ -169,6 +171,8 @@ class Eraser:
             await self._rewrite(await self._find(erasure))
             if (await self._find(erasure)).is_named or self._in_the_way(person):
                 return []  # an operator has changed a trip meanwhile, say
+            if self.on_erased is not None:
+                await self.on_erased(erasure)
             digests = tuple(sorted({*erasure.card_digests, *map(card_digest, person.cards)}))
             self._stations.registry.erased_cards.update(digests)
             erasure = self._save(replace(erasure, secret=None, name=None, cards=(), card_digests=digests))

@@ -7,7 +7,7 @@ from dataclasses import asdict, field, fields
 from enum import StrEnum
 from functools import cache
 from hashlib import sha256
-from typing import Annotated, Any, ClassVar, get_args
+from typing import Annotated, Any, ClassVar, Literal, get_args
 
 import orjson
 from pydantic import ConfigDict, Field, TypeAdapter
@@ -23,6 +23,8 @@ from nodes.responses.answer import Answer, Witness
 
 CLAIMS_MAX = 64
 """Most claims read from one message."""
+MARKS_MAX = 1_000
+"""Most marks of drivers in one message."""
 _Count = Annotated[int, Field(ge=0, le=2**53 - 1, strict=True)]
 _NodeId = Annotated[str, Field(pattern=NODE_ID_PATTERN)]
 _Url = Annotated[str, Field(max_length=300, pattern=r"^https?://[!-~]+$")]
@@ -210,6 +212,21 @@ class AskPartner:
     message: dict[str, Any]
 
 
+@statically_frozen
+class AskHome:
+    """A message between a driver's home and another node (``nodes.drivers.homes``). The request's ``point_id`` is the receiver.
+
+    A list asks a home to ``find`` the owners of ``marks``. An owner may ``register`` its ``marks``, or ``revoke`` its handover.
+    A home may ``pull`` an owner's marks above ``after``.
+    """
+
+    kind: Literal["find", "register", "revoke", "pull"]
+    sender: _NodeId
+    ring: Annotated[str, Field(max_length=64)] = ""
+    marks: Annotated[tuple[_Count, ...], Field(max_length=MARKS_MAX, fail_fast=True)] = ()
+    after: int = -1
+
+
 Query = (
     ReadPoint
     | ReadCalendar
@@ -224,6 +241,7 @@ Query = (
     | Ping
     | CallApi
     | AskPartner
+    | AskHome
 )
 
 

@@ -11,7 +11,9 @@ A reply names the segment that holds the last change it reports, and is sent whe
 import asyncio
 from collections.abc import Callable, Sequence
 
+from nodes.domain.billing.bill import Bill
 from nodes.domain.events import Event
+from nodes.domain.partners.contract import Contract
 from nodes.domain.session import Session
 from nodes.domain.stations.ocmf import SignedValue
 from nodes.domain.stations.readings import Reading, Series
@@ -59,6 +61,8 @@ class Journal:
         self.failure: StoreError | None = None
         self.commits = 0
         self.records = 0
+        self.on_records: Callable[[Sequence[object]], None] = lambda _records: None
+        """Called with events, bills and contracts as they are added, before they are durable. The node sets it."""
         self._store = store
         self._segment_records = segment_records
         self._on_durable = on_durable
@@ -120,6 +124,7 @@ class Journal:
             segment.batch.events.append(journal_event)
             segment.size += 1
         self._wake()
+        self.on_records(events)
         return segment.number
 
     def keep(self, kept: CachedResponse) -> int:
@@ -145,6 +150,8 @@ class Journal:
             batch.register(record)
             self._open.size += len(batch.registered)
             self._wake()
+            if isinstance(record, (Bill, Contract)):
+                self.on_records((record,))
         return self._open.number
 
     def add_readings(

@@ -1,6 +1,6 @@
 """Parameters and responses shared by the lists of reservations, sessions and trips (``nodes.drivers.bookings``)."""
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from typing import Annotated
 
@@ -34,11 +34,14 @@ class RequestedPage:
     is_active: bool | None = None
 
 
-def page_of_driver(limits: Limits, id_pattern: str) -> Callable[..., RequestedPage]:
-    """Return the dependency that reads the requested page of a driver's items with such ids."""
+def page_of_driver(limits: Limits, id_pattern: str) -> Callable[..., Awaitable[RequestedPage]]:
+    """Return the dependency that reads the requested page of a driver's items with such ids.
+
+    It is a coroutine function, because FastAPI would call a plain one in a thread.
+    """
     cursor_pattern = r"^[0-9]{1,15}_" + id_pattern.removeprefix("^")
 
-    def page(
+    async def page(
         driver_id: WhoseQuery = None,
         node_id: Annotated[
             NodeId | None, Query(alias="node", description="only items of this node; default: all nodes")
@@ -56,10 +59,10 @@ def page_of_driver(limits: Limits, id_pattern: str) -> Callable[..., RequestedPa
     return page
 
 
-def page_of_driver_or_point(limits: Limits, id_pattern: str) -> Callable[..., RequestedPage]:
+def page_of_driver_or_point(limits: Limits, id_pattern: str) -> Callable[..., Awaitable[RequestedPage]]:
     """Return the same for items of a driver or a point, in force or ended."""
 
-    def page(
+    async def page(
         asked: Annotated[RequestedPage, Depends(page_of_driver(limits, id_pattern))],
         point_id: PointId | None = None,
         active: Annotated[

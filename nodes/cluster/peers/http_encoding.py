@@ -29,6 +29,7 @@ from nodes.domain.fields import without_later
 from nodes.domain.tariffs.rules import NO_OWN_PRICE
 from nodes.requests.request import (
     PING_PAYLOAD,
+    AskHome,
     AskPartner,
     CallApi,
     CancelTrip,
@@ -275,6 +276,8 @@ def _of_query(point_id: str, query: Query) -> tuple[str, str, dict[str, Any] | N
         return query.method, query.path, query.body
     if isinstance(query, AskPartner):
         return "POST", f"/v1/partner-messages/{query.kind}", {"message": query.message}
+    if isinstance(query, AskHome):
+        return "POST", "/v1/home-messages", asdict(query)
     if isinstance(query, FollowPower):
         return (
             "POST",
@@ -312,13 +315,13 @@ def _query_path(point_id: str, query: Query) -> str:
             return f"/v1/{query.kind}?{urlencode(_bookings_query(point_id, query))}"
         case ReadConfirmedPosition():
             return f"/v1/attested?node={point_id}&of={query.of}"
-        case Ping() | CallApi() | AskPartner() | FollowPower():
+        case Ping() | CallApi() | AskPartner() | AskHome() | FollowPower():
             raise AssertionError("these are no plain GET requests")
 
 
 def _bookings_query(node_id: str, query: ReadBookings) -> dict[str, str | int]:
     parameters: dict[str, str | int | None] = {
-        "node": node_id,
+        "node": node_id or None,
         "driver_id": query.driver_id,
         "point_id": query.point_id,
     }

@@ -23,7 +23,7 @@ previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices
 exportDriver exportDriverPage eraseDriver getErasure
-takePartnerMessage putPartner getPartner listPartners getRoaming getStatement listStatementBills disputeBill withdrawDispute endPartner
+takeHomeMessage takePartnerMessage putPartner getPartner listPartners getRoaming getStatement listStatementBills disputeBill withdrawDispute endPartner
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""

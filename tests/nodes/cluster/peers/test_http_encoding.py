@@ -28,7 +28,7 @@ from nodes.domain.commands import (
 )
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Location, PointSpec
-from nodes.requests.request import AskPartner, CallApi, FindPoints, Ping, Query, ReadPoint, Request, TripAction
+from nodes.requests.request import AskHome, AskPartner, CallApi, FindPoints, Ping, Query, ReadPoint, Request, TripAction
 from nodes.responses.answer import Answer, Timing
 from tests.nodes.cluster.peers.requests import (
     ABOUT_A_NODE,
@@ -81,6 +81,7 @@ async def test_every_kind_of_request_is_covered() -> None:
         Ping,
         CallApi,
         AskPartner,
+        AskHome,
         BeginTransaction,
         ReportTransaction,
         DropSession,

@@ -1,0 +1,51 @@
+"""The calls between homes and other nodes, and the tasks that make them in the background."""
+
+import asyncio
+from collections.abc import Coroutine
+from typing import Any
+
+from pydantic import BaseModel, Field
+
+from nodes.requests.request import MARKS_MAX, Ask, AskHome, Request
+from nodes.util.tasks import end
+
+
+class HomeReply(BaseModel):
+    """The response to a message about homes. A member is null if the nodes have different rings."""
+
+    nodes: list[str] | None = None
+    """Of `find`: the nodes that a list must ask."""
+    marks: list[int] | None = Field(default=None, max_length=MARKS_MAX)
+    """Of `pull`: a page, sorted. The last one isn't full."""
+    takes_part: bool = True
+    """False: the node hands nothing over, so every list must ask it."""
+
+
+class Calls:
+    """Sends messages, and owns the background tasks."""
+
+    def __init__(self, ask: Ask) -> None:
+        self._ask = ask
+        self._tasks: dict[asyncio.Task[Any], None] = {}
+
+    async def send(self, node_id: str, message: AskHome, timeout_ms: int | None = None) -> HomeReply | None:
+        """Return the reply of a node, which may be this one; None: the call has failed."""
+        answer = await self._ask(Request(node_id, message, timeout_ms=timeout_ms))
+        if answer.status == 404:  # a version without homes
+            return HomeReply(takes_part=False)
+        try:
+            return HomeReply.model_validate_json(answer.body) if answer.status == 200 else None
+        except ValueError:
+            return None
+
+    def spawn(self, work: Coroutine[Any, Any, object]) -> asyncio.Task[Any]:
+        """Run something until it ends or the node stops."""
+        task = asyncio.create_task(work)
+        self._tasks[task] = None
+        task.add_done_callback(self._tasks.pop)
+        return task
+
+    async def stop(self) -> None:
+        """End all tasks."""
+        while self._tasks:
+            await asyncio.gather(*map(end, self._tasks))

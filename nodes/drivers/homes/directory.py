@@ -1,0 +1,127 @@
+"""A node as a home: which owners have a mark.
+
+A home pulls from each owner the marks that it is a home for (a *handover*), and is told of new ones. A handover is valid for
+one ring and one life of the owner. Owners without a valid one are part of every answer, so whatever a home doesn't know only
+costs questions.
+"""
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from nodes.drivers.homes.calls import Calls
+from nodes.drivers.homes.ring import Network, Ring
+from nodes.ports import Clock
+from nodes.requests.request import MARKS_MAX, AskHome
+
+_PULL_PAUSE_S = 0.02
+"""Between two calls for handovers. A home of 200 nodes has all after about 5 s."""
+_ROUND_PAUSE_S = 5.0
+"""Before owners whose handover has failed are tried again."""
+
+
+@dataclass(slots=True)
+class _Handover:
+    """What an owner has said in one life. It takes registrations from before the first page is asked for."""
+
+    life: tuple[int, int]
+    marks: set[int] = field(default_factory=set)
+
+
+class Directory:
+    """The marks that this node is a home for. It is empty until it is first asked."""
+
+    def __init__(self, network: Network, clock: Clock, calls: Calls) -> None:
+        self._network = network
+        self._clock = clock
+        self._calls = calls
+        self._ring: Ring | None = None
+        self._version: object = None
+        self._marks_max = 0
+        """Of each owner."""
+        self._handovers: dict[str, _Handover] = {}
+        """By owner, complete or not."""
+        self._owners: dict[int, tuple[str, ...]] = {}
+        """By mark. Tuples take a quarter of the memory of sets."""
+        self._always_asked: set[str] = set()
+        """The nodes of the ring without a complete and valid handover."""
+        self._excluded: dict[str, int] = {}
+        """Owners that don't take part or have too many marks, with the epoch in which they aren't asked again."""
+        self._is_pulling = False
+
+    def find(self, ring_id: str, marks: Iterable[int]) -> list[str] | None:
+        """Return the nodes that may have these marks; None: this node has another ring."""
+        self._follow_membership()
+        if self._ring is None or self._ring.id != ring_id:
+            return None
+        if self._always_asked and not self._is_pulling:
+            self._is_pulling = True
+            self._calls.spawn(self._pull_all())
+        return sorted(self._always_asked.union(*(self._owners.get(mark, ()) for mark in marks)))
+
+    def add(self, owner: str, marks: Iterable[int]) -> None:
+        """Note an owner's marks. Before its handover has begun that is needless: it will contain them."""
+        if (handover := self._handovers.get(owner)) is None:
+            return
+        for mark in set(marks) - handover.marks:
+            handover.marks.add(mark)
+            self._owners[mark] = (*self._owners.get(mark, ()), owner)
+        if len(handover.marks) > self._marks_max:
+            self._exclude(owner, handover)
+
+    def drop(self, owner: str) -> None:
+        """Forget an owner's marks, and end its handover if that is in progress."""
+        if (handover := self._handovers.pop(owner, None)) is None:
+            return
+        self._always_asked.add(owner)
+        for mark in handover.marks:
+            if others := tuple(each for each in self._owners.pop(mark) if each != owner):
+                self._owners[mark] = others
+
+    def _exclude(self, owner: str, handover: _Handover) -> None:
+        self.drop(owner)
+        self._excluded[owner] = handover.life[0]
+
+    def _follow_membership(self) -> None:
+        """Drop the handovers that are no longer valid."""
+        network = self._network
+        if self._version == network.version:
+            return
+        self._version = network.version
+        if (ring := network.ring()) != self._ring:
+            self._ring, self._handovers, self._owners = ring, {}, {}
+            self._always_asked = set(ring.nodes if ring else ())
+            self._marks_max = network.limits.home_marks_max // max(1, len(self._always_asked))
+        for owner, handover in list(self._handovers.items()):
+            if handover.life != network.life_of(owner):
+                self.drop(owner)
+
+    async def _pull_all(self) -> None:
+        try:
+            for owner in sorted(self._always_asked):
+                self._follow_membership()
+                life = self._network.life_of(owner)
+                if self._ring and life and self._excluded.get(owner) != life[0]:
+                    await self._pull(owner, self._ring, _Handover(life))
+            await self._clock.sleep_s(_ROUND_PAUSE_S)
+        finally:
+            self._is_pulling = False
+
+    async def _pull(self, owner: str, ring: Ring, handover: _Handover) -> None:
+        self.drop(owner)
+        self._handovers[owner], after = handover, -1
+        for _ in range(self._marks_max // MARKS_MAX + 1):
+            await self._clock.sleep_s(_PULL_PAUSE_S)
+            reply = await self._calls.send(owner, AskHome("pull", self._network.node_id, ring.id, after=after))
+            if self._handovers.get(owner) is not handover:  # dropped meanwhile, so the page may be outdated
+                return None
+            if reply is not None and not reply.takes_part:
+                break
+            if reply is None or reply.marks is None:
+                return self.drop(owner)
+            self.add(owner, reply.marks)
+            if owner not in self._handovers:  # it has too many
+                return None
+            if len(reply.marks) < MARKS_MAX:
+                return self._always_asked.discard(owner)
+            after = reply.marks[-1]
+        return self._exclude(owner, handover)

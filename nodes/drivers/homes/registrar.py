@@ -1,0 +1,184 @@
+"""A node as an owner: it hands its drivers' marks over to their homes, and registers new ones.
+
+One home's confirmation is enough, because lists ask both. A mark is in ``_marks`` before it is sent, so a home that loses or
+ignores a registration gets the mark with its next handover.
+"""
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from heapq import nsmallest
+from itertools import cycle, islice
+from typing import Any
+
+from sqlalchemy import Connection
+
+from nodes.actors.node_actor import NodeActor
+from nodes.drivers.homes.calls import Calls, HomeReply
+from nodes.drivers.homes.ring import Network, Ring, mark_of
+from nodes.drivers.queries import driver_names
+from nodes.ports import Store
+from nodes.requests.request import MARKS_MAX, AskHome
+from nodes.store.models import BillRow, ReservationRow, SessionRow, TripRow
+from nodes.util.backoff import backoff
+
+REVOCATION = -1
+"""In place of a mark: the home shall drop this owner's handover."""
+_RETRY_S = (0.25, 10.0)
+"""The first and the longest wait for a confirmation, before the other home is told."""
+
+
+def _stored_marks(connection: Connection) -> set[int]:
+    models = ReservationRow, SessionRow, TripRow, BillRow
+    return {mark_of(name) for model in models for name in driver_names(connection, model.__table__)}
+
+
+class Registrar:
+    """The marks of the drivers who have a reservation, session, trip or bill at this node."""
+
+    def __init__(self, network: Network, node_actor: NodeActor, store: Store, calls: Calls) -> None:
+        self.pending: dict[int, asyncio.Task[Any]] = {}
+        """By mark: registrations that no home has confirmed yet."""
+        self.has_partners: Callable[[], bool] = lambda: False
+        """The node sets it."""
+        self._network = network
+        self._node_actor = node_actor
+        self._store = store
+        self._calls = calls
+        self._marks: set[int] = set()
+        self._is_loaded = False
+        """Whether they include those in the store."""
+        self._loading = asyncio.Lock()
+        self._is_of_company = False
+        self._handed: dict[str, Ring] = {}
+        """By home: the ring of its last handover."""
+        self._indexed_ring: Ring | None = None
+        self._by_home: defaultdict[str, list[int]] = defaultdict(list)
+        """The marks by their homes in that ring, so that a handover needn't go through all."""
+        self._queued: dict[str, dict[asyncio.Future[None], int]] = {}
+        """By home: the marks for its next call, under the futures that its confirmation completes."""
+
+    def on_records(self, records: Iterable[object]) -> None:
+        """Register the drivers of events or records that are about to be written."""
+        ring = self._network.ring()
+        if self._is_of_company or not (ring or self._handed):
+            return
+        for record in records:
+            driver_id = getattr(record, "driver_id", None)
+            if driver_id is None or (mark := mark_of(driver_id)) in self._marks:
+                continue
+            if self.has_partners():
+                self.withdraw()
+                return
+            self._marks.add(mark)
+            self._index(mark)
+            self._keep_pending(mark, [self._deliver(mark, each) for each in self._homes(mark, ring)])
+
+    def withdraw(self) -> None:
+        """Tell homes nothing from now on: this node has a company's drivers, and a home may be a competitor."""
+        if not self._is_of_company:
+            self._is_of_company = True
+            self._revoke()
+
+    async def forget(self) -> None:
+        """After an erasure: read the marks anew, and let homes pull them again.
+
+        Removing the one mark would be wrong if another driver has it, too, or if the message passes a later registration.
+        """
+        async with self._loading:
+            self._marks, self._is_loaded, self._indexed_ring = set(), False, None
+            self._revoke()
+
+    async def hand_over(self, asked: AskHome) -> HomeReply:
+        """Return a page of the marks that the sender is a home for. Raises ``RequestError`` or ``StoreError``."""
+        ring = self._network.ring()
+        if ring is None or ring.id != asked.ring or asked.sender not in ring.nodes:
+            return HomeReply()
+        if self.has_partners():
+            self.withdraw()
+        async with self._loading:
+            if not self._is_of_company:
+                self._handed[asked.sender] = ring
+                await self._load()
+        if self._is_of_company:
+            return HomeReply(takes_part=False)
+        if self._indexed_ring != ring:
+            self._indexed_ring = ring
+            self._by_home.clear()
+            for mark in self._marks:
+                self._index(mark)
+        later = (mark for mark in self._by_home[asked.sender] if mark > asked.after)
+        return HomeReply(marks=nsmallest(MARKS_MAX, later))
+
+    async def _load(self) -> None:
+        if not self._is_loaded:
+            with self._node_actor.count_request():
+                await self._node_actor.flushed()  # what was appended while the network was small
+                stored = await self._store.read_long(_stored_marks)
+            self._marks |= stored
+            self._is_loaded = True
+
+    def _index(self, mark: int) -> None:
+        for home in self._indexed_ring.homes(mark) if self._indexed_ring else ():
+            self._by_home[home].append(mark)
+
+    def _homes(self, mark: int, ring: Ring | None) -> list[tuple[str, str]]:
+        """Return the pairs of homes that lists may ask about a mark.
+
+        Nodes learn of a new ring at different times. So an earlier ring counts for as long as both of its homes have their
+        handover under it, unless both have been removed.
+        """
+        pairs = {ring.homes(mark)} if ring else set()
+        for earlier in set(self._handed.values()):
+            homes = earlier.homes(mark)
+            is_in_use = all(self._handed.get(each) == earlier for each in homes)
+            if is_in_use and not all(map(self._network.is_removed, homes)):
+                pairs.add(homes)
+        return sorted(pairs)
+
+    def _revoke(self) -> None:
+        deliveries = [self._deliver(REVOCATION, [home]) for home in self._handed]
+        self._keep_pending(REVOCATION, deliveries, self._network.limits.home_wait_ms / 1000)
+
+    def _keep_pending(self, mark: int, deliveries: list[asyncio.Task[Any]], timeout_s: float | None = None) -> None:
+        """Let bookings wait for these deliveries."""
+
+        async def wait() -> None:
+            await asyncio.wait(deliveries, timeout=timeout_s)
+            if self.pending.get(mark) is asyncio.current_task():
+                del self.pending[mark]
+
+        if deliveries:
+            self.pending[mark] = self._calls.spawn(wait())
+
+    def _deliver(self, mark: int, homes: Sequence[str]) -> asyncio.Task[Any]:
+        """Tell the homes in turn, a living one first, until one confirms."""
+
+        async def deliver() -> None:
+            confirmed: asyncio.Future[None] = asyncio.Future()
+            in_order = sorted(homes, key=lambda home: self._network.life_of(home) is None)
+            for attempt, home in enumerate(cycle(in_order)):
+                if home not in self._queued:
+                    self._queued[home] = {}
+                    self._calls.spawn(self._send_queued(home))
+                self._queued[home][confirmed] = mark
+                await asyncio.wait([confirmed], timeout=backoff(*_RETRY_S, attempt // 2))
+                if confirmed.done():
+                    return
+
+        return self._calls.spawn(deliver())
+
+    async def _send_queued(self, home: str) -> None:
+        """Call a home until nothing is queued for it. What is queued during a call shares the next one."""
+        queued = self._queued[home]
+        while batch := {each: queued.pop(each) for each in list(islice(queued, MARKS_MAX))}:
+            # A home that drops the handover pulls all marks again, so it needs no others.
+            if REVOCATION in batch.values():
+                message = AskHome("revoke", self._network.node_id)
+            else:
+                message = AskHome("register", self._network.node_id, marks=tuple(batch.values()))
+            if await self._calls.send(home, message, self._network.limits.list_ms) is not None:
+                for confirmed in batch:
+                    if not confirmed.done():
+                        confirmed.set_result(None)
+        del self._queued[home]

@@ -1,0 +1,75 @@
+"""Which two nodes are a driver's homes."""
+
+from dataclasses import dataclass, field
+from hashlib import sha256
+
+from nodes.cluster.gossip.view import View
+from nodes.cluster.membership.members import MembershipDigest
+from nodes.config import NodeConfig
+from nodes.domain.cluster import NodeState
+from nodes.domain.history.erasure import name_digest
+
+
+def mark_of(driver_id: str) -> int:
+    """Return 24 bits of a digest of a driver's id. Two drivers with the same mark only cause needless questions."""
+    return mark_in(name_digest(driver_id))
+
+
+def mark_in(digest: str) -> int:
+    """Return the mark of the driver with that ``name_digest``."""
+    return int(digest[:6], 16)
+
+
+@dataclass(frozen=True, slots=True)
+class Ring:
+    """The nodes of a large network, sorted. Dead ones are among them, so a failure moves no home."""
+
+    id: str
+    """A hash of the nodes."""
+    nodes: tuple[str, ...] = field(compare=False)
+
+    def homes(self, mark: int) -> tuple[str, str]:
+        """Return two different nodes. The second isn't simply the next: nodes with similar names often fail together."""
+        rest, first = divmod(mark, len(self.nodes))
+        second = first + 1 + rest % (len(self.nodes) - 1)
+        return self.nodes[first], self.nodes[second % len(self.nodes)]
+
+
+class Network:
+    """The membership, as far as homes depend on it."""
+
+    def __init__(self, config: NodeConfig, view: View, digest: MembershipDigest) -> None:
+        self.node_id = config.node_id
+        self.limits = config.limits
+        self.peers = view.nodes
+        self._digest = digest
+        self._ring: Ring | None = None
+        self._ring_version: object = None
+
+    @property
+    def version(self) -> object:
+        """Changes with any node's state, epoch or incarnation. Observers of the membership hear only of states."""
+        return len(self.peers), self._digest.text
+
+    def ring(self) -> Ring | None:
+        """Return the present ring; None: the network is small."""
+        if len(self.peers) < self.limits.small_network_nodes:
+            return None
+        if self._ring_version != self.version:
+            others = (each.node_id for each in self.peers.values() if each.state is not NodeState.REMOVED)
+            nodes = tuple(sorted({self.node_id, *others}))
+            is_large = len(nodes) > max(1, self.limits.small_network_nodes)
+            self._ring = Ring(sha256(" ".join(nodes).encode()).hexdigest()[:16], nodes) if is_large else None
+            self._ring_version = self.version
+        return self._ring
+
+    def life_of(self, node_id: str) -> tuple[int, int] | None:
+        """Return a node's epoch and incarnation, one of which rises with each restart or suspicion; None: it isn't alive."""
+        if node_id == self.node_id:
+            return 0, 0
+        known = self.peers[node_id]
+        return (known.epoch, known.incarnation) if known.state is NodeState.ALIVE else None
+
+    def is_removed(self, node_id: str) -> bool:
+        """Whether an operator has removed a node."""
+        return node_id in self.peers and self.peers[node_id].state is NodeState.REMOVED

@@ -1,0 +1,97 @@
+"""What the rest of a node needs of homes: the nodes that a list must ask, and a booking's wait for its registration."""
+
+import asyncio
+from collections import OrderedDict
+
+from nodes.actors.node_actor import NodeActor
+from nodes.cluster.gossip.view import View
+from nodes.cluster.membership.members import MembershipDigest
+from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveNow, StartReservation
+from nodes.domain.history.erasure import Erasure
+from nodes.drivers.homes.calls import Calls, HomeReply
+from nodes.drivers.homes.directory import Directory
+from nodes.drivers.homes.registrar import REVOCATION, Registrar
+from nodes.drivers.homes.ring import Network, mark_in, mark_of
+from nodes.ports import Clock, Store
+from nodes.requests.principal import Caller
+from nodes.requests.request import Ask, AskHome, PlanTrip, Request
+from nodes.responses.answer import Answer
+
+_BOOKINGS = (Reserve, ReserveNow, PlugIn, StartReservation, PrepareStop, PlanTrip)
+_FORWARDED_MAX = 10_000
+"""Drivers for whom a node remembers where it has forwarded their bookings. That matters only until a home has confirmed."""
+
+
+class Homes:
+    """A node's part in the homes of drivers."""
+
+    def __init__(
+        self, node_actor: NodeActor, store: Store, view: View, digest: MembershipDigest, clock: Clock, ask: Ask
+    ) -> None:
+        self.calls = Calls(ask)
+        self._network = Network(node_actor.config, view, digest)
+        self.registrar = Registrar(self._network, node_actor, store, self.calls)
+        self._directory = Directory(self._network, clock, self.calls)
+        self._limits = node_actor.config.limits
+        self._forwarded: OrderedDict[int, set[str]] = OrderedDict()
+        """Owners by mark, oldest first."""
+
+    async def locate(self, driver_id: str, caller: Caller | None) -> set[str] | None:
+        """Return the nodes that may have something of a driver; None: any."""
+        network, ring = self._network, self._network.ring()
+        is_companys = (
+            caller is not None and caller.principal.nodes is not None
+        )  # even the question would reveal the mark
+        if ring is None or is_companys:
+            return None
+        mark = mark_of(driver_id)
+        if not all(map(network.life_of, ring.homes(mark))):
+            return None
+        message, found = AskHome("find", network.node_id, ring.id, (mark,)), {network.node_id}
+        asking = (self.calls.send(home, message, self._limits.home_find_ms) for home in ring.homes(mark))
+        for reply in await asyncio.gather(*asking):
+            if reply is None or reply.nodes is None:
+                return None
+            found.update(reply.nodes)
+        return found.union(self._forwarded.get(mark, ()))
+
+    async def confirmed(self, request: Request) -> None:
+        """Wait until a home knows of a booking that this node has made, but for at most half of the request's time."""
+        if (mark := _booked_mark(request)) is None:
+            return
+        pending = self.registrar.pending
+        if tasks := [pending[each] for each in (mark, REVOCATION) if each in pending]:
+            wait_ms = min(self._limits.home_wait_ms, self._limits.wait_ms(request.timeout_ms) / 2)
+            await asyncio.wait(tasks, timeout=wait_ms / 1000)
+
+    def on_forwarded(self, request: Request, owner: str) -> None:
+        """Remember the owner of a successful booking, which may not have reached a home."""
+        if self._network.ring() is not None and (mark := _booked_mark(request)) is not None:
+            self._forwarded[mark] = self._forwarded.pop(mark, set()) | {owner}
+            if len(self._forwarded) > _FORWARDED_MAX:
+                self._forwarded.popitem(last=False)
+
+    async def on_erased(self, erasure: Erasure) -> None:
+        """Forget a driver whose rows have been rewritten."""
+        self._forwarded.pop(mark_in(erasure.name_digest), None)
+        if erasure.name is not None:  # otherwise this node had nothing of them
+            await self.registrar.forget()
+
+    async def answer(self, asked: AskHome) -> Answer:
+        """Answer a node's message. Raises ``RequestError`` or ``StoreError``."""
+        reply = HomeReply()
+        match asked.kind:
+            case "find":
+                reply.nodes = self._directory.find(asked.ring, asked.marks)
+            case "register":
+                self._directory.add(asked.sender, asked.marks)
+            case "revoke":
+                self._directory.drop(asked.sender)
+            case "pull":
+                reply = await self.registrar.hand_over(asked)
+        return Answer(200, reply.model_dump_json().encode())
+
+
+def _booked_mark(request: Request) -> int | None:
+    action = request.action
+    return mark_of(action.driver_id) if isinstance(action, _BOOKINGS) and action.driver_id else None

@@ -1,0 +1,214 @@
+"""In a large network a driver's list asks only their homes and the nodes that have something, and omits nothing silently."""
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from functools import partial
+from itertools import count
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from nodes.config import Limits, NodeConfig
+from nodes.drivers.homes import directory, registrar
+from nodes.drivers.homes.ring import Ring, mark_of
+from nodes.requests.principal import Role
+from nodes.requests.request import AskHome, CallApi, ReadBookings, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problems import NOT_FOUND, problem
+from tests.nodes.drivers import companies as fixture
+from tests.nodes.drivers.companies import Companies, companies, until
+
+NODES = tuple(f"server{number}" for number in range(1, 6))
+ANA, BIA, CAI, *_ = (
+    name
+    for name in map("driver-{}".format, range(200))
+    if Ring("", NODES).homes(mark_of(name)) == ("server1", "server2")
+)
+OWNER, LISTER, OTHER = NODES[2:]
+
+
+class Watched:
+    """Nodes over HTTP, with the lists and home messages that each receives."""
+
+    def __init__(self, net: Companies) -> None:
+        self.net = net
+        self.received: list[tuple[str, Any]] = []
+        self.intercept: Callable[[str, AskHome], Answer | None] = lambda _node_id, _message: None
+        self._minutes = count(60, 60)
+        for node_id in NODES:
+            self.watch(node_id)
+
+    def watch(self, node_id: str) -> None:
+        dispatcher = self.net.nodes[node_id].dispatcher
+        send = dispatcher.send
+
+        async def watched(request: Request, owner: str) -> Answer:
+            action = request.action
+            if isinstance(action, AskHome) and (answer := self.intercept(owner, action)) is not None:
+                return answer
+            if isinstance(action, (AskHome, ReadBookings, CallApi)):
+                self.received.append((owner, action))
+            return await send(request, owner)
+
+        dispatcher.send = watched  # type: ignore[method-assign]
+
+    def messages(self, kind: str) -> list[tuple[str, AskHome]]:
+        return [(node_id, each) for node_id, each in self.received if getattr(each, "kind", None) == kind]
+
+    async def book(self, driver: str, *nodes: str, at: str = OWNER, owner: str = OWNER) -> str:
+        caller = self.net.caller(self.net.token(Role.DRIVER, driver, *nodes), at)
+        reply = await caller.reserve(f"{owner}.a", next(self._minutes))
+        assert reply.status == 201, reply.body
+        return str(reply.body["id"])
+
+    async def listed(self, driver: str, path: str = "reservations") -> tuple[Any, set[str]]:
+        """Return an operator's list, and the other nodes that were asked for items."""
+        before = len(self.received)
+        reply = await self.net.operator(at=LISTER).get(f"/v1/{path}?driver_id={driver}")
+        assert reply.status == 200, reply.body
+        return reply.body, {node_id for node_id, each in self.received[before:] if not isinstance(each, AskHome)}
+
+    async def ids(self, driver: str) -> list[str]:
+        return [each["id"] for each in (await self.listed(driver))[0]["items"]]
+
+    async def settle(self, driver: str, *asked: str) -> None:
+        """List until only these nodes are asked."""
+        async with asyncio.timeout(30):
+            while (await self.listed(driver))[1] != set(asked):
+                await asyncio.sleep(0.05)
+
+
+@pytest.fixture
+def limits() -> Limits:
+    return Limits(small_network_nodes=2, home_find_ms=5_000)
+
+
+@pytest.fixture
+async def large(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, limits: Limits) -> AsyncIterator[Watched]:
+    monkeypatch.setattr(fixture, "NodeConfig", partial(NodeConfig, limits=limits))
+    monkeypatch.setattr(directory, "_ROUND_PAUSE_S", 0.05)
+    async with companies(tmp_path, NODES) as net:
+        yield Watched(net)
+
+
+def test_homes_are_two_nodes_and_evenly_spread() -> None:
+    pairs = [Ring("", NODES).homes(mark) for mark in range(20)]
+    assert sorted(pairs) == [(one, other) for one in NODES for other in NODES if one != other]
+
+
+async def test_uninvolved_nodes_get_no_request(large: Watched) -> None:
+    earlier = await large.book(ANA)
+    await large.settle(ANA, OWNER)
+    assert await large.ids(ANA) == [earlier]
+    assert (await large.listed(BIA))[1] == set()
+    booked = await large.book(BIA)
+    large.received.clear()
+    assert await large.ids(BIA) == [booked]
+    for path in ("sessions", "trips", "bills", "charges"):
+        body, asked = await large.listed(BIA, path)
+        assert (asked, body["missing"]) == ({OWNER}, [])
+    assert body["nodes"] == list(NODES)  # it is complete for all of them
+    await large.book(BIA)
+    assert {node_id for node_id, _ in large.received} == {"server1", "server2", OWNER}
+    assert not large.messages("register")
+
+
+@pytest.mark.parametrize("limits", [Limits(small_network_nodes=5)])
+async def test_a_small_network_asks_all_nodes(large: Watched) -> None:
+    await large.book(ANA)
+    assert (await large.listed(ANA))[1] == set(NODES) - {LISTER}
+    assert not [each for _, each in large.received if isinstance(each, AskHome)]
+
+
+async def test_bookings_succeed_without_homes_which_are_told_later(large: Watched) -> None:
+    await large.settle(ANA)
+    refusal = Answer(503, b"{}")
+    large.intercept = lambda node_id, each: refusal if (node_id, each.kind) == ("server1", "register") else None
+    assert [await large.book(ANA)] == await large.ids(ANA)
+    large.intercept = lambda _node_id, each: refusal if each.kind == "register" else None
+    assert [await large.book(BIA, at=LISTER)] == await large.ids(BIA)
+    direct = await large.book(CAI)
+    large.intercept = lambda _node_id, _each: None
+    await large.settle(CAI, OWNER)
+    assert await large.ids(CAI) == [direct]
+
+
+async def test_restarts_lose_nothing(large: Watched, monkeypatch: pytest.MonkeyPatch) -> None:
+    for module in (directory, registrar):
+        monkeypatch.setattr(module, "MARKS_MAX", 2)  # several pages
+    booked = {name: [await large.book(name)] for name in (ANA, BIA, CAI)}
+    await large.settle(ANA, OWNER)
+    for node_id in ("server1", OWNER):
+        await large.net.stop(node_id)
+        body, _ = await large.listed(ANA)
+        assert [each["node"] for each in body["missing"]] == [node_id]
+        await large.net.start(node_id)
+        large.watch(node_id)
+        await large.settle("nobody")
+        await large.settle(ANA, OWNER)
+        assert {name: await large.ids(name) for name in booked} == booked
+
+
+async def test_an_older_node_is_always_asked_and_pulled_only_once(large: Watched) -> None:
+    pulls = []
+
+    def as_older(node_id: str, message: AskHome) -> Answer | None:
+        if node_id != OTHER:
+            return None
+        pulls.append(message.sender)
+        return problem(NOT_FOUND, "no such route")
+
+    large.intercept = as_older
+    await large.settle(ANA, OTHER)
+    await asyncio.sleep(0.2)
+    assert (await large.listed(ANA))[1] == {OTHER}
+    await asyncio.sleep(0.2)
+    assert sorted(pulls) == ["server1", "server2"]
+
+
+@pytest.mark.parametrize("limits", [Limits(small_network_nodes=2, home_find_ms=5_000, home_marks_max=5)])
+async def test_an_owner_with_too_many_marks_is_always_asked(large: Watched) -> None:
+    await large.settle(CAI)
+    await large.book(ANA)
+    booked = await large.book(BIA)
+    assert (await large.listed(CAI))[1] == {OWNER}
+    assert await large.ids(BIA) == [booked]
+
+
+async def test_an_owner_with_a_newer_ring_still_tells_the_earlier_homes(large: Watched) -> None:
+    await large.settle(ANA)
+    large.net.nodes[OWNER].view.know("server0")
+    for name in (ANA, BIA, CAI):
+        assert [await large.book(name)] == await large.ids(name)
+
+
+async def test_a_companys_driver_reaches_no_home_and_is_still_listed(large: Watched) -> None:
+    await large.settle(BIA)
+    booked = await large.book(ANA, OWNER)
+    own = await large.net.caller(large.net.token(Role.DRIVER, ANA, OWNER, OTHER), OWNER).get("/v1/reservations")
+    assert [each["id"] for each in own.body["items"]] == [booked]
+    await large.settle(BIA, OWNER, OTHER)
+    assert not [each for _, each in large.received if mark_of(ANA) in getattr(each, "marks", ())]
+    assert not large.net.nodes["server1"].homes._directory._owners
+    assert await large.ids(ANA) == [booked]
+
+
+async def test_homes_forget_an_erased_driver(large: Watched) -> None:
+    await large.book(ANA)
+    kept = await large.book(BIA)
+    await large.settle(ANA, OWNER)
+    erased = await large.net.operator(at=OWNER).send("POST", "/v1/erasures", {"driver_id": ANA})
+    assert erased.status < 300, erased.body
+    await until(lambda: large.messages("revoke"))
+    await large.settle(ANA)
+    assert await large.ids(BIA) == [kept]
+
+
+async def test_only_a_node_sends_home_messages_and_only_as_itself(large: Watched) -> None:
+    net = large.net
+    node = net.caller(net.token(Role.NODE, OTHER))
+    for caller, sender, status in ((net.operator(), "root", 403), (node, OWNER, 403), (node, OTHER, 200)):
+        assert (await caller.send("POST", "/v1/home-messages", {"kind": "revoke", "sender": sender})).status == status
+    too_many = {"kind": "register", "sender": OTHER, "marks": list(range(1_001))}
+    assert (await node.send("POST", "/v1/home-messages", too_many)).status == 422
