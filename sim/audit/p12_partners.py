@@ -1,10 +1,12 @@
 """P12, continued: what a company may learn of another's drivers.
 
 All that a node receives from other nodes, and all rows of its database, are searched as text. Reported as
-``name-reached-partner``, and the same for ``key``, ``card``, ``token`` and ``contract``.
+``name-reached-partner``, and the same for ``key``, ``card``, ``token``, ``contract`` and ``mark``.
 """
 
+import re
 from collections.abc import Iterator
+from hashlib import sha256
 from pathlib import Path
 
 from sim.archives import attach_archive
@@ -14,15 +16,22 @@ from sim.databases import open_read_only
 
 Confined = dict[bytes, tuple[str, str, set[str]]]
 """Words that only some companies may know: each with its kind, its driver if it has one, and the nodes of these companies."""
+_MARKS = re.compile(rb'"marks": ?\[([^]]*)')
+
+
+def marks_in(text: bytes) -> set[bytes]:
+    """Return the marks in a message to or from a driver's home, as words that no other number can be taken for."""
+    return {b"mark-" + each.strip() for marks in _MARKS.findall(text) for each in marks.split(b",")}
 
 
 def confined_words(audit_input: AuditInput, companies: Companies) -> Confined:
-    """Return the tokens, names, idempotency keys, contract ids and cards of a run."""
+    """Return the tokens, names, idempotency keys, marks, contract ids and cards of a run."""
     nodes = companies.nodes
     nodes_of = {name: {node_id for node_id in nodes if nodes[node_id] == name} for name in nodes.values()}
     homes = {name: nodes_of[company] for name, company in companies.homes.items()}
     words = {f"token-for-{node_id}": ("token", "", nodes_of[company]) for node_id, company in nodes.items()}
     words |= {name: ("name", name, home) for name, home in homes.items()}
+    words |= {f"mark-{int(sha256(name.encode()).hexdigest()[:6], 16)}": ("mark", name, homes[name]) for name in homes}
     words |= {key: ("key", name, homes[name]) for key, name in companies.keys.items()}
     for contract_id, (name, partner, _) in companies.contracts.items():
         words[contract_id.partition("@")[0]] = "contract", name, homes[name] | nodes_of[nodes[partner]]

@@ -15,7 +15,7 @@ from string import ascii_letters, digits
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
-from sim.audit.p12_partners import Confined, confined_words, stored_texts
+from sim.audit.p12_partners import Confined, confined_words, marks_in, stored_texts
 from sim.audit.received import FILE, Received, read_received
 from sim.audit.verdicts import Findings
 
@@ -151,7 +151,7 @@ def _check_confined(
     audit_input: AuditInput, findings: Findings, confined: Confined, node_id: str, where: str, text: bytes
 ) -> None:
     """Search a text that a node has received from another, or stores, for what its company must not know."""
-    words = {word.rstrip(b".") for word in text.translate(_SPACES).split()}
+    words = {word.rstrip(b".") for word in text.translate(_SPACES).split()} | marks_in(text)
     for word in sorted(words & confined.keys()):
         kind, driver, nodes = confined[word]
         if node_id not in nodes:

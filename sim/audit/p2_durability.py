@@ -9,6 +9,7 @@ from collections.abc import Callable
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import TOLD, Operation
+from sim.audit.p2_lists import check_lists
 from sim.audit.p2_tables import check_journal_order, check_tables_agree
 from sim.audit.p5_explanations import EVENT_OF
 from sim.audit.rows import Event, ReservationRow, SessionRow
@@ -25,6 +26,7 @@ def check_durability(audit_input: AuditInput, findings: Findings) -> None:
     check_archives(audit_input, findings)
     check_journal_order(audit_input, findings)
     check_tables_agree(audit_input, findings)
+    check_lists(audit_input, findings)
     kept = _Kept(audit_input, findings)
     for operation in audit_input.history.operations:
         if operation.outcome == "ok" and operation.f in TOLD:

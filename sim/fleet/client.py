@@ -9,14 +9,14 @@ from simpy import Environment
 from simpy.events import Event, Timeout
 
 from nodes.domain.frozen import replaced
-from nodes.requests.request import CancelTrip, PlanTrip, ReadTrip, Request
+from nodes.requests.request import CancelTrip, PlanTrip, ReadBookings, ReadTrip, Request
 from nodes.responses.answer import Answer
 from sim.engine.pacing import Lateness
 from sim.engine.randomness import Randomness
 from sim.fleet.city import City
 from sim.fleet.point_queue import PointQueue
 from sim.fleet.request_outcome import RequestOutcome, read_answer, recorded_answer, trip_of
-from sim.fleet.target import NoAnswerError, NotSentError, PointSearch, Target
+from sim.fleet.target import ALL_NODES, NoAnswerError, NotSentError, PointSearch, Target
 from sim.history import HistoryWriter, Json
 from sim.power_log import PowerLog
 from sim.scenario.schema import Scenario
@@ -382,6 +382,8 @@ def _invoke_members(request: Request, value: Json, seen: ObservedVersion | None)
     """Return what the history says of a request. Its subject is a point or an existing trip."""
     members: Json = {"value": value}
     action = request.action
+    if request.point_id == ALL_NODES and isinstance(action, ReadBookings):
+        return members
     if not isinstance(action, _OF_TRIPS):
         members["point"] = request.point_id
     elif not isinstance(action, PlanTrip):

@@ -17,6 +17,7 @@ from sim.fleet.city import City
 from sim.fleet.client import Answered, FleetClient, Identity, ObservedVersion
 from sim.fleet.plan import Plan
 from sim.fleet.request_outcome import RequestOutcome
+from sim.fleet.tab import Tab
 from sim.fleet.target import PointSearch
 from sim.history import Json
 from sim.scenario.vehicle_class import VehicleClass
@@ -66,6 +67,10 @@ class Driver:
         self._node_id = self._nodes[plan.home % len(self._nodes)]
         self._observed: dict[str, ObservedVersion] = {}
         """Versions of the points in the driver's last search result."""
+        self.tab: Tab | None = None
+        share = client.scenario.client.tab_share
+        if share and client.has_nodes and client.randomness.stream("tab", plan.vehicle).random() < share:
+            self.tab = Tab(plan, client, self.id, self._nodes)
 
     @cached_property
     def rng(self) -> Random:
@@ -105,6 +110,8 @@ class Driver:
             outcome: RequestOutcome = answered.outcome if type(answered) is Answered else (yield answered)
             self._was_answered = outcome.kind == "ok" or not outcome.may_be_retried
             if outcome.kind == "ok" or outcome.is_under_way:
+                if self.tab is not None and f not in ("read", "meter"):
+                    self.tab.refresh()
                 if client.scenario.client.follows_owner and (owner := owner_of(request.point_id)) in self._nodes:
                     self._node_id, self._node_index = owner, self._nodes.index(owner)
                 return outcome

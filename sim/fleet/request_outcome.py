@@ -105,6 +105,9 @@ def recorded_answer(f: str, kind: str, body: Any, asked: Json) -> Json | None:
             shown["retired_ms"] = body["retired_ms"]
         return shown | {name: body[name] for name in ("as_of_ms", "stale") if name in body}
     items = body["items"]
+    if asked.get("what") in ("reservations", "sessions"):
+        ids, missing = [each["id"] for each in items], [each["node"] for each in body["missing"]]
+        return {"ids": ids, "missing": missing, "is_whole": body["next_cursor"] is None}
     return {"count": len(items), "stale": len([item for item in items if item.get("stale")])}
 
 

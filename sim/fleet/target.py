@@ -7,6 +7,9 @@ from nodes.domain.point import Connector
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 
+ALL_NODES = ""
+"""In place of the node of a request with ``ReadBookings``: the list of the whole network, as clients ask for it."""
+
 
 class NotSentError(Exception):
     """The request did not reach the node, so it certainly had no effect."""

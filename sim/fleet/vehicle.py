@@ -90,6 +90,11 @@ class Vehicle:
 
     def run(self) -> Generator[Event, Any, None]:
         """The SimPy process."""
+        yield from self._visit()
+        if self._driver.tab is not None:
+            yield self._driver.tab.close()
+
+    def _visit(self) -> Generator[Event, Any, None]:
         plan, driver = self._plan, self._driver
         if plan.trip_stops:
             yield from Journey(driver).make()

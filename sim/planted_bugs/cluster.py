@@ -1,4 +1,4 @@
-"""Bugs between nodes: ownership, gossip, anti-entropy, membership, fencing, and circuit breakers."""
+"""Bugs between nodes: ownership, gossip, anti-entropy, membership, fencing, circuit breakers, and drivers' homes."""
 
 from __future__ import annotations
 
@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from nodes.cluster.peers.fencing import Fence, FencedPeers
     from nodes.config import Limits
     from nodes.dispatcher import Dispatcher
+    from nodes.drivers.homes.directory import Directory
     from nodes.ports import Clock, Peers
     from nodes.requests.request import Claim, Request
     from nodes.responses.answer import Answer, Witness
@@ -273,3 +274,18 @@ def breaker_never_tries(original: Callable[..., float], breaker: Breaker, now_s:
 
     wait_s = original(breaker, now_s)
     return wait_s if breaker.state(now_s) is BreakerState.CLOSED else max(wait_s, breaker.pause_s)
+
+
+@planted_bug(
+    "nodes.drivers.homes.directory:Directory.add",
+    "P2",
+    budget_seeds=10,
+    scenario=("small_network_nodes",),
+    settings={"virtual": {"limits": {"small_network_nodes": 2}}, "client": {"tab_share": 0.3}},
+)
+def home_keeps_one_owner(original: Callable[..., None], directory: Directory, owner: str, marks: Sequence[int]) -> None:
+    """A driver's home remembers only the node of their latest booking, so lists lose earlier ones. Reported as
+    ``not-listed``.
+    """
+    original(directory, owner, marks)
+    directory._owners.update({mark: (owner,) for mark in marks if mark in directory._owners})

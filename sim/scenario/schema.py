@@ -65,6 +65,9 @@ class Client(ScenarioModel):
     follows_owner: bool = False
     """After a forwarded request, a vehicle goes on with the point's owner, as the terminal client does. It doesn't if that
     is another company's node. Otherwise it stays with one node while that responds, as a browser does."""
+    tab_share: Share = 0.0
+    """Share of the drivers who have the web client open during their visit. A tab reads the driver's reservations and sessions
+    when it opens, after each of their changes, and once a minute of civil time."""
 
 
 class Generator(ScenarioModel):

@@ -14,10 +14,10 @@ from nodes.domain.refusals import UnknownPoint
 from nodes.errors import RecargaError
 from nodes.node import Node
 from nodes.points.index import Filters, Near
-from nodes.requests.request import Request
+from nodes.requests.request import ReadBookings, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import refusal_answer
-from sim.fleet.target import PointSearch
+from sim.fleet.target import ALL_NODES, PointSearch
 
 AsgiDict = MutableMapping[str, Any]
 """An ASGI scope or message."""
@@ -52,6 +52,9 @@ class DirectAdapter:
         self._on_request(request.point_id)
         timed = replaced(request, timeout_ms=timeout_ms)
         try:
+            if request.point_id == ALL_NODES and isinstance(request.action, ReadBookings):
+                self._node.check_history()
+                return (await self._node.driver_bookings.everywhere(request.action, request.caller)).answer()
             answer = await self._node.handle(timed, forwarded_by=forwarded_by)
         except RecargaError as error:
             answer = self._node.dispatcher.error_answer(error)

@@ -1,0 +1,57 @@
+"""P2, continued: a driver's list shows every booking that was acknowledged before it was asked for, or names the booking's node
+as missing. Reported as ``not-listed``. Lists with further pages aren't checked.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator
+
+from sim.audit.audit_input import AuditInput
+from sim.audit.history import Operation
+from sim.audit.verdicts import Findings
+
+_WAITED_NS = 400_000_000
+"""An owner that reaches neither of a driver's homes holds its response back for at least this long."""
+_RETRIED_NS = 25_000_000_000
+"""Once it can reach one, it has told it within this time: its longest pause, and that of its circuit breaker."""
+
+
+def check_lists(audit_input: AuditInput, findings: Findings) -> None:
+    """Check the lists that tabs have read."""
+    lists = [each for each in audit_input.acknowledged("read") if each.told.get("is_whole")]
+    booked: defaultdict[tuple[str, str], dict[str, Operation]] = defaultdict(dict)
+    for what, booking_id, booking in _acknowledged(audit_input) if lists else ():
+        row = audit_input.reservations.get(booking_id) or audit_input.sessions.get(booking_id)
+        if row is not None:
+            booked[what, row.driver_id].setdefault(booking_id, booking)
+    for read in lists:
+        findings.checked += 1
+        what, driver_id = read.asked["what"], read.asked["driver_id"]
+        for booking_id, booking in booked[what, driver_id].items():
+            owner = booking_id.partition(".")[0]
+            is_earlier = (booking.latest_index or 0) < read.index
+            is_omitted = booking_id not in read.told["ids"] and owner not in read.told["missing"]
+            if is_earlier and is_omitted and not _may_be_unregistered(audit_input, booking, owner, read):
+                message = f"{read.node} lists the {what} of {driver_id} without {booking_id}, and doesn't miss {owner}"
+                findings.violated("not-listed", booking.point, message, operations=(booking, read))
+
+
+def _acknowledged(audit_input: AuditInput) -> Iterator[tuple[str, str, Operation]]:
+    """Yield the list and id of each booking, with the operation that made it."""
+    for each in audit_input.acknowledged("reserve", "start", "trip"):
+        if each.f == "trip":
+            yield from (("reservations", stop.get("reservation_id"), each) for stop in each.told.get("stops", ()))
+        else:
+            yield "sessions" if each.f == "start" else "reservations", each.told["id"], each
+
+
+def _may_be_unregistered(audit_input: AuditInput, booking: Operation, owner: str, read: Operation) -> bool:
+    """Whether the owner may have given up waiting for the homes, may not have reached one since, and the list's node has
+    no other way to know of the booking.
+    """
+    acknowledged_ns, since_ns = booking.end_ns or 0, read.time_ns - _RETRIED_NS
+    has_seen_it = read.node == owner or (read.node == booking.node and booking.f != "trip")
+    faults = audit_input.history.metadata.faults
+    begun = sum(each.state == "broken" and each.time_ns < read.time_ns for each in faults)
+    ended = sum(each.state == "mended" and each.time_ns < since_ns for each in faults)
+    is_still_cut = acknowledged_ns > since_ns or begun > ended
+    return acknowledged_ns - booking.time_ns >= _WAITED_NS and is_still_cut and not has_seen_it

@@ -1,0 +1,63 @@
+"""A driver's open tab of the web client, which reads their lists."""
+
+from collections.abc import Generator
+from typing import Any
+
+from simpy.events import Event
+
+from nodes.requests.request import BookingKind, ReadBookings, Request
+from sim.fleet.client import FleetClient, Identity
+from sim.fleet.plan import Plan
+from sim.fleet.target import ALL_NODES
+
+_REFRESH_S = 60.0
+_PAGE = 100
+_FIRST_PROCESS = 10**12
+"""Beyond the process numbers of vehicles, which may have a request open at the same time."""
+
+
+class Tab:
+    """Reads the reservations and sessions when it opens, after each of the driver's changes, and once a minute.
+
+    It stays with one node while that responds. That is often not the vehicle's, which would remember what it has forwarded.
+    """
+
+    def __init__(self, plan: Plan, client: FleetClient, driver_id: str, node_ids: list[str]) -> None:
+        """``node_ids``: those that the driver may use."""
+        self._client = client
+        self._driver_id = driver_id
+        self._node_ids = node_ids
+        self._rng = client.randomness.stream("tab_node", plan.vehicle)
+        self._identity = Identity(plan.vehicle, plan.class_name, _FIRST_PROCESS + plan.vehicle)
+        self._is_open = True
+        self._woken = client.environment.event()
+        self._is_outdated = True
+        self._process = client.environment.process(self._run())
+
+    def refresh(self) -> None:
+        """Read the lists again, now or after the read in progress."""
+        self._is_outdated = True
+        self._wake()
+
+    def close(self) -> Event:
+        """Close the tab. The event triggers when it has read the last change."""
+        self._is_open = False
+        self._wake()
+        return self._process
+
+    def _wake(self) -> None:
+        if not self._woken.triggered:
+            self._woken.succeed()
+
+    def _run(self) -> Generator[Event, Any, None]:
+        client, node_id = self._client, self._rng.choice(self._node_ids)
+        while self._is_outdated or (self._is_open and not client.closing.triggered):
+            self._is_outdated, self._woken = False, client.environment.event()
+            for kind in (BookingKind.RESERVATIONS, BookingKind.SESSIONS):
+                request = Request(ALL_NODES, ReadBookings(kind, _PAGE, self._driver_id))
+                value = {"what": kind.value, "driver_id": self._driver_id}
+                outcome = yield client.request(self._identity, "read", node_id, request, value)
+                if outcome.needs_another_node:
+                    node_id = self._rng.choice(self._node_ids)
+            if not self._woken.triggered:
+                yield from client.pause_until(self._woken, _REFRESH_S)
