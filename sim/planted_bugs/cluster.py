@@ -283,9 +283,11 @@ def breaker_never_tries(original: Callable[..., float], breaker: Breaker, now_s:
     scenario=("small_network_nodes",),
     settings={"virtual": {"limits": {"small_network_nodes": 2}}, "client": {"tab_share": 0.3}},
 )
-def home_keeps_one_owner(original: Callable[..., None], directory: Directory, owner: str, marks: Sequence[int]) -> None:
-    """A driver's home remembers only the node of their latest booking, so lists lose earlier ones. Reported as
-    ``not-listed``.
+def home_ignores_registrations(
+    original: Callable[..., None], directory: Directory, owner: str, marks: Sequence[int]
+) -> None:
+    """A driver's home takes an owner's marks only until its handover is complete, and confirms later ones without keeping
+    them. So lists lose bookings. Reported as ``not-listed``.
     """
-    original(directory, owner, marks)
-    directory._owners.update({mark: (owner,) for mark in marks if mark in directory._owners})
+    if owner in directory._always_asked:
+        original(directory, owner, marks)
