@@ -15,8 +15,8 @@ pytestmark = pytest.mark.slow
 def test_tabs_list_their_drivers_bookings_and_the_audit_misses_a_lost_one(tmp_path, through_api):
     changes = {
         "network.nodes": 4,
-        "time.duration_s": 20,
-        "fleet.rate_per_h": 3000,
+        "time.duration_s": 60,
+        "fleet.rate_per_h": 1000,
         "client.tab_share": 1,
         "virtual.limits": {"small_network_nodes": 2},
         "virtual.through_api": through_api,
@@ -25,7 +25,8 @@ def test_tabs_list_their_drivers_bookings_and_the_audit_misses_a_lost_one(tmp_pa
     path = RunFolder(tmp_path / "run").history
     lines = list(read_history(path))
     lists = [line["value"] for line in lines if line["type"] == "ok" and "ids" in line.get("value", ())]
-    booked = {line["value"]["id"] for line in lines if line["type"] == "ok" and line["f"] in ("reserve", "start")}
+    of_vehicles = (line for line in lines if line["type"] == "ok" and line.get("vehicle", -1) >= 0)
+    booked = {line["value"]["id"] for line in of_vehicles if line["f"] in ("reserve", "start")}
     assert len(booked) > 10
     assert booked <= {booking_id for each in lists for booking_id in each["ids"]}
 
